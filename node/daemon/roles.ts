@@ -331,7 +331,7 @@ export class Roles implements AsyncDisposable {
       if (this.#manager !== manager) return false;
       throw error;
     }
-    this.#ways.ownManagerServes();
+    this.#spawnManager((signal) => this.#ways.moveToOwnManager(signal));
     return true;
   }
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { DialedChannel, RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -22,6 +22,9 @@ export interface SessionWaysParts {
 
 /** Places where managers were before that a node remembers while it runs. */
 const formerPlacesMax = 16;
+
+/** A manager has caught up when it is ready for a session within so many milliseconds. */
+const caughtUpMs = 500;
 
 /**
  * The ways on which the worker of this node reaches a manager: its own node's while that serves, else whichever of the address book answers first.
@@ -62,10 +65,24 @@ export class SessionWays implements AsyncDisposable {
     }
   }
 
-  /** The manager of this node serves from now on: the session moves to it. */
-  ownManagerServes(): void {
+  /**
+   * The manager of this node serves from now on: the session moves to it once it has caught up. Before that it opens none, and a node that is without one
+   * for some seconds is taken for gone.
+   * @throws the reason of `signal`
+   */
+  async moveToOwnManager(signal: AbortSignal): Promise<void> {
+    const { clock, ownManager } = this.#parts;
     this.#changed.notify();
-    this.reset();
+    const dialed = this.#dialed;
+    if (dialed !== undefined) {
+      const own = ownManager()?.channel();
+      if (own === undefined) return;
+      while (!(await hasCaughtUp(own, signal))) {
+        await clock.sleep(caughtUpMs, signal);
+        if (this.#dialed !== dialed || ownManager() === undefined) return;
+      }
+    }
+    if (this.#dialed === dialed) this.reset();
   }
 
   /** Ends the session with another node's manager, so that the next one begins anew. */
@@ -160,6 +177,16 @@ export class SessionWays implements AsyncDisposable {
   #close(channel: DialedChannel): void {
     const closing = channel[Symbol.asyncDispose]();
     this.#closing = Promise.all([this.#closing, closing]).then(() => undefined);
+  }
+}
+
+async function hasCaughtUp(manager: RpcChannel, signal: AbortSignal): Promise<boolean> {
+  try {
+    await dispatcherClient(manager).ready(newReadyRequest(), { signal, deadlineMs: caughtUpMs });
+    return true;
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return false;
   }
 }
 

@@ -357,7 +357,10 @@ export class Daemon {
       if (this.#role !== role) return;
       throw error;
     }
-    this.#ways?.ownManagerServes();
+    const { signal } = this.#ending;
+    this.#ways?.moveToOwnManager(signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#failed(error);
+    });
   }
 
   async #endManager(): Promise<void> {

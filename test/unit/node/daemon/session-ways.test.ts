@@ -17,8 +17,8 @@ import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const never = new AbortController().signal;
-const own = { name: 'own' } as unknown as RpcChannel;
 
+let own: RpcChannel;
 let clock: VirtualClock;
 let identity: KeptIdentity;
 let isServing: boolean;
@@ -31,6 +31,7 @@ let incarnations: Map<string, number>;
 
 beforeEach(() => {
   clock = new VirtualClock();
+  own = channelTo('own');
   isServing = false;
   dialed = [];
   closed = [];
@@ -51,7 +52,12 @@ function waysBeside(managersAt: readonly string[], names: readonly string[]): Se
   return new SessionWays({
     identity,
     managersAt,
-    dialer: { dial: ({ address }) => channelTo(address) },
+    dialer: {
+      dial: ({ address }) => {
+        dialed.push(address);
+        return channelTo(address);
+      },
+    },
     clock,
     random: seededRandom(3),
     ownManager: () => (isServing ? { channel: () => own } : undefined),
@@ -67,7 +73,6 @@ function managersNamed(names: readonly string[]): Identity['managers'] {
 }
 
 function channelTo(address: string): DialedChannel {
-  dialed.push(address);
   return {
     unary: async (_method: unknown, _request: unknown, { signal }: { signal: AbortSignal }) => {
       const answer = answers.get(address);
@@ -173,7 +178,7 @@ describe('the worker of a manager', () => {
     await using to = ways('m1');
     const connecting = to.connect(never);
     isServing = true;
-    to.ownManagerServes();
+    await to.moveToOwnManager(never);
     expect(await connecting).toBe(own);
   });
 
@@ -182,15 +187,41 @@ describe('the worker of a manager', () => {
     answers.set('m2:2377', 'is silent');
     const connecting = to.connect(never);
     isServing = true;
-    to.ownManagerServes();
+    await to.moveToOwnManager(never);
     expect(await connecting).toBe(own);
+  });
+
+  test('keeps its session while its own manager is behind, and would open none', async () => {
+    await using to = ways('m1', 'm2');
+    await to.connect(never);
+    isServing = true;
+    answers.set('own', 'is silent');
+    const moved = to.moveToOwnManager(never);
+    await clock.advance(60_000);
+    expect(closed).toEqual([]);
+    answers.delete('own');
+    await clock.advance(10_000);
+    await moved;
+    expect(closed).toEqual(['m2:2377']);
+  });
+
+  test('stays where it is when its own manager ends before it has caught up', async () => {
+    await using to = ways('m1', 'm2');
+    await to.connect(never);
+    isServing = true;
+    answers.set('own', 'refuses');
+    const moved = to.moveToOwnManager(never);
+    isServing = false;
+    await clock.advance(10_000);
+    await moved;
+    expect(closed).toEqual([]);
   });
 
   test('moves to its own manager once that serves', async () => {
     await using to = ways('m1', 'm2');
     await to.connect(never);
     isServing = true;
-    to.ownManagerServes();
+    await to.moveToOwnManager(never);
     expect(closed).toEqual(['m2:2377']);
   });
 });
