@@ -109,9 +109,9 @@ export class DrainBarrier {
    */
   #holdWhatStops(): void {
     const view = this.#parts.view();
-    const stopping = [TaskState.shutdown, TaskState.remove]
-      .flatMap((state) => [...view.tasksByDesiredState(state)])
-      .filter((task) => isWell(task) && isReachable(view, task));
+    const stopping = [...view.retiredTasks()].filter(
+      (task) => isWell(task) && isReachable(view, task),
+    );
     for (const task of stopping.toSorted((one, two) => one.desiredVersion - two.desiredVersion)) {
       if (isPlaced(task)) this.#hold(task, this.#outOfServiceAt(task, task.desiredVersion));
     }

@@ -1,5 +1,4 @@
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
-import type { TaskState } from '../../proto/gen/objects.ts';
 import type {
   AuthorityRow,
   ClusterRow,
@@ -95,8 +94,8 @@ export class LiveView implements StoreView {
     return this.#current().tasksOfNode(id);
   }
 
-  tasksByDesiredState(state: TaskState): Iterable<TaskRow> {
-    return this.#current().tasksByDesiredState(state);
+  retiredTasks(): Iterable<TaskRow> {
+    return this.#current().retiredTasks();
   }
 
   servicesWithTasks(): Iterable<ServiceId> {

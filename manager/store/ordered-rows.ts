@@ -1,5 +1,5 @@
 /** Rows in one chunk before it is split: an insertion moves at most so many pointers. */
-const chunkRows = 512;
+const chunkRows = 128;
 
 /** Negative when the row stands before what is looked for, positive when after, 0 when it is that. */
 type Probe<Row> = (row: Row) => number;

@@ -2,7 +2,6 @@ import { asId } from '../../common/pure/ids.ts';
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
-import type { TaskState } from '../../proto/gen/objects.ts';
 import type { RowLookup } from './change-row.ts';
 import { changedBuckets } from './changed-buckets.ts';
 import type { AnyRow } from './changes.ts';
@@ -26,6 +25,7 @@ import type {
   TaskRow,
 } from './rows.ts';
 import type { Store } from './store.ts';
+import { isRetired } from './task-state.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 import type { Watcher } from './watch.ts';
 
@@ -205,11 +205,10 @@ export class PendingView implements StoreView, RowLookup {
     return [...this.#mergedTasks(this.#base.tasksOfNode(id), pending)];
   }
 
-  tasksByDesiredState(state: TaskState): Iterable<TaskRow> {
+  retiredTasks(): Iterable<TaskRow> {
     this.#follow();
     const pending = this.#rows.present<TaskRow>(Table.tasks);
-    const inState = pending.filter((task) => task.desiredState === state);
-    return this.#mergedTasks(this.#base.tasksByDesiredState(state), inState);
+    return this.#mergedTasks(this.#base.retiredTasks(), pending.filter(isRetired));
   }
 
   *servicesWithTasks(): Iterable<ServiceId> {

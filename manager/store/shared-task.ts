@@ -9,7 +9,7 @@ import type { ServiceSpec, TaskSpec } from '../../proto/gen/specs.ts';
  * tells at once that tasks of the older revision are up to date.
  */
 export function shareTask(spec: ServiceSpec, others: readonly ServiceSpec[]): ServiceSpec {
-  if (spec.task === undefined) return spec;
+  if (spec.task === undefined || others.length === 0) return spec;
   const bytes = encodeTaskSpec(spec.task);
   const same = others.find(({ task }) => task !== undefined && isEncodedAs(task, bytes));
   return same === undefined ? spec : { ...spec, task: same.task };

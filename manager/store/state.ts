@@ -1,6 +1,5 @@
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import { Table as TableName } from '../../proto/gen/objects.ts';
-import type { TaskState } from '../../proto/gen/objects.ts';
 import { parseBucket } from './buckets.ts';
 import type { BucketName } from './buckets.ts';
 import { changedBuckets } from './changed-buckets.ts';
@@ -147,8 +146,8 @@ export class State implements StoreView {
     return this.#taskIndex.ofNode(id);
   }
 
-  tasksByDesiredState(state: TaskState): Iterable<TaskRow> {
-    return this.#taskIndex.withDesiredState(state);
+  retiredTasks(): Iterable<TaskRow> {
+    return this.#taskIndex.retired();
   }
 
   servicesWithTasks(): Iterable<ServiceId> {

@@ -1,9 +1,9 @@
 import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
-import type { TaskState } from '../../proto/gen/objects.ts';
 import { OrderedRows } from './ordered-rows.ts';
 import { compareIds, compareText } from './order.ts';
 import type { TaskRow } from './rows.ts';
 import { TaskCut } from './task-cut.ts';
+import { isRetired } from './task-state.ts';
 
 interface ServiceTasks {
   readonly byId: OrderedRows<TaskRow>;
@@ -11,16 +11,16 @@ interface ServiceTasks {
 }
 
 /**
- * Tasks by service, slot, node and desired state, each in ascending order of id.
+ * Tasks by service, slot and node, and those that are retired, each in ascending order of id.
  *
- * Services hold rows, because their lists are read most; nodes and states hold ids, so that a status, the most frequent change, leaves
+ * Services hold rows, because their lists are read most; the others hold ids, so that a status, the most frequent change, leaves
  * them alone.
  */
 export class TaskIndex {
   readonly #find: (id: TaskId) => TaskRow | undefined;
   readonly #services = new Map<ServiceId, ServiceTasks>();
   readonly #nodes = new Map<NodeId, OrderedRows<TaskId>>();
-  readonly #desired = new Map<TaskState, OrderedRows<TaskId>>();
+  readonly #retired = new OrderedRows<TaskId>(compareText);
   readonly #cuts = new Set<TaskCut>();
   readonly #serviceIds = new OrderedRows<ServiceId>(compareText);
 
@@ -49,8 +49,8 @@ export class TaskIndex {
     return [...this.#rowsOf(this.#nodes.get(id))];
   }
 
-  withDesiredState(state: TaskState): Iterable<TaskRow> {
-    return this.#rowsOf(this.#desired.get(state));
+  retired(): Iterable<TaskRow> {
+    return this.#rowsOf(this.#retired);
   }
 
   /** Ids of services that have tasks, ascending. */
@@ -104,9 +104,7 @@ export class TaskIndex {
       }
     }
     if (before.nodeId !== after?.nodeId) removeFrom(this.#nodes, before.nodeId, before.id);
-    if (before.desiredState !== after?.desiredState) {
-      removeFrom(this.#desired, before.desiredState, before.id);
-    }
+    if (isRetired(before) && !isRetired(after)) this.#retired.remove(before.id);
   }
 
   #put(before: TaskRow | undefined, task: TaskRow): void {
@@ -116,9 +114,7 @@ export class TaskIndex {
     if (task.nodeId !== '' && task.nodeId !== before?.nodeId) {
       bucketFor(this.#nodes, task.nodeId).put(task.id);
     }
-    if (task.desiredState !== before?.desiredState) {
-      bucketFor(this.#desired, task.desiredState).put(task.id);
-    }
+    if (isRetired(task) && !isRetired(before)) this.#retired.put(task.id);
   }
 
   #tasksFor(id: ServiceId): ServiceTasks {

@@ -55,3 +55,8 @@ function whyUnplaced(task: TaskRow, view: StoreView): string {
   const { version } = task.revision;
   return unplaced?.find(({ specVersion }) => specVersion === version)?.explanation ?? '';
 }
+
+/** True for a task that is to be shut down or removed. */
+export function isRetired(task: TaskRow | undefined): boolean {
+  return task?.desiredState === TaskState.shutdown || task?.desiredState === TaskState.remove;
+}

@@ -1,5 +1,4 @@
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
-import type { TaskState } from '../../proto/gen/objects.ts';
 import type { FacetKey } from './ops.ts';
 import type {
   AuthorityRow,
@@ -47,7 +46,8 @@ export interface StoreView {
   /** All tasks of one slot, history included. */
   tasksOfSlot(id: ServiceId, slot: number): readonly TaskRow[];
   tasksOfNode(id: NodeId): readonly TaskRow[];
-  tasksByDesiredState(state: TaskState): Iterable<TaskRow>;
+  /** Those that are to be shut down or removed. */
+  retiredTasks(): Iterable<TaskRow>;
   /** Ids of services that some task names, each once; the service itself may be gone. */
   servicesWithTasks(): Iterable<ServiceId>;
   specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined;

@@ -147,7 +147,7 @@ function duplicating(decider: Decider): Decider {
     decide: (view, key, now, budget) => {
       const decision = decider.decide(view, key, now, budget);
       decisions += 1;
-      const [task] = [...view.tasksByDesiredState(TaskState.running)] as TaskRow[];
+      const task = [...view.tasks()].find(({ desiredState }) => desiredState === TaskState.running);
       if (decisions % 10 !== 0 || task === undefined) return decision;
       const twin = newTask({
         id: '',

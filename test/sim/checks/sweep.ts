@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
-import { isOver } from '../../../manager/store/task-state.ts';
+import { isOver, isRetired } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import type { Complain } from './task-rules.ts';
 
@@ -26,11 +26,7 @@ export function sweepStore(view: StoreView, complain: Complain): void {
     const wanted = tasks.filter((task) => task.nodeId === node.id);
     expect(`tasks of node ${node.id}`, view.tasksOfNode(node.id), wanted);
   }
-  for (const wanted of groups(tasks, (task) => String(task.desiredState)).values()) {
-    const [task] = wanted;
-    if (task === undefined) continue;
-    expect('tasks by desired state', view.tasksByDesiredState(task.desiredState), wanted);
-  }
+  expect('retired tasks', view.retiredTasks(), tasks.filter(isRetired));
   for (const task of tasks) {
     if (view.task(task.id) !== task) complain('S5', `task ${task.id} is not the row of its id`);
   }

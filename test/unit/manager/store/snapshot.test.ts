@@ -73,7 +73,7 @@ describe('a snapshot', () => {
   it('keeps fields that this version does not know, and answers to retries', () => {
     const fixture = someStore();
     const other = install(allBytes(cutSnapshot(fixture.store)));
-    const [task] = other.view.tasksByDesiredState(TaskState.new);
+    const task = [...other.view.tasks()].find((row) => row.desiredState === TaskState.new);
     expect(task?.unknown?.row).toEqual(unknown);
     expect(other.view.services()[0]?.unknown).toEqual(unknown);
     for (const line of fixture.store.timeline()) {

@@ -75,7 +75,7 @@ function dump(view: StoreView): unknown {
     rows: [view.nodes(), view.services(), view.networks(), [...view.tasks()]],
     services,
     nodes: nodeIds.map((id) => view.tasksOfNode(id)),
-    states: Object.values(TaskState).map((state) => [...view.tasksByDesiredState(state)]),
+    retired: [...view.retiredTasks()],
     eachService: [...view.eachService()],
     withPorts: view.servicesWithPorts(),
     withTasks: [...view.servicesWithTasks()],
@@ -124,10 +124,10 @@ describe('any sequence of sets', () => {
         for (const id of nodeIds) {
           expect(ids(view.tasksOfNode(id))).toEqual(sortedIds(tasks, (t) => t.nodeId === id));
         }
-        for (const state of Object.values(TaskState)) {
-          const inState = sortedIds(tasks, (t) => t.desiredState === state);
-          expect(ids(view.tasksByDesiredState(state))).toEqual(inState);
-        }
+        const retired = new Set<TaskState>([TaskState.shutdown, TaskState.remove]);
+        expect(ids(view.retiredTasks())).toEqual(
+          sortedIds(tasks, (t) => retired.has(t.desiredState)),
+        );
         const publish = view
           .services()
           .filter(({ current: { spec }, endpoint }) =>
