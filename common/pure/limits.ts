@@ -51,7 +51,7 @@ export const limits = {
   /** Bytes of entries and snapshot that main takes in before others get their turn. */
   applyTurnBytes: 131_072,
   /** How long it may take over it, in milliseconds; an entry that has begun is applied whole. */
-  applyTurnMs: 5,
+  applyTurnMs: 2,
   /** Entries handed from consensus to the main thread and not yet applied. */
   consensusCreditEntries: 1024,
   /** Bytes of such entries. */
@@ -357,7 +357,7 @@ export const limits = {
   /** Sets of the control loop that wait for their outcome; beyond it nothing is decided. */
   loopSetsInFlight: 256,
   /** How long one slice of decisions may take before others get a turn, in milliseconds. */
-  loopSliceMs: 5,
+  loopSliceMs: 2,
   /** Fewest and most rows that the budget of one decision grants. */
   loopBudgetRowsMin: 256,
   loopBudgetRowsMax: 65_536,

@@ -14,12 +14,6 @@ const entry = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js
 const endMs = 2000;
 
 /**
- * Of its heap. What lives there for long is small, and V8 looks through all of it whenever another young generation might not fit beside it:
- * with its usual one that is every second or two, for up to a tenth of a second where many threads want the processor.
- */
-const resourceLimits = { maxYoungGenerationSizeMb: 6 };
-
-/**
  * Consensus in its own thread. `stopped` or `failed` is the last message; a thread that ends in any other way is `failed`.
  */
 export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
@@ -34,7 +28,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   /** Starts the thread. `config.dataKey` is copied. */
   constructor(config: ThreadConfig) {
     this.#will = config.transport && new LastWill(config.transport);
-    this.#worker = new Worker(entry, { workerData: config, name: 'consensus', resourceLimits });
+    this.#worker = new Worker(entry, { workerData: config, name: 'consensus' });
     const asPreferred = lendPriority();
     this.#batch = new Batch('copies', (messages, transfer) => {
       asPreferred(() => {
