@@ -19,11 +19,12 @@ const alphabet = '0123456789abcdefghijklmnopqrstuvwxyz';
 
 /** Gives a fresh id made of draws from `random`. */
 export function newId<Kind extends string>(random: { below(limit: number): number }): Id<Kind> {
-  let text = '';
+  // Text that is added to letter by letter is a chain of pieces, until somebody reads it.
+  const letters: number[] = [];
   for (let index = 0; index < idLength; index += 1) {
-    text += alphabet.charAt(random.below(alphabet.length));
+    letters.push(alphabet.charCodeAt(random.below(alphabet.length)));
   }
-  return text as Id<Kind>;
+  return String.fromCharCode(...letters) as Id<Kind>;
 }
 
 /** Reads `text` as an id of kind `Kind`, without a check: for values that came from the store or a decoder. */

@@ -1,10 +1,6 @@
 import type { Clock } from '../ports/clock.ts';
 import { ShoalError } from '../pure/errors.ts';
-
-interface Running {
-  readonly endMs: number;
-  readonly controller: AbortController;
-}
+import { TransientMap } from '../pure/transient-map.ts';
 
 /** Longest time between two looks, milliseconds: so late may an end come, and so long is a timer left after the last piece of work. */
 const lookMsMax = 1000;
@@ -17,7 +13,8 @@ const never = new AbortController().signal;
  */
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #running = new Set<Running>();
+  /** When each is late. */
+  readonly #running = new TransientMap<AbortController, number>();
   #isWatching = false;
 
   constructor(clock: Clock) {
@@ -32,17 +29,16 @@ export class Deadlines {
   ): Promise<T> {
     signal.throwIfAborted();
     const controller = new AbortController();
-    const running = { endMs: this.#clock.nowMs() + durationMs, controller };
     const onAbort = (): void => {
       controller.abort(signal.reason);
     };
     signal.addEventListener('abort', onAbort, { once: true });
-    this.#running.add(running);
+    this.#running.set(controller, this.#clock.nowMs() + durationMs);
     if (!this.#isWatching) void this.#watch();
     try {
       return await work(controller.signal);
     } finally {
-      this.#running.delete(running);
+      this.#running.delete(controller);
       signal.removeEventListener('abort', onAbort);
     }
   }
@@ -61,7 +57,7 @@ export class Deadlines {
   #endLate(): number {
     const nowMs = this.#clock.nowMs();
     let leftMs = lookMsMax;
-    for (const { endMs, controller } of this.#running) {
+    for (const [controller, endMs] of this.#running.entries()) {
       if (endMs > nowMs) leftMs = Math.min(leftMs, endMs - nowMs);
       else controller.abort(new ShoalError('timeout', 'deadline passed'));
     }

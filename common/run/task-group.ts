@@ -1,3 +1,5 @@
+import { TransientMap } from '../pure/transient-map.ts';
+
 /**
  * Structured concurrency: nothing runs outside a group, and a group dies with its block.
  *
@@ -5,7 +7,7 @@
  */
 export class TaskGroup implements AsyncDisposable {
   readonly #controller = new AbortController();
-  readonly #running = new Map<Promise<void>, string>();
+  readonly #running = new TransientMap<Promise<void>, string>();
   readonly #parent: AbortSignal | undefined;
   readonly #onParentAbort: () => void;
   #failure: { readonly error: unknown } | undefined;
@@ -28,7 +30,7 @@ export class TaskGroup implements AsyncDisposable {
 
   /** Names of the jobs that still run, for stall reports. */
   get running(): readonly string[] {
-    return [...this.#running.values()];
+    return this.#running.values();
   }
 
   /** Runs `job` in this group. Its failure, unless the group is ending, fails the group. */

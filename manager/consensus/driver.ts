@@ -70,6 +70,8 @@ export class ConsensusDriver {
   #snapshots: SnapshotTaker | undefined;
   /** Who leads as main knows. It hears of it once it was given all that was in the log. */
   #told: Leadership = { term: 0, leader: undefined, self: false };
+  /** Of snapshots: sent to main, and not taken in yet. */
+  #chunksOut = 0;
   #isReplayed = false;
   #isTicking = false;
   #isReceiving = false;
@@ -147,6 +149,10 @@ export class ConsensusDriver {
         return;
       case 'credit':
         this.#delivery.addCredit(message.entries, message.bytes);
+        return;
+      case 'chunkTaken':
+        this.#chunksOut -= 1;
+        this.#wakeUp();
         return;
       case 'snapshotChunk':
       case 'stop':
@@ -332,12 +338,15 @@ export class ConsensusDriver {
     });
   }
 
-  /** Gives main the state that the log begins with. */
+  /** Gives main the state that the log begins with, all at once: the others may need this member's vote before main is through it. */
   async #replaySnapshot(storage: Storage, mark: SnapshotMark | undefined): Promise<void> {
     if (mark === undefined) return;
-    for await (const chunk of storage.snapshots.read(mark)) {
-      this.#send({ kind: 'snapshotChunk', index: mark.index, term: mark.term, ...chunk });
-    }
+    for await (const chunk of storage.snapshots.read(mark)) this.#sendChunk(mark, chunk);
+  }
+
+  #sendChunk({ index, term }: SnapshotMark, chunk: Pick<SnapshotChunk, 'data' | 'last'>): void {
+    this.#chunksOut += 1;
+    this.#send({ kind: 'snapshotChunk', index, term, ...chunk });
   }
 
   /** What is left of a snapshot of this member's own is of no use any more. */
@@ -346,8 +355,16 @@ export class ConsensusDriver {
     await storage.removeOlder();
     // Another one overtook it: main gets that.
     if (storage.log.mark?.index !== mark.index) return;
-    await this.#replaySnapshot(storage, mark);
+    for await (const chunk of storage.snapshots.read(mark)) {
+      while (this.#chunksOut > 0 && !this.#isToEnd) await this.#nextMessage();
+      if (this.#isToEnd) return;
+      this.#sendChunk(mark, chunk);
+    }
     this.#delivery.release(mark.index);
+  }
+
+  get #isToEnd(): boolean {
+    return this.#isOver || this.#inbox.some(({ kind }) => kind === 'stop' || kind === 'outdated');
   }
 
   /** Under its raft id this member never votes again, whoever leads when it starts the next time. @throws `corrupt` */

@@ -100,6 +100,8 @@ export type ToConsensus =
   | { readonly kind: 'applied'; readonly index: number }
   /** Main can take so many more entries and bytes. */
   | { readonly kind: 'credit'; readonly entries: number; readonly bytes: number }
+  /** Main has taken in one `snapshotChunk`. Of another member's snapshot the next one comes only then. */
+  | { readonly kind: 'chunkTaken' }
   /** A piece of the snapshot that `snapshotWanted` asked for; `last` ends it. */
   | {
       readonly kind: 'snapshotChunk';

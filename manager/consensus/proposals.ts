@@ -1,3 +1,4 @@
+import { TransientMap } from '../../common/pure/transient-map.ts';
 import type { Entry, EntryId, EntryType } from '../raft/entry.ts';
 
 /** What is asked for under `requestId`, as an entry of `type` with so many bytes. */
@@ -20,9 +21,9 @@ export interface SettledProposal {
 
 /** What this member proposed as leader and does not know the outcome of. */
 export class Proposals {
-  readonly #byIndex = new Map<number, PlacedProposal>();
+  readonly #byIndex = new TransientMap<number, PlacedProposal>();
   /** By request: those that have no place yet. */
-  readonly #asked = new Map<number, Proposal>();
+  readonly #asked = new TransientMap<number, Proposal>();
   #bytes = 0;
 
   get bytes(): number {
@@ -66,7 +67,7 @@ export class Proposals {
 
   /** Gives up all; they may be committed or not. */
   abandon(): readonly number[] {
-    const placed = [...this.#byIndex.values()].map(({ requestId }) => requestId);
+    const placed = this.#byIndex.values().map(({ requestId }) => requestId);
     const requestIds = [...placed, ...this.#asked.keys()];
     this.#byIndex.clear();
     this.#asked.clear();

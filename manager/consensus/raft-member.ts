@@ -387,7 +387,8 @@ export class RaftMember {
     if (this.#isClosed) return;
     this.#proposeAll();
     for (const id of this.#unreachable) this.#node.reportUnreachable(id);
-    this.#unreachable.clear();
+    // To clear an empty one makes a new table all the same.
+    if (this.#unreachable.size > 0) this.#unreachable.clear();
     while (this.#node.hasReady) this.#handle(this.#node.ready());
   }
 

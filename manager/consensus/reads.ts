@@ -1,4 +1,5 @@
 import type { Entropy } from '../../common/ports/entropy.ts';
+import { TransientMap } from '../../common/pure/transient-map.ts';
 
 /** Contexts of one run of the process; the next one begins elsewhere. */
 const contextsOfRun = 2 ** 20;
@@ -18,7 +19,7 @@ export interface ReadEvents {
 export class Reads {
   readonly #events: ReadEvents;
   #waiting: number[] = [];
-  readonly #asked = new Map<number, readonly number[]>();
+  readonly #asked = new TransientMap<number, readonly number[]>();
   #nextContext: number;
   #hasLeader = false;
   #isPlanned = false;
@@ -43,7 +44,7 @@ export class Reads {
 
   /** Asks for everything that has no answer, anew. */
   askAgain(): void {
-    const asked = [...this.#asked.values()].flat();
+    const asked = this.#asked.values().flat();
     this.#asked.clear();
     this.#waiting.unshift(...asked);
     this.#plan();
@@ -57,7 +58,7 @@ export class Reads {
 
   /** There will be no answer to any. */
   abandon(): void {
-    const requestIds = [...[...this.#asked.values()].flat(), ...this.#waiting];
+    const requestIds = [...this.#asked.values().flat(), ...this.#waiting];
     this.#asked.clear();
     this.#waiting = [];
     for (const requestId of requestIds) this.#events.answer(requestId, undefined);

@@ -11,6 +11,8 @@ export interface ForwardingParts {
   readonly outbox: Outbox;
   readonly clock: Clock;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
+  /** Aborts when what was spawned is to end. */
+  readonly signal: AbortSignal;
   /** A number that neither an entry nor a batch has. */
   readonly nextId: () => number;
   /** What became of a set, as far as the store of this member knows. */
@@ -60,9 +62,12 @@ export class Forwarding {
   readonly #gathering: Gathering;
   /** Of the leader that all under way go to. */
   #era = new AbortController();
+  /** Aborts with the era, or with all. Not one a batch: Node.js forgets such signals only after a full collection, thousands at one go. */
+  #signal: AbortSignal;
 
   constructor(parts: ForwardingParts) {
     this.#parts = parts;
+    this.#signal = AbortSignal.any([parts.signal, this.#era.signal]);
     const { clock, spawn, settled } = parts;
     this.#gathering = new Gathering({ clock, spawn, factor: gatherFactor, over: settled });
   }
@@ -74,10 +79,9 @@ export class Forwarding {
       this.#gathering.end();
       const id = nextId();
       const sets = outbox.nextBatch(id, limits.rpcMessageBytes);
-      const { signal: era } = this.#era;
       this.#underWay += 1;
-      spawn('forward', async (signal) => {
-        await this.#send({ id, leader, sets }, AbortSignal.any([signal, era]));
+      spawn('forward', async () => {
+        await this.#send({ id, leader, sets }, this.#signal);
         this.#underWay -= 1;
         this.#parts.settled();
       });
@@ -100,6 +104,7 @@ export class Forwarding {
   abandon(): void {
     this.#era.abort(new Error('another manager leads'));
     this.#era = new AbortController();
+    this.#signal = AbortSignal.any([this.#parts.signal, this.#era.signal]);
     this.#gathering.end();
   }
 

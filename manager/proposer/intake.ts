@@ -28,13 +28,15 @@ export interface IntakeRound {
 export class Intake {
   readonly #store: Store;
   readonly #compared: StateComparer;
+  readonly #chunkTaken: () => void;
   readonly #work: Work[] = [];
   #next = 0;
   #installer: SnapshotInstaller | undefined;
 
-  constructor(store: Store, compared: StateComparer) {
+  constructor(store: Store, compared: StateComparer, chunkTaken: () => void) {
     this.#store = store;
     this.#compared = compared;
+    this.#chunkTaken = chunkTaken;
   }
 
   get isEmpty(): boolean {
@@ -97,15 +99,16 @@ export class Intake {
     if (installer.step(limits.snapshotSliceRows)) {
       const rest = { ...chunk, data: new Uint8Array() };
       this.#work.splice(this.#next, 0, { kind: 'chunk', chunk: rest });
-    } else if (chunk.last) {
-      const state = installer.finish();
-      if (state.applied.index !== chunk.index || state.applied.term !== chunk.term) {
-        throw new ShoalError('corrupt', 'snapshot is of another entry than its name says');
-      }
-      this.#store.replace(state);
-      this.#installer = undefined;
-      return true;
+      return false;
     }
-    return false;
+    this.#chunkTaken();
+    if (!chunk.last) return false;
+    const state = installer.finish();
+    if (state.applied.index !== chunk.index || state.applied.term !== chunk.term) {
+      throw new ShoalError('corrupt', 'snapshot is of another entry than its name says');
+    }
+    this.#store.replace(state);
+    this.#installer = undefined;
+    return true;
   }
 }

@@ -1,4 +1,5 @@
 import { limits } from '../../common/pure/limits.ts';
+import { TransientMap } from '../../common/pure/transient-map.ts';
 import { Writer } from '../../proto/gen/wire.ts';
 import type { SetOutcome } from './port.ts';
 
@@ -26,9 +27,9 @@ export interface WaitingSet {
 
 /** Sets on their way: queued, or in an entry whose outcome is not known yet. */
 export class Outbox {
-  readonly #sets = new Map<string, WaitingSet>();
+  readonly #sets = new TransientMap<string, WaitingSet>();
   #queue: WaitingSet[] = [];
-  readonly #entries = new Map<number, readonly WaitingSet[]>();
+  readonly #entries = new TransientMap<number, readonly WaitingSet[]>();
   #bytes = 0;
 
   get size(): number {
@@ -107,7 +108,7 @@ export class Outbox {
   takeProposed(): readonly WaitingSet[] {
     const queued = new Set(this.#queue);
     this.#entries.clear();
-    return [...this.#sets.values()].filter((set) => !queued.has(set));
+    return this.#sets.values().filter((set) => !queued.has(set));
   }
 
   /** The entry will not come any more: its sets, unless they have an outcome. */
@@ -157,7 +158,7 @@ export class Outbox {
     for (const set of this.#sets.values()) {
       if (isOld(set)) this.settle(set.id, { kind: 'unknown' });
     }
-    for (const [requestId, sets] of this.#entries) {
+    for (const [requestId, sets] of this.#entries.entries()) {
       if (sets.every((set) => !this.#sets.has(set.id))) this.#entries.delete(requestId);
     }
   }

@@ -129,7 +129,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#log = log;
     this.#metrics = proposerMetrics(metrics);
     this.#storeMetrics = storeMetrics(metrics, store);
-    this.#intake = new Intake(store, compared);
+    this.#intake = new Intake(store, compared, () => {
+      consensus.post({ kind: 'chunkTaken' });
+    });
     this.#barriers = new Barriers(() => this.#askBarrier());
     this.#receipts = new Receipts(consensus);
     const spawn = (name: string, job: (signal: AbortSignal) => Promise<void>): void => {
@@ -145,6 +147,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
         outbox: this.#outbox,
         clock,
         spawn,
+        signal: this.#group.signal,
         nextId: () => this.#nextRequestId(),
         outcomeOf: (setId) => store.outcomeOf(setId),
         revision: () => store.view.revision,

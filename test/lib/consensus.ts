@@ -81,6 +81,8 @@ export class ConsensusProbe {
   appliesAll = false;
   /** Whether main answers when it is told how far the others are. */
   answers = true;
+  /** Whether main says that it has taken in a piece of a snapshot. */
+  takesChunks = true;
   #applied = { index: 0, term: 0 };
   #chunks: Uint8Array[] = [];
   /** Text of each entry by index, as applied or as a snapshot told; kept only when it applies all. */
@@ -143,6 +145,7 @@ export class ConsensusProbe {
 
   #takeChunk({ index, term, data, last }: Extract<FromConsensus, { kind: 'snapshotChunk' }>): void {
     this.#chunks.push(data);
+    if (this.takesChunks) this.post({ kind: 'chunkTaken' });
     if (!last) return;
     const text = new TextDecoder().decode(Buffer.concat(this.#chunks));
     this.#chunks = [];

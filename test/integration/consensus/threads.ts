@@ -101,6 +101,7 @@ export class ThreadMember implements AsyncDisposable {
   #applied = { index: 0, term: 0 };
 
   #takeChunk(data: Uint8Array, index: number, last: boolean): void {
+    this.port.post({ kind: 'chunkTaken' });
     this.#snapshot.push(new TextDecoder().decode(data));
     if (!last) return;
     this.texts.splice(0, this.texts.length, ...this.#snapshot.join('').split('\n').filter(Boolean));

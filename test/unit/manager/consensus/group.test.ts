@@ -8,6 +8,24 @@ import { message as raftMessage } from '../../../../manager/raft/message.ts';
 import { emptyConfState } from '../../../../manager/raft/snapshot.ts';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';
 
+/** A group of which one member has just come back, and needs a snapshot. */
+async function withOneFarBehind(): Promise<{
+  group: ConsensusGroup;
+  leader: number;
+  away: number;
+}> {
+  const group = new ConsensusGroup({ changes: { snapshotEntries: 10, trailingEntries: 2 } });
+  const leader = await group.untilLeader();
+  const away = group.ids.find((id) => id !== leader) ?? 0;
+  group.isolate(away);
+  for (let count = 0; count < 50; count += 1) {
+    group.probe(leader).propose(`${count}`);
+    await group.clock.advance(30);
+  }
+  group.heal();
+  return { group, leader, away };
+}
+
 describe('several drivers', () => {
   it('elect one leader, and hand over the same entries everywhere', async () => {
     const group = new ConsensusGroup();
@@ -155,16 +173,30 @@ describe('several drivers', () => {
     }
   });
 
+  it('main is given the next piece of a snapshot when it has taken in the last one', async () => {
+    const { group, leader, away } = await withOneFarBehind();
+    const probe = group.probe(away);
+    probe.takesChunks = false;
+    await group.clock.advance(3000);
+    expect(probe.all('snapshotChunk')).toHaveLength(1);
+    probe.post({ kind: 'chunkTaken' });
+    await group.clock.advance(100);
+    expect(probe.state).toEqual(group.probe(leader).state);
+  });
+
+  it('a member stops though its main takes in no more of a snapshot', async () => {
+    const { group, away } = await withOneFarBehind();
+    const probe = group.probe(away);
+    probe.takesChunks = false;
+    await group.clock.advance(3000);
+    probe.post({ kind: 'stop' });
+    await group.clock.advance(100);
+    expect(probe.all('stopped')).toHaveLength(1);
+    expect(probe.all('snapshotChunk')).toHaveLength(1);
+  });
+
   it('a member that was away too long gets a snapshot, and goes on from there, also after a power cut', async () => {
-    const group = new ConsensusGroup({ changes: { snapshotEntries: 10, trailingEntries: 2 } });
-    const leader = await group.untilLeader();
-    const away = group.ids.find((id) => id !== leader) ?? 0;
-    group.isolate(away);
-    for (let count = 0; count < 50; count += 1) {
-      group.probe(leader).propose(`${count}`);
-      await group.clock.advance(30);
-    }
-    group.heal();
+    const { group, leader, away } = await withOneFarBehind();
     await group.clock.advance(3000);
     expect(group.probe(away).all('snapshotChunk').length).toBeGreaterThan(0);
     expect(group.probe(away).state).toEqual(group.probe(leader).state);

@@ -436,6 +436,7 @@ test('what was decided and given up is not kept while nothing is applied here', 
   let id = 0;
   let looked = 0;
   const forwarding = new Forwarding({
+    signal: new AbortController().signal,
     leader: {
       submit: (_, { sets }) => {
         const result = SubmitResult.submitDecided;

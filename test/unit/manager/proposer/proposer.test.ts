@@ -491,6 +491,7 @@ describe('taking in what is committed', () => {
     rig.consensus.say({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
     await rig.clock.advance(1);
     expect(rig.store.applied).toEqual(cut.applied);
+    expect(rig.consensus.of('chunkTaken')).toHaveLength(1);
   });
 
   it('a snapshot that is wanted is cut at once and streamed a slice a turn', async () => {
