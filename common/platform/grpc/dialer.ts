@@ -1,4 +1,4 @@
-import { createSecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import type { DialedChannel, RpcDialer } from '../../ports/rpc.ts';
 import type { ClusterId } from '../../pure/ids.ts';
@@ -21,6 +21,8 @@ const anyManagerServername = 'swarm-manager';
 export class GrpcDialer implements RpcDialer {
   readonly #clusterId: ClusterId;
   #credentials: NodeCredentials;
+  /** Of these credentials: to make one takes milliseconds. */
+  #context: SecureContext | undefined;
 
   constructor(credentials: NodeCredentials, clusterId: ClusterId) {
     this.#credentials = credentials;
@@ -30,6 +32,7 @@ export class GrpcDialer implements RpcDialer {
   /** Channels that are opened from now on show another certificate. */
   update(credentials: NodeCredentials): void {
     this.#credentials = credentials;
+    this.#context = undefined;
   }
 
   dial({
@@ -40,8 +43,8 @@ export class GrpcDialer implements RpcDialer {
     readonly address: string;
   }): DialedChannel {
     const isExpected = identityCheck((peer) => isManagerOf(peer, this.#clusterId, nodeId));
-    const context = secureContextOf(this.#credentials);
-    const credentials = ChannelCredentials.createFromSecureContext(context, {
+    this.#context ??= secureContextOf(this.#credentials);
+    const credentials = ChannelCredentials.createFromSecureContext(this.#context, {
       checkServerIdentity: isExpected,
     });
     return new GrpcChannel(address, credentials, nodeId ?? anyManagerServername);
