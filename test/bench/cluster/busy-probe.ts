@@ -2,6 +2,7 @@
  * Loaded into every daemon that the bench starts (`NODE_OPTIONS`), on its main thread and on that of consensus: notes in a file of each thread
  * when its event loop was held up, and how much of that was the product's own work.
  */
+import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { appendFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -9,9 +10,11 @@ import { isMainThread, threadName } from 'node:worker_threads';
 
 /** A loop that was held up, as one line of JSON. */
 export interface Stall {
+  /** `slice`: one callback of the event loop with all ticks and promises that follow from it. `turn`: all slices that a timer had to wait for. */
+  readonly kind: 'turn' | 'slice';
   /** Since the epoch. */
   readonly atMs: number;
-  /** On the clock of the collector's events, in microseconds: when the loop was due, and when it came. */
+  /** On the clock of the collector's events, in microseconds: when it began to be held up, and until when. */
   readonly fromUs: number;
   readonly toUs: number;
   /** Processor time of the thread meanwhile. */
@@ -26,30 +29,65 @@ export const flushSignal = 'SIGUSR2';
 
 const tickMs = 2;
 const notedMs = 5;
+/** What only the event loop calls back, never other code. */
+const sliceBeginners = new Set(['Timeout', 'Immediate', 'MessagePort', 'HTTPServerAsyncResource']);
+
+type Note = (kind: Stall['kind'], tookMs: number, cpuMs: number) => void;
 
 /** Notes stalls of the thread that calls it in `<directory>/<thread id>`, and its id in `<directory>/<name>`. */
 function probe(directory: string, name: string): void {
   const thread = basename(readlinkSync('/proc/thread-self'));
   writeFileSync(join(directory, name), thread);
   const path = join(directory, thread);
+  const note: Note = (kind, tookMs, cpuMs) => {
+    const toUs = Number(process.hrtime.bigint() / 1000n);
+    const atMs = performance.timeOrigin + performance.now();
+    const stall: Stall = { kind, atMs, fromUs: toUs - tookMs * 1000, toUs, cpuMs };
+    appendFileSync(path, `${JSON.stringify(stall)}\n`);
+  };
+  watchTurns(note);
+  if (isMainThread) watchSlices(note);
+}
+
+function watchTurns(note: Note): void {
+  const lap = stopwatch();
   // At first a thread loads what it runs, and nobody needs it yet.
   let isLoading = true;
-  let dueMs = performance.now() + tickMs;
-  let cpu = process.threadCpuUsage();
   setInterval(() => {
-    const nowMs = performance.now();
-    const { user, system } = process.threadCpuUsage(cpu);
-    cpu = process.threadCpuUsage();
-    const lateMs = nowMs - dueMs;
-    dueMs = nowMs + tickMs;
-    if (lateMs < notedMs) return;
-    const toUs = Number(process.hrtime.bigint() / 1000n);
-    const cpuMs = (user + system) / 1000;
-    const atMs = performance.timeOrigin + nowMs;
-    const stall: Stall = { atMs, fromUs: toUs - lateMs * 1000, toUs, cpuMs };
-    if (!isLoading) appendFileSync(path, `${JSON.stringify(stall)}\n`);
+    const { tookMs, cpuMs } = lap();
+    if (!isLoading && tookMs - tickMs >= notedMs) note('turn', tookMs - tickMs, cpuMs);
     isLoading = false;
   }, tickMs).unref();
+}
+
+/** Tells of each long slice of this thread, until the result is called. All between the beginnings of two counts for the first, so that none is taken for shorter than it is. */
+export function watchSlices(note: Note): () => void {
+  const lap = stopwatch();
+  const before = (): void => {
+    if (!sliceBeginners.has(executionAsyncResource().constructor.name)) return;
+    const { tookMs, cpuMs } = lap();
+    if (cpuMs >= notedMs) note('slice', tookMs, cpuMs);
+  };
+  const hook = createHook({ before, trackPromises: false }).enable();
+  return () => {
+    hook.disable();
+  };
+}
+
+/** Gives the time since it was asked last, and how much of it this thread had a processor. */
+function stopwatch(): () => { readonly tookMs: number; readonly cpuMs: number } {
+  let last = { atMs: performance.now(), cpuMs: threadCpuMs() };
+  return () => {
+    const since = last;
+    last = { atMs: performance.now(), cpuMs: threadCpuMs() };
+    return { tookMs: last.atMs - since.atMs, cpuMs: last.cpuMs - since.cpuMs };
+  };
+}
+
+/** Processor time of this thread so far. */
+export function threadCpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
 }
 
 /** Has the collector of every thread tell all that it does, its small steps between the pauses too. */

@@ -20,6 +20,14 @@ interface BusyThread {
   readonly collectorMs: number;
 }
 
+/** The longest times of one daemon. */
+export interface BusyDaemon {
+  readonly name: string;
+  readonly mainSlice: BusyThread;
+  readonly mainTurn: BusyThread;
+  readonly consensus: BusyThread;
+}
+
 /** What may explain a stall. */
 interface Circumstances {
   readonly works: readonly CollectorWork[];
@@ -62,30 +70,40 @@ export class BusyWatch implements AsyncDisposable {
     return watch;
   }
 
-  /** The figures of both threads of some daemons since `sinceMs` of the epoch, in words; 0 for one that was never late by 5 ms. */
-  async describe(hosts: readonly Host[], sinceMs: number): Promise<string> {
+  /** The figures of both threads of some daemons since `sinceMs` of the epoch; 0 for one that was never late by 5 ms. */
+  async measure(hosts: readonly Host[], sinceMs: number): Promise<readonly BusyDaemon[]> {
     // What comes of asking them is not theirs.
     const untilMs = Date.now();
     const cpus = this.#machineProbes.map((_, cpu) => standstillsPath(this.#directory, cpu));
     const standstills = await Promise.all(
       cpus.map(async (path) => await readLines<Standstill>(path)),
     );
-    const lines: string[] = [];
+    const daemons: BusyDaemon[] = [];
     for (const host of hosts) {
       process.kill(host.node.pid, flushSignal);
       await sleep(flushMs);
       const traces = await this.#traces(host.node.pid);
-      const inThread = async (name: 'main' | 'consensus'): Promise<string> => {
+      const inThread = async (
+        name: 'main' | 'consensus',
+        kind: Stall['kind'],
+      ): Promise<BusyThread> => {
         const path = join(this.#directory, `${String(host.node.pid)}-${name}`);
         const thread = await readFile(path, 'utf8');
         const works = traces.flatMap((trace) => trace.get(Number(thread)) ?? []);
         const stalls = await readLines<Stall>(join(this.#directory, thread));
-        const seen = stalls.filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs);
-        return `${name} ${inWords(longest(seen.map((stall) => taken(stall, { works, standstills }))))}`;
+        const seen = stalls.filter(
+          (stall) => stall.kind === kind && stall.atMs >= sinceMs && stall.atMs <= untilMs,
+        );
+        return longest(seen.map((stall) => taken(stall, { works, standstills })));
       };
-      lines.push(`${host.name} ${await inThread('main')}; ${await inThread('consensus')}`);
+      daemons.push({
+        name: host.name,
+        mainSlice: await inThread('main', 'slice'),
+        mainTurn: await inThread('main', 'turn'),
+        consensus: await inThread('consensus', 'turn'),
+      });
     }
-    return lines.join('; ');
+    return daemons;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -141,6 +159,10 @@ function longest(stalls: readonly BusyThread[]): BusyThread {
   const most = (of: keyof BusyThread): number =>
     stalls.reduce((long, stall) => Math.max(long, stall[of]), 0);
   return { lateMs: most('lateMs'), ownMs: most('ownMs'), collectorMs: most('collectorMs') };
+}
+
+export function describeBusy({ name, mainSlice, mainTurn, consensus }: BusyDaemon): string {
+  return `${name}: longest slice of main ${mainSlice.ownMs.toFixed(0)} ms; in a turn ${inWords(mainTurn)}; consensus ${inWords(consensus)}`;
 }
 
 function inWords({ ownMs, collectorMs, lateMs }: BusyThread): string {

@@ -22,6 +22,7 @@ const slack = isFull ? 1 : 10;
 
 let bed: Testbed;
 let shoal: Swarm;
+const mediansMs = new Map<Loss, number>();
 
 beforeAll(async () => {
   bed = await Testbed.start({ hosts: 3 });
@@ -49,6 +50,7 @@ test.for<Loss>(['killed', 'cut off'])(
     const times = await timesOf(shoal, loss, rounds);
     const list = times.map((value) => Math.round(value)).join(' ');
     console.log(`leader ${loss}: median ${median(times).toFixed(0)} ms (${list})`);
+    mediansMs.set(loss, median(times));
     expect(median(times)).toBeLessThan(aimsMs[loss] * slack);
   },
 );
@@ -61,7 +63,10 @@ test.runIf(swarmModeRounds > 0)(
     const swarm = await Swarm.form(swarmMode, bed.hosts);
     for (const loss of ['killed', 'cut off'] as const) {
       const times = await timesOf(swarm, loss, swarmModeRounds);
-      console.log(`swarm mode, leader ${loss}: median ${median(times).toFixed(0)} ms`);
+      const ratio = median(times) / (mediansMs.get(loss) ?? Number.NaN);
+      console.log(
+        `swarm mode, leader ${loss}: median ${median(times).toFixed(0)} ms, ${ratio.toFixed(0)} x as long`,
+      );
     }
   },
 );

@@ -6,16 +6,18 @@
  * `SHOAL_BENCH=full` goes up to a million tasks, or to what `SHOAL_BENCH_TASKS` lists (`10000,100000`). With `SHOAL_BENCH_MANAGERS=1` there is one
  * manager, whom a second one joins: on a machine with two processors each of them has one. Results with machine and commit stand in docs/benchmarks.md.
  */
+import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import { median } from '../cost.ts';
-import { BusyWatch } from './busy.ts';
+import { BusyWatch, describeBusy, type BusyDaemon } from './busy.ts';
 import { metricsOf, tasksIn } from './daemon-metrics.ts';
 import { measureFailover } from './failover.ts';
 import {
   fillTo,
+  firstLedMs,
   mainThreadOf,
   untilHolds,
   untilIdle,
@@ -30,6 +32,7 @@ const writeMs = isFull ? 8000 : 500;
 const turns = isFull ? 5 : 1;
 const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
 const failovers = managers < 3 ? 0 : turns;
+const aimsMs = { slice: 20, late: 50 } as const;
 const limitMs = 3_600_000;
 /** A single short round on a busy machine shows no more than that nothing grows with the number of tasks. */
 const ratioMin = isFull ? 0.5 : 0.2;
@@ -52,6 +55,13 @@ afterAll(async () => {
 
 function show(tasks: number, what: string): void {
   console.log(`${tasks.toLocaleString('en')} tasks: ${what}`);
+}
+
+function judge(tasks: number, daemon: BusyDaemon): void {
+  show(tasks, describeBusy(daemon));
+  if (!isFull) return;
+  expect.soft(daemon.mainSlice.ownMs, `slice of ${daemon.name}`).toBeLessThan(aimsMs.slice);
+  expect.soft(daemon.consensus.lateMs, `consensus of ${daemon.name}`).toBeLessThan(aimsMs.late);
 }
 
 function listed(values: readonly number[]): string {
@@ -78,7 +88,8 @@ test('writes and failover with more and more tasks', { timeout: limitMs }, async
       `filled in ${(filledMs / 1000).toFixed(1)} s; ${rate.toFixed(0)} writes/s (${listed(perSecond)}), ratio ${(rate / (rates[0] ?? rate)).toFixed(2)}; ` +
         `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most, ${main.residentMb.toFixed(0)} MB`,
     );
-    show(tasks, `busy at a time: ${await busy.describe(swarm.managers, sinceMs)}`);
+    for (const daemon of await busy.measure(swarm.managers, sinceMs))
+      show(tasks, describeBusy(daemon));
     const times: number[] = [];
     for (let round = 0; round < failovers; round += 1) {
       times.push(
@@ -121,21 +132,34 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     );
     if (joined.code !== 0) expect(joined.stderr).toContain('continue in the background');
     await untilHolds(host, tasks);
+    // A read is answered only by who has applied all that was written before it.
+    await swarm.agreedLeader([host]);
     return performance.now() - startMs;
   };
+  const caughtUp = new AbortController();
   const [tookMs, { perSecond, p99Ms }] = await Promise.all([
-    catchUp(),
-    writeRate(swarm, 'joining', Math.max(writeMs, tasks / 40)),
+    catchUp().finally(() => {
+      caughtUp.abort();
+    }),
+    writeRate(swarm, 'joining', limitMs, caughtUp.signal),
     begin(),
   ]);
   const main = await mainThreadOf(leader);
   show(
     tasks,
-    `another manager holds all after ${(tookMs / 1000).toFixed(1)} s, beside ${perSecond.toFixed(0)} writes/s, p99 ${p99Ms.toFixed(0)} ms; ` +
+    `another manager has caught up after ${(tookMs / 1000).toFixed(1)} s, beside ${perSecond.toFixed(0)} writes/s, p99 ${p99Ms.toFixed(0)} ms; ` +
       `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most`,
   );
-  show(tasks, `busy at a time: ${await busy.describe(swarm.managers, sinceMs)}`);
-  show(tasks, `the new one, since it is a manager: ${await busy.describe([host], managesMs)}`);
+  const daemons = await Promise.all([
+    busy.measure(swarm.managers, sinceMs),
+    busy.measure([host], await firstLedMs(host)),
+  ]);
+  for (const daemon of daemons.flat()) judge(tasks, daemon);
+  for (const daemon of await busy.measure([host], managesMs))
+    show(tasks, `with the start of its threads, ${describeBusy(daemon)}`);
+  const nodeId = await swarm.must(host, 'info', '--format', '{{.Swarm.NodeID}}');
+  const log = await readFile(leader.node.logPath, 'utf8');
+  expect(log.match(`${nodeId}.*node is down`)?.[0]).toBeUndefined();
   expect(await tasksIn(host)).toBe(await tasksIn(leader));
   const snapshots = (await metricsOf(host)).get('shoal_store_snapshots_total');
   // With fewer tasks the log may still hold everything.

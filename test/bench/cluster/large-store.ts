@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Host } from '../../integration/testbed/host.ts';
@@ -60,6 +61,14 @@ export async function untilManages(host: Host): Promise<void> {
   while (!(await manages().catch(() => false))) await sleep(50);
 }
 
+/** When the manager of `host` first heard of a leader, since the epoch: before that it is sent nothing, and nobody waits for it. */
+export async function firstLedMs(host: Host): Promise<number> {
+  const log = await readFile(host.node.logPath, 'utf8');
+  const time = /"time":"([^"]+)".*leadership changed/.exec(log)?.[1];
+  if (time === undefined) throw new Error(`${host.name} has heard of no leader`);
+  return Date.parse(time);
+}
+
 /** Waits until the store of `host` holds so many tasks. */
 export async function untilHolds(host: Host, tasks: number): Promise<void> {
   const deadlineMs = performance.now() + fillLimitMs;
@@ -72,16 +81,18 @@ export async function untilHolds(host: Host, tasks: number): Promise<void> {
   }
 }
 
-/** Services created in `durationMs` over many connections spread over the managers. */
+/** Services created in `durationMs`, or until `signal` aborts, over many connections spread over the managers. */
 export async function writeRate(
   swarm: Swarm,
   round: string,
   durationMs: number,
+  signal?: AbortSignal,
 ): Promise<LoadResult> {
   const result = await measureWrites({
     targets: swarm.managers.map((host) => ({ socketPath: host.node.socketPath })),
     connections,
     durationMs,
+    signal,
     next: (number) => ({
       path: '/v1.41/services/create',
       body: JSON.stringify({

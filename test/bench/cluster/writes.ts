@@ -9,6 +9,8 @@ export interface Load {
   readonly targets: readonly Target[];
   readonly connections: number;
   readonly durationMs: number;
+  /** Ends it before that time. */
+  readonly signal?: AbortSignal | undefined;
   /** The next write: path and body. */
   readonly next: (number: number) => { readonly path: string; readonly body: string };
 }
@@ -26,6 +28,7 @@ export async function measureWrites({
   targets,
   connections,
   durationMs,
+  signal,
   next,
 }: Load): Promise<LoadResult> {
   const times: number[] = [];
@@ -37,7 +40,7 @@ export async function measureWrites({
     const target = targets[at % targets.length];
     if (target === undefined) return;
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-    while (performance.now() < endMs) {
+    while (performance.now() < endMs && signal?.aborted !== true) {
       number += 1;
       const { path, body } = next(number);
       const beganMs = performance.now();
