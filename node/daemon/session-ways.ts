@@ -27,7 +27,7 @@ const formerPlacesMax = 16;
 const caughtUpMs = 500;
 
 /**
- * The ways on which the worker of this node reaches a manager: its own node's while that serves, else whichever of the address book answers first.
+ * The ways on which the worker of this node reaches a manager: its own node's while that serves and is not behind, else whichever of the address book answers first.
  * One at a time: the one before is closed.
  */
 export class SessionWays implements AsyncDisposable {
@@ -56,9 +56,9 @@ export class SessionWays implements AsyncDisposable {
       this.reset();
       signal.throwIfAborted();
       if (this.#isClosed) throw new ShoalError('unavailable', 'this node leaves its managers');
-      const own = this.#parts.ownManager();
-      if (own !== undefined) return own.channel();
+      const own = this.#parts.ownManager()?.channel();
       const addresses = this.#addresses();
+      if (own !== undefined) return await this.#unlessBehind(own, addresses, signal);
       if (addresses.length === 0) await this.#changed.wait(signal);
       else await this.#askAll(addresses, signal);
       if (this.#dialed !== undefined) return this.#dialed;
@@ -97,6 +97,22 @@ export class SessionWays implements AsyncDisposable {
     this.#changed.notify();
     this.reset();
     await this.#closing;
+  }
+
+  /** This node's own manager, unless that is behind and another one is ready. */
+  async #unlessBehind(
+    own: RpcChannel,
+    addresses: readonly string[],
+    signal: AbortSignal,
+  ): Promise<RpcChannel> {
+    if (addresses.length === 0 || (await hasCaughtUp(own, signal)) || this.#isClosed) return own;
+    signal.throwIfAborted();
+    try {
+      await this.#askAll(addresses, signal);
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+    }
+    return this.#dialed ?? own;
   }
 
   /** By chance, so that nodes spread over them; the one that had the last session after the others, and then those of before. */

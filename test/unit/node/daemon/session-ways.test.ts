@@ -191,6 +191,15 @@ describe('the worker of a manager', () => {
     expect(await connecting).toBe(own);
   });
 
+  test('turns to another one while its own manager is behind, unless none takes it', async () => {
+    await using to = ways('m1', 'm2');
+    isServing = true;
+    answers.set('own', 'refuses');
+    expect(await to.connect(never)).not.toBe(own);
+    answers.set('m2:2377', 'refuses');
+    expect(await to.connect(never)).toBe(own);
+  });
+
   test('keeps its session while its own manager is behind, and would open none', async () => {
     await using to = ways('m1', 'm2');
     await to.connect(never);
