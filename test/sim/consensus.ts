@@ -14,6 +14,7 @@ import type { ConfState } from '../../manager/raft/snapshot.ts';
 import { emptyConfState } from '../../manager/raft/snapshot.ts';
 import type { Message } from '../../manager/raft/message.ts';
 import { clusterId, testCipher } from '../lib/consensus.ts';
+import type { RaftWatch } from './checks/raft-watch.ts';
 import type { Incarnation } from './incarnation.ts';
 
 export interface SimConsensusParts {
@@ -28,6 +29,7 @@ export interface SimConsensusParts {
   readonly world: Clock;
   readonly entropy: Entropy;
   readonly peers: Peers;
+  readonly watch: RaftWatch;
   readonly main: Incarnation;
   readonly thread: Incarnation;
   /** How long a message between the two halves takes, milliseconds. */
@@ -59,7 +61,7 @@ export class SimConsensus implements ConsensusPort {
     this.#led = parts.led;
     this.#local = new LocalConsensusPort(
       options,
-      { disk, entropy, cipher: testCipher(), clock, peers },
+      { disk, entropy, cipher: testCipher(), clock, peers: watchedPeers(peers, parts.watch) },
       (action, to) => {
         const receiver = to === 'main' ? main : thread;
         void world.sleep(parts.handOverMs, never).then(async () => {
@@ -68,7 +70,7 @@ export class SimConsensus implements ConsensusPort {
         });
       },
     );
-    this.#port = parts.planted(this.#local);
+    this.#port = parts.planted(watchedPort(this.#local, parts.watch));
     this.done = this.#local.done;
   }
 
@@ -106,4 +108,31 @@ export class SimConsensus implements ConsensusPort {
   removed(incarnation: number): void {
     this.#local.removed(incarnation);
   }
+}
+
+function watchedPeers(peers: Peers, watch: RaftWatch): Peers {
+  return {
+    ...peers,
+    send: (message) => {
+      watch.sent(message);
+      peers.send(message);
+    },
+  };
+}
+
+function watchedPort(port: ConsensusPort, watch: RaftWatch): ConsensusPort {
+  const followCredit = watch.credit();
+  return {
+    post: (message) => {
+      followCredit(message);
+      port.post(message);
+    },
+    receive: (handler) => {
+      port.receive((message) => {
+        followCredit(message);
+        watch.told(message);
+        handler(message);
+      });
+    },
+  };
 }

@@ -37,6 +37,7 @@ import { SimManagerRole } from './manager-role.ts';
 import { SimNodeControl } from './node-control.ts';
 import { noteSessions } from './note-sessions.ts';
 import type { SimOptions } from './options.ts';
+import type { RaftWatch } from './checks/raft-watch.ts';
 import type { PeerNetwork } from './peer-network.ts';
 import { noPlantedParts, type PlantedParts } from './planted-parts.ts';
 import { ProcessEngine, type EngineHooks } from './process-engine.ts';
@@ -62,6 +63,8 @@ export interface DaemonParts {
   readonly engine: EngineApi;
   readonly network: MemoryNetwork;
   readonly peers: PeerNetwork;
+  /** Of that incarnation of the cluster. */
+  readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly hooks: EngineHooks;
   readonly dialer: (daemon: Daemon) => RpcDialer;
   /** Sees each manager before it applies anything. */
@@ -332,6 +335,7 @@ export class Daemon {
       log: this.#log,
       dialer: this.#parts.dialer(this),
       peers,
+      raftWatch: this.#parts.raftWatch,
       founding,
       planted: this.#planted,
       belongs: async (incarnation) => {

@@ -12,6 +12,7 @@ import { Manager, type ManagerParts } from '../../manager/manager.ts';
 import type { Identity } from '../../node/identity/identity.ts';
 import { fixedEntropy } from '../lib/consensus.ts';
 import { noSigner } from '../lib/no-signer.ts';
+import type { RaftWatch } from './checks/raft-watch.ts';
 import { SimConsensus } from './consensus.ts';
 import { ProcessClock, type Incarnation } from './incarnation.ts';
 import type { Machine } from './machine.ts';
@@ -34,6 +35,8 @@ export interface SimManagerParts {
   readonly log: Log;
   readonly dialer: RpcDialer;
   readonly peers: PeerNetwork;
+  /** Of that incarnation of the cluster. */
+  readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly founding: Founding | undefined;
   readonly planted: PlantedParts;
   /** Keeps which incarnation of the cluster this manager serves. */
@@ -116,10 +119,11 @@ export class SimManagerRole implements AsyncDisposable {
 }
 
 function newConsensus(
-  { options, identity, life, thread, world, node, threadDisk, led, planted }: SimManagerParts,
+  parts: SimManagerParts,
   peers: ReturnType<PeerNetwork['peersOf']>,
   entropySeed: number,
 ): SimConsensus {
+  const { options, identity, life, thread, world, node, threadDisk, led, planted } = parts;
   const { snapshotEntries, trailingEntries, segmentBytes } = options;
   return new SimConsensus({
     memberId: identity.raftId,
@@ -130,6 +134,7 @@ function newConsensus(
     world,
     entropy: fixedEntropy(entropySeed),
     peers,
+    watch: parts.raftWatch(identity.recoversAs ?? identity.incarnation),
     main: life,
     thread,
     handOverMs: options.handOverMs,

@@ -35,6 +35,11 @@ export const plantedManagers: readonly PlantedBug[] = [
     }),
   },
   {
+    name: 'a manager that gives its credit twice',
+    invariants: ['R12'],
+    parts: () => ({ ...noPlantedParts, consensus: doublesCredit }),
+  },
+  {
     name: 'managers that never hear who leads after the first one',
     invariants: ['L6'],
     faults: ['managerKill'],
@@ -43,7 +48,7 @@ export const plantedManagers: readonly PlantedBug[] = [
   },
   {
     name: 'a new leader that takes all nodes for gone',
-    invariants: ['R12'],
+    invariants: ['D2'],
     faults: ['gracefulStop', 'demote'],
     changes: { managers: 3, chaosMs: longChaosMs, linkMs: 1, faultEveryMs: 5000, faultMs: 2000 },
     parts: () => ({ ...noPlantedParts, managerParts: { deciders: doubtingDeciders } }),
@@ -98,6 +103,15 @@ function neverRemoved(port: ConsensusPort): ConsensusPort {
   return saying(port, (message) =>
     message.kind === 'removed' ? { kind: 'leadership', term: 1, leader: 1, self: false } : message,
   );
+}
+
+function doublesCredit(port: ConsensusPort): ConsensusPort {
+  return override(port, {
+    post: (message) => {
+      port.post(message);
+      if (message.kind === 'credit') port.post(message);
+    },
+  });
 }
 
 function alwaysLeads(port: ConsensusPort): ConsensusPort {

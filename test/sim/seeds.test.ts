@@ -38,6 +38,7 @@ const rareThings = [
   'fault partition',
   'fault partitionOneWay',
   'log lost',
+  'acknowledgements of a commit counted',
   // Noted where the answers to several clients were checked for an order that explains them.
   'shared service: updated',
   'manager started from a snapshot',

@@ -48,6 +48,7 @@ export const sometimes: readonly string[] = [
   'manager demoted',
   'worker promoted',
   'log lost',
+  'acknowledgements of a commit counted',
   'recovered from a lost majority',
   'recovery cut short',
   'recovered manager started again',

@@ -13,6 +13,7 @@ import { Daemon, saveIdentity } from './daemon.ts';
 import { joinTokens, simFounding } from './founding.ts';
 import { founderIdentity, joinCluster } from './joining.ts';
 import type { SimOptions } from './options.ts';
+import { RaftWatch } from './checks/raft-watch.ts';
 import { PeerNetwork } from './peer-network.ts';
 import type { PlantedParts } from './planted-parts.ts';
 import { SimClock } from './sim-clock.ts';
@@ -57,6 +58,7 @@ export class World {
   readonly peers: PeerNetwork;
   readonly #parts: WorldParts;
   readonly #connections: Connections;
+  readonly #raftWatches = new Map<number, RaftWatch>();
   #keys = 0;
   /** Raft id of who led, by term. */
   readonly #leaders = new Map<number, number>();
@@ -274,6 +276,7 @@ export class World {
       engine: node.engine,
       network,
       peers,
+      raftWatch: (incarnation) => this.#raftWatch(incarnation),
       hooks: {
         before: (call, container) => {
           this.#parts.callAsked(node, call, container);
@@ -300,6 +303,14 @@ export class World {
       ...(this.#parts.planted === undefined ? {} : { planted: this.#parts.planted }),
     });
     return daemon;
+  }
+
+  #raftWatch(incarnation: number): RaftWatch {
+    const watch =
+      this.#raftWatches.get(incarnation) ??
+      new RaftWatch(this.fail.bind(this), (name) => this.seen.add(name));
+    this.#raftWatches.set(incarnation, watch);
+    return watch;
   }
 
   /** R1: a term has one leader. */

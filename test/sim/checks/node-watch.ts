@@ -12,7 +12,7 @@ const lookMs = 200;
 const quickMs = 5;
 
 /**
- * R12: who leads is no news to a node. One that lives, and could be reached all the time, is not marked down, whatever managers died meanwhile; so
+ * D2: who leads is no news to a node. One that lives, and could be reached all the time, is not marked down, whatever managers died meanwhile; so
  * nothing that runs there is moved.
  */
 export class NodeWatch {
@@ -40,7 +40,7 @@ export class NodeWatch {
     const nowMs = clock.nowMs();
     if (node?.daemon === undefined || nowMs - node.bootedAtMs < wellMs) return;
     if (nowMs - this.#troubledMs < wellMs) return;
-    this.#world.fail('R12', `${node.name} was taken for gone, and was there all the time`);
+    this.#world.fail('D2', `${node.name} was taken for gone, and was there all the time`);
   }
 
   #isTroubled(): boolean {
