@@ -118,6 +118,7 @@ describe('the launcher', () => {
     const [pid, heap, threads, ...args] = JSON.parse(outcome.out) as unknown[];
     expect(pid).toBe(child.pid);
     expect(heap).toContain('--max-old-space-size=77');
+    expect(heap).toContain('--max-semi-space-size=16');
     expect(threads).toBe('16');
     expect(args).toEqual(['--hostname', 'a b']);
   });
