@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { limits } from '../../common/pure/limits.ts';
+import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { Endurance } from './lib/endurance.ts';
@@ -28,6 +29,21 @@ afterAll(async () => {
   await life.writer.stop();
   await bed[Symbol.asyncDispose]();
 }, minuteMs);
+
+/** Creates and removes large services until so many bytes have gone into the log. */
+async function writeToLog(via: Host, bytes: number): Promise<void> {
+  const ballast = 'x'.repeat(limits.specBytes - 1024);
+  const spec = {
+    Name: 'large',
+    Labels: { ballast },
+    TaskTemplate: { ContainerSpec: { Image: bed.image } },
+    Mode: { Replicated: { Replicas: 0 } },
+  };
+  for (let written = 0; written < bytes; written += ballast.length) {
+    expect(await via.api('POST', '/services/create', spec)).toMatchObject({ status: 201 });
+    expect(await via.api('DELETE', '/services/large')).toMatchObject({ status: 200 });
+  }
+}
 
 describe('every manager', () => {
   test('shows all nodes, and who leads', async () => {
@@ -63,6 +79,16 @@ describe('every manager', () => {
     expect(
       await swarm.must(third, 'service', 'inspect', 'web', '--format', '{{.Spec.Labels.a}}'),
     ).toBe('b');
+  });
+
+  test('tells of what was changed through any of them', async () => {
+    const until = String(Math.ceil(Date.now() / 1000));
+    const which = ['--since', '1', '--until', until, '--filter', 'type=service'];
+    const format = ['--format', '{{.Action}} {{.Actor.Attributes.name}}'];
+    for (const host of swarm.managers) {
+      const events = await swarm.must(host, 'events', ...which, ...format);
+      expect(events).toMatch(/^create web\nupdate web/);
+    }
   });
 });
 
@@ -123,6 +149,20 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
       );
     },
   );
+
+  test('when the log of the leader can grow no more', { timeout: 3 * minuteMs }, async () => {
+    const leader = await swarm.agreedLeader();
+    const others = swarm.managers.filter((host) => host !== leader);
+    await life.endure(
+      async () => {
+        await leader.fillDisk(0);
+        // The log has made room for itself ahead: its segment, and another one.
+        for (const via of others) await writeToLog(via, 1.2 * limits.walSegmentBytes);
+        expect((await swarm.agreedLeader(others)).name).not.toBe(leader.name);
+      },
+      () => leader.freeDisk(),
+    );
+  });
 
   test('when managers restart one after the other', { timeout: 5 * minuteMs }, async () => {
     const before = await life.running();
@@ -190,6 +230,14 @@ test(
     });
     await worker.powerOn();
     await swarm.settled();
+    expect(await life.running([worker])).toEqual([]);
+    const there = ['--name', 'back', '--constraint', 'node.hostname==n4', bed.image];
+    await swarm.must(bed.host(3), 'service', 'create', ...there);
+    expect(await life.running([worker])).toHaveLength(1);
+    await swarm.must(bed.host(2), 'service', 'rm', 'back');
+    await eventually('it has ended', async () =>
+      (await life.running([worker])).length === 0 ? true : undefined,
+    );
   },
 );
 

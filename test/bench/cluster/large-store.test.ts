@@ -60,6 +60,7 @@ function show(tasks: number, what: string): void {
 function judge(tasks: number, daemon: BusyDaemon): void {
   show(tasks, describeBusy(daemon));
   if (!isFull) return;
+  expect(daemon.mainSlice.lateMs, 'the probe has seen slices').toBeGreaterThan(0);
   expect.soft(daemon.mainSlice.ownMs, `slice of ${daemon.name}`).toBeLessThan(aimsMs.slice);
   expect.soft(daemon.consensus.lateMs, `consensus of ${daemon.name}`).toBeLessThan(aimsMs.late);
 }
@@ -158,8 +159,10 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
   for (const daemon of await busy.measure([host], managesMs))
     show(tasks, `with the start of its threads, ${describeBusy(daemon)}`);
   const nodeId = await swarm.must(host, 'info', '--format', '{{.Swarm.NodeID}}');
-  const log = await readFile(leader.node.logPath, 'utf8');
-  expect(log.match(`${nodeId}.*node is down`)?.[0]).toBeUndefined();
+  for (const { node } of bed.hosts) {
+    const log = await readFile(node.logPath, 'utf8');
+    expect(log.match(`${nodeId}.*node is down`)?.[0]).toBeUndefined();
+  }
   expect(await tasksIn(host)).toBe(await tasksIn(leader));
   const snapshots = (await metricsOf(host)).get('shoal_store_snapshots_total');
   // With fewer tasks the log may still hold everything.

@@ -65,6 +65,23 @@ describe('a leader whose process is gone', () => {
 });
 
 describe('a member whose thread is always late', () => {
+  it.each([1, 2, 3, 4, 5])(
+    'waits an election timeout longer for a silent leader (seed %i)',
+    async (seed) => {
+      const group = new ConsensusGroup({ seed });
+      const [late = 0] = others(group, await group.untilLeader());
+      group.delay(late, 50);
+      await group.clock.advance(1000);
+      const hasLeader = (): boolean =>
+        group.probe(late).all('leadership').at(-1)?.leader !== undefined;
+      group.isolate(late);
+      await group.clock.advance(1.7 * electionMs);
+      expect(hasLeader()).toBe(true);
+      await group.clock.advance(2 * electionMs);
+      expect(hasLeader()).toBe(false);
+    },
+  );
+
   it.each([60, 150, 400])('by %i ms, votes for another one in time', async (lateMs) => {
     const group = new ConsensusGroup();
     const first = await group.untilLeader();
