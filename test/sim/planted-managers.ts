@@ -1,4 +1,5 @@
 import type { ClusterApi } from '../../common/ports/cluster-api.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
 import type { ConsensusPort, FromConsensus } from '../../manager/consensus/port.ts';
 import { standardDeciders } from '../../manager/manager.ts';
 import type { Decider, Draft } from '../../manager/store/decider.ts';
@@ -63,7 +64,7 @@ export const plantedManagers: readonly PlantedBug[] = [
     name: 'managers that do not listen when they are told that the cluster was recovered without them',
     invariants: ['R11'],
     changes: { managers: 3, disasters: 1 },
-    parts: () => ({ ...noPlantedParts, consensus: neverRemoved }),
+    parts: () => ({ ...noPlantedParts, consensus: neverRemoved, channel: neverRecovered }),
   },
   {
     name: 'managers that take an update of a version which is not the last',
@@ -98,11 +99,20 @@ function forgetsEntry(port: ConsensusPort): ConsensusPort {
   });
 }
 
-/** Main hears of a leader instead: without one its node would turn to others, and hear from them. */
 function neverRemoved(port: ConsensusPort): ConsensusPort {
-  return saying(port, (message) =>
-    message.kind === 'removed' ? { kind: 'leadership', term: 1, leader: 1, self: false } : message,
-  );
+  return saying(port, (message) => (message.kind === 'removed' ? undefined : message));
+}
+
+/** Its node turns to others, and would hear of it from them, or see it in its own row. */
+function neverRecovered(channel: RpcChannel): RpcChannel {
+  return override(channel, {
+    async *serverStream(method, request, options) {
+      for await (const message of channel.serverStream(method, request, options))
+        yield method.name.endsWith('/session')
+          ? { ...message, clusterIncarnation: 1, node: undefined }
+          : message;
+    },
+  });
 }
 
 function doublesCredit(port: ConsensusPort): ConsensusPort {
