@@ -70,7 +70,6 @@ describe('three members over sockets', () => {
     const request = first.propose('kept');
     await first.until(() => first.outcomeOf(request));
     await group.kill(first);
-    for (const member of group.members) member.leadership = undefined;
     const second = await group.leader();
     second.propose('after');
     for (const member of group.members) {
