@@ -18,7 +18,7 @@ export class Table<Row> {
   }
 
   set(key: string, row: Row): void {
-    this.#holdFor(key);
+    this.#tellCuts(key, row);
     const shard = this.#shardFor(key);
     const sizeBefore = shard.size;
     shard.set(key, row);
@@ -26,7 +26,7 @@ export class Table<Row> {
   }
 
   delete(key: string): void {
-    this.#holdFor(key);
+    this.#tellCuts(key, undefined);
     if (this.#shards[shardOf(key)]?.delete(key) === true) this.#size -= 1;
   }
 
@@ -51,11 +51,9 @@ export class Table<Row> {
     return cut;
   }
 
-  /** The shard of `key` is about to change: who reads the rows as they were copies it first. */
-  #holdFor(key: string): void {
+  #tellCuts(key: string, next: Row | undefined): void {
     if (this.#cuts.size === 0) return;
-    const index = shardOf(key);
-    for (const cut of this.#cuts) cut.hold(index);
+    for (const cut of this.#cuts) cut.willChange(key, next);
   }
 
   #shardFor(key: string): Map<string, Row> {
@@ -70,12 +68,13 @@ export class Table<Row> {
 /**
  * The rows of a table as they were at one moment, in no order that means anything.
  *
- * Nothing is copied at that moment: a shard is when its turn comes, or just before it changes, so neither a cut nor a change is long.
+ * Nothing is copied at that moment: a shard is when its turn comes. A change keeps only the row that it replaces: the changes of one entry may touch every shard.
  */
 export class TableCut<Row> {
   readonly #shards: readonly (Map<string, Row> | undefined)[];
   readonly #ended: () => void;
-  readonly #held = new Map<number, readonly Row[]>();
+  /** By shard, the before-image of each key that has changed; `undefined` for one that had no row. */
+  readonly #before = new Map<number, Map<string, Row | undefined>>();
   /** Shards before this one have been read. */
   #next = 0;
 
@@ -84,30 +83,42 @@ export class TableCut<Row> {
     this.#ended = ended;
   }
 
-  /** Copies the shard at `index` as it is, unless it was read or copied before. */
-  hold(index: number): void {
-    if (index < this.#next || this.#held.has(index)) return;
-    this.#held.set(index, [...(this.#shards[index]?.values() ?? [])]);
+  /** To be called before `key` gets the row `next`, or none. */
+  willChange(key: string, next: Row | undefined): void {
+    const index = shardOf(key);
+    if (index < this.#next) return;
+    const before = this.#before.get(index) ?? new Map<string, Row | undefined>();
+    this.#before.set(index, before);
+    if (!before.has(key)) before.set(key, this.#shards[index]?.get(key));
+    // Rows that come and go must not add up while a reader is slow.
+    if (before.get(key) === next) before.delete(key);
   }
 
   /** Gives each row once, and closes the cut at the end. */
   *rows(): Generator<Row, undefined> {
     while (this.#next < shardCount) {
-      const index = this.#next;
-      this.hold(index);
-      const rows = this.#held.get(index) ?? [];
-      this.#held.delete(index);
+      const rows = this.#copy(this.#next);
+      this.#before.delete(this.#next);
       this.#next += 1;
       yield* rows;
     }
     this.close();
   }
 
-  /** Ends it: changes copy nothing for it any more. Twice is harmless. */
+  /** Ends it: changes keep nothing for it any more. Twice is harmless. */
   close(): void {
-    this.#held.clear();
+    this.#before.clear();
     this.#next = shardCount;
     this.#ended();
+  }
+
+  #copy(index: number): readonly Row[] {
+    const shard = this.#shards[index];
+    const before = this.#before.get(index);
+    if (before === undefined) return [...(shard?.values() ?? [])];
+    const rows: Row[] = [...before.values()].filter((row) => row !== undefined);
+    for (const [key, row] of shard ?? []) if (!before.has(key)) rows.push(row);
+    return rows;
   }
 }
 

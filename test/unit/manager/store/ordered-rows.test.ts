@@ -92,26 +92,29 @@ describe('Table', () => {
   });
 
   it('is read as it was while it goes on', () => {
-    const step = fc.record({ key: fc.string({ maxLength: 3 }), isDelete: fc.boolean() });
+    // Few keys, so that they change again and again; those that end alike share a shard.
+    const keys = fc.stringMatching(/^[a-d]-shard[0-4]$/);
+    const step = fc.record({ key: keys, isDelete: fc.boolean() });
+    const steps = fc.array(step, { size: 'medium' });
     fc.assert(
-      fc.property(fc.array(step), fc.array(step), (before, after) => {
+      fc.property(steps, steps, (before, after) => {
         const table = new Table<string>();
         const take = ({ key, isDelete }: { key: string; isDelete: boolean }, row: string): void => {
           if (isDelete) table.delete(key);
-          else table.set(key, row);
+          else table.set(key, `${row} ${key}`);
         };
         for (const one of before) take(one, 'old');
-        const expected = [...table.values()];
+        const expected = [...table.values()].toSorted();
         const cuts = [table.cut(), table.cut()];
         const read = cuts.map((): string[] => []);
         const rows = cuts.map((cut) => cut.rows());
-        for (const one of after) {
-          take(one, 'new');
+        for (const [at, one] of after.entries()) {
+          take(one, at % 3 === 2 ? 'old' : 'new');
           const next = rows[0]?.next();
           if (next?.done === false) read[0]?.push(next.value);
         }
         for (const [index, rest] of rows.entries()) read[index]?.push(...rest);
-        expect(read).toEqual([expected, expected]);
+        expect(read.map((all) => all.toSorted())).toEqual([expected, expected]);
       }),
     );
   });
