@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 
 import type { CertificateTemplate, Issuer, NodeSigner } from '../port.ts';
@@ -29,6 +30,8 @@ export class ThreadSigner implements NodeSigner {
     publicKeySpki: Uint8Array,
     issuer: Issuer,
   ): Promise<Uint8Array> {
+    // To start a thread takes as long as several slices, and the caller is in the one that applied its node.
+    if (this.#worker === undefined) await nextTurn();
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
     this.#id += 1;
