@@ -18,6 +18,8 @@ interface BusyThread {
   readonly ownMs: number;
   /** What the collector did on the thread within one time, in pauses and small steps. */
   readonly collectorMs: number;
+  /** Instead of `ownMs` where the trace has lost the end of the collector's work: both together. */
+  readonly mixedMs: number;
 }
 
 /** The longest times of one daemon. */
@@ -138,7 +140,7 @@ async function readLines<Value>(path: string): Promise<readonly Value[]> {
 }
 
 /** Takes off a stall what the collector did, and the time for which the processor stood still that did so longest: it may have been the thread's. */
-function taken(stall: Stall, { works, standstills }: Circumstances): BusyThread {
+export function taken(stall: Stall, { works, standstills }: Circumstances): BusyThread {
   const within = works.filter((work) => commonUs(work, stall) > 0);
   const collectorMs = within.reduce((sum, work) => sum + commonUs(work, stall), 0) / 1000;
   const collectorCpuMs = within.reduce((sum, { cpuUs }) => sum + cpuUs, 0) / 1000;
@@ -148,7 +150,11 @@ function taken(stall: Stall, { works, standstills }: Circumstances): BusyThread 
   }, 0);
   const lateMs = Math.max(0, (stall.toUs - stall.fromUs) / 1000 - stillMs);
   const cpuMs = stall.cpuMs - collectorCpuMs - stillMs;
-  return { lateMs, ownMs: Math.max(0, Math.min(cpuMs, lateMs - collectorMs)), collectorMs };
+  const restMs = Math.max(0, Math.min(cpuMs, lateMs - collectorMs));
+  const isMixed = works.some(
+    ({ isEndLost, fromUs }) => isEndLost && fromUs >= stall.fromUs && fromUs < stall.toUs,
+  );
+  return { lateMs, ownMs: isMixed ? 0 : restMs, collectorMs, mixedMs: isMixed ? restMs : 0 };
 }
 
 function commonUs(one: Standstill, other: Standstill): number {
@@ -158,11 +164,19 @@ function commonUs(one: Standstill, other: Standstill): number {
 function longest(stalls: readonly BusyThread[]): BusyThread {
   const most = (of: keyof BusyThread): number =>
     stalls.reduce((long, stall) => Math.max(long, stall[of]), 0);
-  return { lateMs: most('lateMs'), ownMs: most('ownMs'), collectorMs: most('collectorMs') };
+  return {
+    lateMs: most('lateMs'),
+    ownMs: most('ownMs'),
+    collectorMs: most('collectorMs'),
+    mixedMs: most('mixedMs'),
+  };
 }
 
 export function describeBusy({ name, mainSlice, mainTurn, consensus }: BusyDaemon): string {
-  return `${name}: longest slice of main ${mainSlice.ownMs.toFixed(0)} ms; in a turn ${inWords(mainTurn)}; consensus ${inWords(consensus)}`;
+  const { ownMs, mixedMs } = mainSlice;
+  const mixed =
+    mixedMs > 0 ? ` (and ${mixedMs.toFixed(0)} ms with an unknown share of the collector)` : '';
+  return `${name}: longest slice of main ${ownMs.toFixed(0)} ms${mixed}; in a turn ${inWords(mainTurn)}; consensus ${inWords(consensus)}`;
 }
 
 function inWords({ ownMs, collectorMs, lateMs }: BusyThread): string {

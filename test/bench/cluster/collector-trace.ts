@@ -5,11 +5,15 @@ export interface CollectorWork {
   readonly fromUs: number;
   readonly toUs: number;
   readonly cpuUs: number;
+  /** Node writes its events out whenever it has 65,536, and those that are under way then never get their duration. */
+  readonly isEndLost: boolean;
 }
 
 /** An event of the collector with a duration, as Node writes it. */
 const eventPattern =
-  /"tid":(\d+),"ts":(\d+),"tts":\d+,"ph":"X","cat":"[^"]*","name":"V8\.GC[^"]*","dur":(\d+),"tdur":(\d+)/g;
+  /"tid":(\d+),"ts":(\d+),"tts":\d+,"ph":"X","cat":"[^"]*","name":"V8\.GC([^"]*)","dur":(\d+),"tdur":(\d+)/g;
+/** Pauses and steps of marking, none of which is over within a microsecond. */
+const lasting = new Set(['_SCAVENGER', '_MARK_COMPACTOR', '_MC_INCREMENTAL']);
 /** More than one event takes. */
 const eventChars = 1000;
 
@@ -23,10 +27,11 @@ export async function readCollectorTrace(
     text += String(chunk);
     let read = 0;
     for (const match of text.matchAll(eventPattern)) {
-      const [thread = 0, fromUs = 0, spentUs = 0, cpuUs = 0] = match.slice(1).map(Number);
+      const [thread = 0, fromUs = 0, , spentUs = 0, cpuUs = 0] = match.slice(1).map(Number);
+      const isEndLost = spentUs === 0 && lasting.has(match[3] ?? '');
       const works = all.get(thread) ?? [];
       all.set(thread, works);
-      works.push({ fromUs, toUs: fromUs + spentUs, cpuUs });
+      works.push({ fromUs, toUs: fromUs + spentUs, cpuUs, isEndLost });
       read = match.index + match[0].length;
     }
     text = text.slice(Math.max(read, text.length - eventChars));
