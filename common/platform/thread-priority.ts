@@ -1,7 +1,10 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 
 /** As far from 0 as system services usually are. */
 const preferred = -10;
+/** One thread with it gets as much of a busy processor as Node's usual four helpers together (`man 7 sched`: 1.25 times for each step). */
+const helping = -6;
 /** What Linux calls a process here is one thread, and 0 the calling one. */
 const thisThread = 0;
 
@@ -11,6 +14,27 @@ const thisThread = 0;
  */
 export function preferThisThread(): void {
   if (process.platform === 'linux') tryPriority(preferred);
+}
+
+/**
+ * Has the kernel run V8's helper of collector and compiler sooner. All threads of a process share it, and a preferred one waits for it: for the lock of its queue, and
+ * at the start and the end of a collection. The launcher asks for one helper; several stay as they are, because together they would starve the main thread.
+ */
+export function preferHelperThread(): void {
+  const [helper, ...others] = threadsNamed('V8Worker');
+  if (helper !== undefined && others.length === 0 && getPriority(thisThread) > helping)
+    tryPriority(helping, helper);
+}
+
+/** None where the system does not tell. */
+function threadsNamed(name: string): readonly number[] {
+  try {
+    return readdirSync('/proc/self/task')
+      .filter((thread) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').includes(name))
+      .map(Number);
+  } catch {
+    return [];
+  }
 }
 
 /**
@@ -30,9 +54,9 @@ export function lendPriority(): (action: () => void) => void {
   };
 }
 
-function tryPriority(priority: number): boolean {
+function tryPriority(priority: number, thread = thisThread): boolean {
   try {
-    setPriority(thisThread, priority);
+    setPriority(thread, priority);
     return true;
   } catch {
     return false;

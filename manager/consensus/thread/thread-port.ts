@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { lendPriority } from '../../../common/platform/thread-priority.ts';
+import { lendPriority, preferHelperThread } from '../../../common/platform/thread-priority.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from '../port.ts';
 import { Batch } from './batch.ts';
@@ -27,6 +27,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
 
   /** Starts the thread. `config.dataKey` is copied. */
   constructor(config: ThreadConfig) {
+    preferHelperThread();
     this.#will = config.transport && new LastWill(config.transport);
     this.#worker = new Worker(entry, { workerData: config, name: 'consensus' });
     const asPreferred = lendPriority();

@@ -119,6 +119,7 @@ describe('the launcher', () => {
     expect(pid).toBe(child.pid);
     expect(heap).toContain('--max-old-space-size=77');
     expect(heap).toContain('--max-semi-space-size=16');
+    expect(heap).toContain('--v8-pool-size=1');
     expect(threads).toBe('16');
     expect(args).toEqual(['--hostname', 'a b']);
   });
