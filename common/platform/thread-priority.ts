@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 
 /** As far from 0 as system services usually are. */
@@ -7,6 +7,7 @@ const preferred = -10;
 const helping = -6;
 /** What Linux calls a process here is one thread, and 0 the calling one. */
 const thisThread = 0;
+const threadsPath = '/proc/self/task';
 
 /**
  * Has the kernel run this thread before others that are ready (`setpriority`, which on Linux concerns one thread). Elsewhere, and without the right to it, all
@@ -21,19 +22,18 @@ export function preferThisThread(): void {
  * at the start and the end of a collection. The launcher asks for one helper; several stay as they are, because together they would starve the main thread.
  */
 export function preferHelperThread(): void {
-  const [helper, ...others] = threadsNamed('V8Worker');
+  if (!existsSync(threadsPath)) return;
+  const [helper, ...others] = readdirSync(threadsPath).map(Number).filter(isHelper);
   if (helper !== undefined && others.length === 0 && getPriority(thisThread) > helping)
     tryPriority(helping, helper);
 }
 
-/** None where the system does not tell. */
-function threadsNamed(name: string): readonly number[] {
+function isHelper(thread: number): boolean {
   try {
-    return readdirSync('/proc/self/task')
-      .filter((thread) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8').includes(name))
-      .map(Number);
+    return readFileSync(`${threadsPath}/${String(thread)}/comm`, 'utf8').includes('V8Worker');
   } catch {
-    return [];
+    // It has ended meanwhile.
+    return false;
   }
 }
 

@@ -11,8 +11,8 @@ const stall = { kind: 'slice', atMs: 0, fromUs: 100_000, toUs: 190_000, cpuMs: 9
 
 test.for([
   ['a step of marking is taken off', 'MC_INCREMENTAL', 101_000, 80_000, 10, 0],
-  ['one whose end is lost leaves the shares unknown', 'MC_INCREMENTAL', 101_000, 0, 0, 90],
-  ['which excuses no later stall', 'MC_INCREMENTAL', 99_000, 0, 90, 0],
+  ['one whose end is lost counts, and is marked', 'MC_INCREMENTAL', 101_000, 0, 90, 90],
+  ['which marks no later stall', 'MC_INCREMENTAL', 99_000, 0, 90, 0],
   ['nor does what really takes no time', 'HEAP_PROLOGUE', 101_000, 0, 90, 0],
 ] as const)('%s', async ([, name, ts, dur, ownMs, mixedMs]) => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'shoal-trace-'));

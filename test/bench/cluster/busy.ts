@@ -18,7 +18,7 @@ interface BusyThread {
   readonly ownMs: number;
   /** What the collector did on the thread within one time, in pauses and small steps. */
   readonly collectorMs: number;
-  /** Instead of `ownMs` where the trace has lost the end of the collector's work: both together. */
+  /** `ownMs` where the trace has lost the end of the collector's work, which then counts as the product's. */
   readonly mixedMs: number;
 }
 
@@ -150,11 +150,11 @@ export function taken(stall: Stall, { works, standstills }: Circumstances): Busy
   }, 0);
   const lateMs = Math.max(0, (stall.toUs - stall.fromUs) / 1000 - stillMs);
   const cpuMs = stall.cpuMs - collectorCpuMs - stillMs;
-  const restMs = Math.max(0, Math.min(cpuMs, lateMs - collectorMs));
+  const ownMs = Math.max(0, Math.min(cpuMs, lateMs - collectorMs));
   const isMixed = works.some(
     ({ isEndLost, fromUs }) => isEndLost && fromUs >= stall.fromUs && fromUs < stall.toUs,
   );
-  return { lateMs, ownMs: isMixed ? 0 : restMs, collectorMs, mixedMs: isMixed ? restMs : 0 };
+  return { lateMs, ownMs, collectorMs, mixedMs: isMixed ? ownMs : 0 };
 }
 
 function commonUs(one: Standstill, other: Standstill): number {
@@ -175,7 +175,7 @@ function longest(stalls: readonly BusyThread[]): BusyThread {
 export function describeBusy({ name, mainSlice, mainTurn, consensus }: BusyDaemon): string {
   const { ownMs, mixedMs } = mainSlice;
   const mixed =
-    mixedMs > 0 ? ` (and ${mixedMs.toFixed(0)} ms with an unknown share of the collector)` : '';
+    mixedMs > 0 && mixedMs === ownMs ? ', with a collection whose end the trace has lost' : '';
   return `${name}: longest slice of main ${ownMs.toFixed(0)} ms${mixed}; in a turn ${inWords(mainTurn)}; consensus ${inWords(consensus)}`;
 }
 
