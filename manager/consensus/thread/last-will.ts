@@ -8,8 +8,11 @@ interface WillConfig {
   readonly listen: Pick<TransportConfig['listen'], 'port'>;
 }
 
-/** Not SIGTERM, which may go to all processes of a service at once. */
-const will = `trap 'exec ss --kill --tcp state connected "$1"' USR1; read -r never`;
+/**
+ * Not SIGTERM, which may go to all processes of a service at once. The shell is handed from one dying thread to the next, and each sends the signal again, which
+ * would end `ss` before it has done its work.
+ */
+const will = `trap 'trap "" USR1; exec ss --kill --tcp state connected "$1"' USR1; read -r never`;
 
 /**
  * Ends the connections between this manager and the others as soon as its process is killed. By itself the kernel frees all memory first, 60 to 300 ms for half

@@ -2,10 +2,12 @@
 // for one of the manager's.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 
+import { LastWill } from '../../../manager/consensus/thread/last-will.ts';
 import { processesNaming } from '../lib/processes.ts';
 
 const [own, foreign] = ['127.0.9.1', '127.0.9.2'];
@@ -71,4 +73,21 @@ test('who is killed ends its own connections, and no others', { timeout: 60_000 
   expect(isEnded).toBe(true);
   expect(other.destroyed).toBe(false);
   await expect.poll(() => shells(port)).toEqual([]);
+});
+
+test('the will is carried out however many threads tell of their end', async () => {
+  const port = await listen(own, 0);
+  const one = await connected(own, port);
+  await using _will = new LastWill({ advertise: `${own}:${String(port)}`, listen: { port } });
+  await expect.poll(() => shells(port), { timeout: 10_000 }).toHaveLength(1);
+  const [shell = Number.NaN] = await shells(port);
+  const stat = (): string => readFileSync(`/proc/${String(shell)}/stat`, 'utf8');
+  await expect.poll(stat, { timeout: 10_000 }).toContain('(sh) S');
+  // Without a turn of the event loop, which would take the ended process away.
+  const never = new Int32Array(new SharedArrayBuffer(4));
+  for (let told = 0; told < 1000 && !stat().includes(') Z'); told += 1) {
+    process.kill(shell, 'SIGUSR1');
+    Atomics.wait(never, 0, 0, 0.5);
+  }
+  await expect.poll(() => one.destroyed, { timeout: 5000 }).toBe(true);
 });
