@@ -78,7 +78,8 @@ test.each([
   } as const;
   const join = (): Promise<void> =>
     node.join(context, {
-      listenAddress: `127.0.0.1:${String(port)}`,
+      // The port after it is needed too, which on 127.0.0.1 any client may have.
+      listenAddress: `127.0.8.1:${String(port)}`,
       advertiseAddress: '',
       dataPathAddress: '',
       remoteAddresses: ['m1:2377'],
