@@ -120,6 +120,8 @@ describe('the launcher', () => {
     expect(heap).toContain('--max-old-space-size=77');
     expect(heap).toContain('--max-semi-space-size=16');
     expect(heap).toContain('--v8-pool-size=1');
+    expect(heap).toContain('--no-parallel-scavenge');
+    expect(heap).toContain('--no-memory-reducer-favors-memory');
     expect(threads).toBe('16');
     expect(args).toEqual(['--hostname', 'a b']);
   });
