@@ -97,14 +97,7 @@ describe('two of five managers', () => {
 
   test('may have no room on their disks, the leader among them', { timeout }, async () => {
     const [two] = await twoAndThree();
-    await life.endure(
-      async () => {
-        await Promise.all(two.map((host) => host.fillDisk(0)));
-      },
-      async () => {
-        await Promise.all(two.map((host) => host.freeDisk()));
-      },
-    );
+    await life.endureFullDisks(two);
   });
 
   test('may restart at a time, until all have', { timeout }, async () => {

@@ -142,26 +142,18 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     async (who) => {
       const leader = await swarm.agreedLeader();
       const other = swarm.managers.find((host) => host !== leader) ?? leader;
-      const host = who === 'the leader' ? leader : other;
-      await life.endure(
-        () => host.fillDisk(0),
-        () => host.freeDisk(),
-      );
+      await life.endureFullDisks([who === 'the leader' ? leader : other]);
     },
   );
 
   test('when the log of the leader can grow no more', { timeout: 3 * minuteMs }, async () => {
     const leader = await swarm.agreedLeader();
     const others = swarm.managers.filter((host) => host !== leader);
-    await life.endure(
-      async () => {
-        await leader.fillDisk(0);
-        // The log has made room for itself ahead: its segment, and another one.
-        for (const via of others) await writeToLog(via, 1.2 * limits.walSegmentBytes);
-        expect((await swarm.agreedLeader(others)).name).not.toBe(leader.name);
-      },
-      () => leader.freeDisk(),
-    );
+    await life.endureFullDisks([leader], async () => {
+      // The log has made room for itself ahead: its segment, and another one.
+      for (const via of others) await writeToLog(via, 1.2 * limits.walSegmentBytes);
+      expect((await swarm.agreedLeader(others)).name).not.toBe(leader.name);
+    });
   });
 
   test('when managers restart one after the other', { timeout: 5 * minuteMs }, async () => {

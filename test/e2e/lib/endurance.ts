@@ -149,4 +149,30 @@ export class Endurance {
     }
     await this.expectWhole(before);
   }
+
+  /** As `endure`, with full disks. A daemon looks at its disk every few seconds: the fault begins and ends when it has seen that. */
+  async endureFullDisks(hosts: readonly Host[], meanwhile?: () => Promise<void>): Promise<void> {
+    await this.endure(
+      async () => {
+        await Promise.all(hosts.map((host) => host.fillDisk(0)));
+        await untilDisksAreSeen('full', hosts);
+        await meanwhile?.();
+        await this.writer.until(this.writer.acknowledged.length + writesDuringFault);
+      },
+      async () => {
+        await Promise.all(hosts.map((host) => host.freeDisk()));
+        await untilDisksAreSeen('free', hosts);
+      },
+    );
+  }
+}
+
+async function untilDisksAreSeen(state: 'full' | 'free', hosts: readonly Host[]): Promise<void> {
+  for (const host of hosts) {
+    await eventually(`${host.name} sees that its disk is ${state}`, async () => {
+      const { status, text } = await host.api('GET', '/info');
+      const seen = text.includes('no space left on the device') ? 'full' : 'free';
+      return status === 200 && seen === state ? seen : undefined;
+    });
+  }
 }
