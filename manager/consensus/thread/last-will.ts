@@ -18,14 +18,14 @@ const will = `trap 'trap "" USR1; exec ss --kill --tcp state connected "$1"' USR
  * Ends the connections between this manager and the others as soon as its process is killed. By itself the kernel frees all memory first, 60 to 300 ms for half
  * a gigabyte, and so long the others take a dead leader for a silent one.
  *
- * The kernel tells a shell, which does nothing else, that the thread that started it is gone (`PR_SET_PDEATHSIG`). The others learn of it later where that thread
- * is the last to go, which frees the memory; where the shell's programs (of util-linux and iproute2) or the right to it are missing; and where the address is
- * another one since, or managers are reached under others than they have.
+ * The kernel tells a shell, which does nothing else, that the thread that started it is gone (`PR_SET_PDEATHSIG`). The last thread to go frees the memory
+ * first, and any may be the last: so main and consensus leave a will each. The others learn of it later where the shell's programs (of util-linux and iproute2) or
+ * the right to it are missing, and where the address is another one since, or managers are reached under others than they have.
  */
 export class LastWill implements AsyncDisposable {
   readonly #shell: ChildProcess | undefined;
 
-  /** To be called in the main thread. */
+  /** The calling thread must dispose of it before it ends: nobody else can wait for its shell. */
   constructor({ advertise, listen: { port } }: WillConfig) {
     const host = advertise.slice(0, advertise.lastIndexOf(':'));
     const filter = `src ${host} and ( sport = :${port} or dport = :${port} )`;

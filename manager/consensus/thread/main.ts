@@ -9,6 +9,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { ConsensusDriver } from '../driver.ts';
 import { noPeers, type Peers } from '../peers.ts';
 import { Batch } from './batch.ts';
+import { LastWill } from './last-will.ts';
 import { NodeLogCipher } from './node-cipher.ts';
 import { GrpcTransport } from '../transport/transport.ts';
 import { isThreadConfig, type ThreadConfig } from './thread-config.ts';
@@ -25,6 +26,7 @@ async function main(): Promise<void> {
   const batch = new Batch<FromConsensus>('moves', (messages, transfer) => {
     port.postMessage(messages, transfer);
   });
+  await using _will = config.transport && new LastWill(config.transport);
   const transport = newTransport(config);
   try {
     await transport?.listen();

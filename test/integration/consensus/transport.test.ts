@@ -26,7 +26,7 @@ beforeAll(async () => {
   authority = await TestAuthority.found();
 });
 
-/** How many shells this process has started and not waited for: each member has one that hears of its death. */
+/** How many shells this process has started and not waited for: each member has two that hear of its death. */
 async function shells(): Promise<number> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const stats = await Promise.all(
@@ -59,7 +59,7 @@ describe('three members over sockets', () => {
     const before = await shells();
     const group = await ThreadGroup.start(authority);
     await group.leader();
-    expect(await shells()).toBe(before + 3);
+    expect(await shells()).toBe(before + 6);
     await group[Symbol.asyncDispose]();
     expect(await shells()).toBe(before);
   });
