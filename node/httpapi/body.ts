@@ -1,4 +1,3 @@
-import { concatBytes } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
@@ -38,27 +37,11 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** All bytes of a request's body. @throws ShoalError `limitExceeded {field: body}`; the context's reason when its signal aborts first. */
-async function readBody(call: Call): Promise<Uint8Array> {
-  if (Number(call.request.headers.get('content-length') ?? 0) > limits.apiBodyBytes)
-    throw tooLarge();
-  const pieces = call.request.body[Symbol.asyncIterator]();
-  try {
-    return await awaitSignal(collect(pieces), call.context.signal);
-  } catch (error) {
-    pieces.return?.().catch(() => undefined);
-    throw error;
-  }
-}
-
-async function collect(body: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
-  let length = 0;
-  for (let next = await body.next(); next.done !== true; next = await body.next()) {
-    pieces.push(next.value);
-    length += next.value.length;
-    if (length > limits.apiBodyBytes) throw tooLarge();
-  }
-  return pieces.length === 1 && pieces[0] !== undefined ? pieces[0] : concatBytes(pieces);
+async function readBody({ request, context }: Call): Promise<Uint8Array> {
+  if (Number(request.headers.get('content-length') ?? 0) > limits.apiBodyBytes) throw tooLarge();
+  const bytes = await awaitSignal(request.body(limits.apiBodyBytes), context.signal);
+  if (bytes === undefined) throw tooLarge();
+  return bytes;
 }
 
 function tooLarge(): ShoalError {

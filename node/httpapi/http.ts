@@ -12,8 +12,8 @@ export interface Request {
   /** As asked for in the path, `1.41`; undefined when the path had none. */
   readonly version: string | undefined;
   readonly headers: Headers;
-  /** Read at most once. */
-  readonly body: AsyncIterable<Uint8Array>;
+  /** Reads it, at most once: undefined when it is longer than `bytesMax`. May stay pending once `signal` has aborted. */
+  readonly body: (bytesMax: number) => Promise<Uint8Array | undefined>;
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
 }

@@ -115,11 +115,12 @@ export class ApiFixture {
       if (!headers.has('content-type')) headers.set('content-type', 'application/json');
       if (!headers.has('content-length')) headers.set('content-length', String(bytes.length));
     }
+    const body = bytes ?? new Uint8Array();
     const request = {
       method,
       ...requestTarget(target),
       headers,
-      body: pieces(bytes),
+      body: (bytesMax: number) => Promise.resolve(body.length > bytesMax ? undefined : body),
       signal: options.signal ?? new AbortController().signal,
     };
     return await this.handler(request, caller);
@@ -152,13 +153,6 @@ export class ApiFixture {
 function bodyBytes({ body, raw }: AskOptions): Uint8Array | undefined {
   if (raw !== undefined) return typeof raw === 'string' ? encodeUtf8(raw) : raw;
   return body === undefined ? undefined : encodeUtf8(JSON.stringify(body));
-}
-
-async function* pieces(bytes: Uint8Array | undefined): AsyncGenerator<Uint8Array> {
-  if (bytes === undefined) return;
-  const half = Math.ceil(bytes.length / 2);
-  yield bytes.subarray(0, half);
-  yield bytes.subarray(half);
 }
 
 async function readText(response: Response): Promise<string> {

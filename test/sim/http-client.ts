@@ -99,13 +99,9 @@ function requestOf(method: string, target: string, body: unknown): Request {
     ...requestTarget(target),
     version: apiVersion,
     headers,
-    body: pieces(bytes),
+    body: () => Promise.resolve(bytes ?? new Uint8Array()),
     signal: new AbortController().signal,
   };
-}
-
-async function* pieces(bytes: Uint8Array | undefined): AsyncGenerator<Uint8Array> {
-  if (bytes !== undefined) yield bytes;
 }
 
 async function readText(body: Response['body']): Promise<string> {

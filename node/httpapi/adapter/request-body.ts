@@ -1,37 +1,26 @@
 import type * as http from 'node:http';
 
-/** Pieces that are read ahead; the rest waits in the socket. Node makes none larger than 64 KiB. */
-const piecesMax = 8;
-
 /**
- * The body of a request, some pieces at a time, the last ones once it has ended; when the client goes before that, no more comes. Who stops early can still
- * answer the request, and what is left of the body goes nowhere. Node's own iterator takes as long as all the rest of a short call.
+ * The body of a request once it has ended, or undefined as soon as it is longer than `bytesMax`: the request can still be answered then, and the rest goes
+ * nowhere. Stays pending when the client goes before. Node's own iterator takes as long as all the rest of a short call.
  */
-export async function* requestBody(request: http.IncomingMessage): AsyncGenerator<Uint8Array> {
-  let pieces: Uint8Array[] = [];
-  let isOver = false;
-  let ready = Promise.withResolvers<void>();
-  request.on('data', (piece: Buffer) => {
-    pieces.push(piece);
-    if (pieces.length < piecesMax) return;
-    request.pause();
-    ready.resolve();
+export function requestBody(
+  request: http.IncomingMessage,
+  bytesMax: number,
+): Promise<Uint8Array | undefined> {
+  return new Promise((resolve) => {
+    const pieces: Buffer[] = [];
+    let length = 0;
+    const onEnd = (): void => {
+      resolve(pieces.length === 1 ? pieces[0] : Buffer.concat(pieces));
+    };
+    const onData = (piece: Buffer): void => {
+      pieces.push(piece);
+      length += piece.length;
+      if (length <= bytesMax) return;
+      request.off('data', onData).off('end', onEnd).resume();
+      resolve(undefined);
+    };
+    request.on('data', onData).on('end', onEnd);
   });
-  request.once('end', () => {
-    isOver = true;
-    ready.resolve();
-  });
-  try {
-    for (;;) {
-      await ready.promise;
-      ready = Promise.withResolvers();
-      const [taken, isLast] = [pieces, isOver];
-      pieces = [];
-      yield* taken;
-      if (isLast) return;
-      request.resume();
-    }
-  } finally {
-    request.resume();
-  }
 }

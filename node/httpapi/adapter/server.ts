@@ -195,7 +195,7 @@ function portRequest(request: http.IncomingMessage, signal: AbortSignal): Reques
     method: request.method ?? 'GET',
     ...target,
     headers: flatHeaders(request.headers),
-    body: requestBody(request),
+    body: (bytesMax) => requestBody(request, bytesMax),
     signal,
   };
 }

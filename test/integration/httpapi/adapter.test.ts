@@ -461,6 +461,20 @@ describe('the listener', () => {
     expect(engine.peers).toHaveLength(0);
   });
 
+  test.each([
+    [0, 201],
+    [1, 413],
+  ])(
+    'answers a body without a length, %i bytes beyond the limit, with %i',
+    async (more, status) => {
+      const spec = { Name: 'chunked', TaskTemplate: { ContainerSpec: { Image: 'web:1' } } };
+      const body = JSON.stringify(spec).padStart(limits.apiBodyBytes + more);
+      const headers = { 'content-type': 'application/json', 'transfer-encoding': 'chunked' };
+      const answer = await send({ method: 'POST', path: '/services/create', headers }, body);
+      expect(answer.status).toBe(status);
+    },
+  );
+
   test('takes a body that comes in a hundred pieces, of any size, over connections that stay', async () => {
     const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
     const labels = (bytes: number): string => JSON.stringify({ filler: 'é'.repeat(bytes / 2) });

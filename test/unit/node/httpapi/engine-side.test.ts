@@ -217,9 +217,7 @@ describe('bodies', () => {
         ['content-type', 'application/json'],
         ['content-length', '100'],
       ]),
-      body: {
-        [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => undefined) }),
-      },
+      body: () => new Promise<never>(() => undefined),
       signal: new AbortController().signal,
     };
     const caller = { actor: { kind: 'user', name: 'x' }, peer: undefined, traceId: 't' } as const;
