@@ -39,11 +39,13 @@ function specOf(name: string): string {
 }
 
 type Party = Pick<Load, 'targets'> & {
+  readonly name: string;
   readonly write: (name: string) => { readonly path: string; readonly body: string };
 };
 
 function shoal(): Party {
   return {
+    name: 'shoal',
     targets: swarm.managers.map((host) => ({ socketPath: host.node.socketPath })),
     write: (name) => ({ path: '/v1.41/services/create', body: specOf(name) }),
   };
@@ -52,6 +54,7 @@ function shoal(): Party {
 function etcdOf({ targets }: EtcdCluster): Party {
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   return {
+    name: 'etcd',
     targets,
     write: (name) => ({
       path: '/v3/kv/put',
@@ -70,10 +73,15 @@ async function load(party: Party, connections: number, durationMs: number): Prom
   return await measureWrites({ targets, connections, durationMs, next });
 }
 
-function show(what: string, { perSecond, p50Ms, p99Ms }: LoadResult): void {
+/** Prints and gives the middle of the turns, with each of them beside it: the middle hides one with a long pause. */
+function show(what: string, results: readonly LoadResult[]): LoadResult {
+  const result = middle(results);
+  const { perSecond, p50Ms, p99Ms } = result;
+  const each = results.map((turn) => `${turn.perSecond.toFixed(0)}/${turn.p99Ms.toFixed(0)}`);
   console.log(
-    `${what}: ${perSecond.toFixed(0)} writes/s, p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`,
+    `${what}: ${perSecond.toFixed(0)} writes/s, p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms (turns with their p99: ${each.join(' ')})`,
   );
+  return result;
 }
 
 test('durable writes, spread over three managers, beside etcd', { timeout: limitMs }, async () => {
@@ -88,14 +96,17 @@ test('durable writes, spread over three managers, beside etcd', { timeout: limit
       for (const [at, party] of parties.entries())
         results[at]?.push(await load(party, connections, turnMs));
     }
-    const [ours, theirs] = results.map(middle);
+    const [ours, theirs] = parties.map(({ name }, at) =>
+      show(`${name}, ${String(connections)} connections`, results[at] ?? []),
+    );
     expect(ours?.failure).toBeUndefined();
-    if (ours !== undefined) show(`shoal, ${String(connections)} connections`, ours);
     if (ours === undefined || theirs === undefined) continue;
     expect(theirs.failure).toBeUndefined();
-    show(`etcd, ${String(connections)} connections`, theirs);
     console.log(
       `ratio at ${String(connections)}: ${(ours.perSecond / theirs.perSecond).toFixed(2)} x writes, p99 ${(ours.p99Ms / theirs.p99Ms).toFixed(2)} x`,
     );
+    if (!isFull || connections === 1) continue;
+    expect.soft(ours.perSecond, 'writes a second').toBeGreaterThanOrEqual(theirs.perSecond);
+    expect.soft(ours.p99Ms, 'p99').toBeLessThanOrEqual(theirs.p99Ms);
   }
 });
