@@ -25,7 +25,7 @@ const will = `trap 'trap "" USR1; exec ss --kill --tcp state connected "$1"' USR
 export class LastWill implements AsyncDisposable {
   readonly #shell: ChildProcess | undefined;
 
-  /** The calling thread must dispose of it before it ends: nobody else can wait for its shell. */
+  /** Only the calling thread can wait for the shell: one that ends without disposing of it leaves a zombie until the process ends. */
   constructor({ advertise, listen: { port } }: WillConfig) {
     const host = advertise.slice(0, advertise.lastIndexOf(':'));
     const filter = `src ${host} and ( sport = :${port} or dport = :${port} )`;

@@ -26,7 +26,6 @@ async function main(): Promise<void> {
   const batch = new Batch<FromConsensus>('moves', (messages, transfer) => {
     port.postMessage(messages, transfer);
   });
-  await using _will = config.transport && new LastWill(config.transport);
   const transport = newTransport(config);
   try {
     await transport?.listen();
@@ -36,6 +35,8 @@ async function main(): Promise<void> {
     port.close();
     return;
   }
+  // Its shell inherits this thread's priority.
+  await using _will = config.transport && new LastWill(config.transport);
   const driver = newDriver(config, transport ?? noPeers, (message) => {
     batch.add(message);
   });

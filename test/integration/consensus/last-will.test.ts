@@ -41,14 +41,14 @@ async function connected(host: string, port: number): Promise<Socket> {
 }
 
 /** Runs a process that leaves its last will, and kills it. */
-async function leaveAndDie(port: number): Promise<void> {
+async function leaveAndDie(port: number, thread: 'main' | 'worker'): Promise<void> {
   const module = new URL('../../../manager/consensus/thread/last-will.ts', import.meta.url).href;
   const config = { advertise: `${own}:${String(port)}`, listen: { port } };
   const program = `
-    import { LastWill } from ${JSON.stringify(module)};
-    new LastWill(${JSON.stringify(config)});
+    import(${JSON.stringify(module)}).then(({ LastWill }) => new LastWill(${JSON.stringify(config)}));
     setInterval(() => undefined, 1000);`;
-  const args = ['--input-type=module', '--eval', program];
+  const inWorker = `new worker_threads.Worker(${JSON.stringify(program)}, { eval: true })`;
+  const args = ['--eval', thread === 'main' ? program : inWorker];
   const child = spawn(process.execPath, args, { stdio: 'ignore' });
   await expect.poll(() => shells(port), { timeout: 10_000, interval: 10 }).toHaveLength(1);
   child.kill('SIGKILL');
@@ -59,21 +59,25 @@ async function shells(port: number): Promise<readonly number[]> {
   return await processesNaming(`sport = :${String(port)} `);
 }
 
-test('who is killed ends its own connections, and no others', { timeout: 60_000 }, async () => {
-  const port = await listen(own, 0);
-  await listen(foreign, port);
-  const other = await connected(foreign, port);
-  let isEnded = false;
-  for (let attempt = 0; attempt < attemptsMax && !isEnded; attempt += 1) {
-    const one = await connected(own, port);
-    await leaveAndDie(port);
-    await sleep(endMs);
-    isEnded = one.destroyed;
-  }
-  expect(isEnded).toBe(true);
-  expect(other.destroyed).toBe(false);
-  await expect.poll(() => shells(port)).toEqual([]);
-});
+test.each(['main', 'worker'] as const)(
+  'the will of a %s thread ends its own connections, and no others',
+  { timeout: 60_000 },
+  async (thread) => {
+    const port = await listen(own, 0);
+    await listen(foreign, port);
+    const other = await connected(foreign, port);
+    let isEnded = false;
+    for (let attempt = 0; attempt < attemptsMax && !isEnded; attempt += 1) {
+      const one = await connected(own, port);
+      await leaveAndDie(port, thread);
+      await sleep(endMs);
+      isEnded = one.destroyed;
+    }
+    expect(isEnded).toBe(true);
+    expect(other.destroyed).toBe(false);
+    await expect.poll(() => shells(port)).toEqual([]);
+  },
+);
 
 test('the will is carried out however many threads tell of their end', async () => {
   const port = await listen(own, 0);
