@@ -71,7 +71,7 @@ export class Intake {
         entryBytes += work.entry.data.length;
         done += work.entry.data.length;
       } else {
-        isReplaced = this.#install(work.chunk) || isReplaced;
+        isReplaced = this.#install(work.chunk, isOver) || isReplaced;
         done += limits.applyTurnBytes;
       }
       if (done >= bytes || isOver()) break;
@@ -91,12 +91,12 @@ export class Intake {
   }
 
   /** Takes in one slice of a chunk; what is left of it is the next work. True when that was all. */
-  #install(chunk: SnapshotChunk): boolean {
+  #install(chunk: SnapshotChunk, isOver: () => boolean): boolean {
     const installer = this.#installer ?? new SnapshotInstaller();
     this.#installer = installer;
     installer.feed(chunk.data);
     freeBytes(chunk.data);
-    if (installer.step(limits.snapshotSliceRows)) {
+    if (installer.step(limits.snapshotSliceRows, isOver)) {
       const rest = { ...chunk, data: new Uint8Array() };
       this.#work.splice(this.#next, 0, { kind: 'chunk', chunk: rest });
       return false;

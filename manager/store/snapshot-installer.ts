@@ -46,15 +46,17 @@ export class SnapshotInstaller {
   }
 
   /**
-   * Decodes at most `records` of what was fed. True when whole records are left.
+   * Decodes at most `records` of what was fed, and no further one once `isOver`: the first of each kind take many times as long as the
+   * rest. True when whole records are left.
    *
    * @throws ShoalError `corrupt` when the bytes are no snapshot, `levelTooLow` when only a newer version can read it.
    */
-  step(records: number): boolean {
+  step(records: number, isOver?: () => boolean): boolean {
     for (let count = 0; count < records; count += 1) {
       const bytes = this.#nextRecord();
       if (bytes === undefined) return false;
       this.#take(decodeSnapshotRecord(bytes), bytes);
+      if (isOver?.() === true) break;
     }
     return this.#peekLength() !== undefined;
   }

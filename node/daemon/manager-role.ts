@@ -124,12 +124,14 @@ export class ManagerRole implements AsyncDisposable {
 
   async #start(): Promise<void> {
     const { signal } = this.#starting;
-    const { net, identity } = this.#parts;
+    const { net, identity, clock } = this.#parts;
     await this.#manager.start(signal);
     await this.#parts.belongs(this.#manager.incarnation);
-    signal.throwIfAborted();
+    // What comes before the port, its TLS, and what follows it all run for the first time, for milliseconds: each gets a turn of its own.
+    await clock.sleep(0, signal);
     const place = readHostPort(identity.listenAddress);
     this.#listener = await net.listen(place, this.#manager.handlers);
+    await clock.sleep(0, signal);
     this.#isServing = true;
   }
 }

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { limits } from '../../../../common/pure/limits.ts';
+import { Intake } from '../../../../manager/proposer/intake.ts';
+import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
+import { Store } from '../../../../manager/store/store.ts';
+import { StoreFixture } from '../../../lib/store-fixture.ts';
+
+const tasks = 10;
+
+function roundsToInstall(isOver: () => boolean): number {
+  const fixture = new StoreFixture();
+  fixture.service('web');
+  for (let slot = 0; slot < tasks; slot += 1) fixture.task(`t${slot}`, { serviceId: 'web', slot });
+  const cut = cutSnapshot(fixture.store);
+  const data = cut.encodeSlice(limits.snapshotSliceRows);
+  const store = new Store();
+  const ignore = (): void => undefined;
+  const intake = new Intake(store, ignore, ignore);
+  intake.addChunk({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
+  let rounds = 0;
+  for (; !intake.isEmpty; rounds += 1) intake.round(limits.applyTurnBytes, isOver);
+  expect(stateHash(store)).toBe(stateHash(fixture.store));
+  return rounds;
+}
+
+it('installs a slice of a snapshot in one round while there is time', () => {
+  expect(roundsToInstall(() => false)).toBe(1);
+});
+
+it('leaves the rest of a slice to the next round when the time is over', () => {
+  expect(roundsToInstall(() => true)).toBeGreaterThan(tasks);
+});
