@@ -4,6 +4,7 @@ import { NodeClock } from '../../common/platform/clock.ts';
 import { NodeDisk } from '../../common/platform/disk.ts';
 import { EngineClient } from '../../common/platform/engine/client.ts';
 import { NodeEntropy } from '../../common/platform/entropy.ts';
+import { trimHeapWhenIdle } from '../../common/platform/heap-trim.ts';
 import { processLog } from '../../common/platform/log.ts';
 import { NodeNet } from '../../common/platform/net.ts';
 import type { Log } from '../../common/ports/log.ts';
@@ -60,9 +61,9 @@ async function main(argv: readonly string[]): Promise<number> {
   }
 }
 
-/** Everything that the daemon is made of, created in order and disposed in reverse. @throws what ended it, unless that was a signal */
 const version = packageVersion();
 
+/** Everything that the daemon is made of, created in order and disposed in reverse. @throws what ended it, unless that was a signal */
 async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise<void> {
   const entropy = new NodeEntropy();
   const clock = new NodeClock();
@@ -124,6 +125,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.look();
   group.spawn('disk', (signal) => room.run(signal));
+  group.spawn('heap', (signal) => trimHeapWhenIdle(clock, signal));
   await node.open();
   await api.listen(config.hostSocket);
   await metrics.listen(config.metricsAddr.host, config.metricsAddr.port);

@@ -122,6 +122,7 @@ describe('the launcher', () => {
     expect(heap).toContain('--v8-pool-size=1');
     expect(heap).toContain('--no-parallel-scavenge');
     expect(heap).toContain('--no-memory-reducer-favors-memory');
+    expect(heap).toContain('--expose-gc');
     expect(heap).toContain('--heap-growing-percent=200');
     expect(heap).toContain('--invocation-count-for-turbofan=300');
     expect(threads).toBe('16');
