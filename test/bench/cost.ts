@@ -17,6 +17,10 @@ export async function pssKb(pid: number): Promise<number> {
   return Number(/^Pss: +(\d+) kB/m.exec(text)?.[1]);
 }
 
+export function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
 export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }

@@ -3,6 +3,9 @@
  * killed, and, with the most, how long a fourth manager takes to catch up from a snapshot while writes go on. Aim: flat, with no more than
  * 20 ms of the product's own work at a time on a main thread, and consensus threads late by 50 ms at most.
  *
+ * The speed of a machine varies by a third within minutes. So they take turns with a control: a cluster that is written to and loses its leader
+ * in the same way, and keeps the fewest tasks. With that number the two are alike, and their ratio shows the noise.
+ *
  * `SHOAL_BENCH=full` goes up to a million tasks, or to what `SHOAL_BENCH_TASKS` lists (`10000,100000`). With `SHOAL_BENCH_MANAGERS=1` there is one
  * manager, whom a second one joins: on a machine with two processors each of them has one. Results with machine and commit stand in docs/benchmarks.md.
  */
@@ -11,7 +14,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
-import { median } from '../cost.ts';
+import { mean, median } from '../cost.ts';
 import { BusyWatch, describeBusy, type BusyDaemon } from './busy.ts';
 import { metricsOf, tasksIn } from './daemon-metrics.ts';
 import { measureFailover } from './failover.ts';
@@ -31,21 +34,22 @@ const sizes = isFull ? fullSizes.split(',').map(Number) : [1000, 10_000];
 const writeMs = isFull ? 8000 : 500;
 const turns = isFull ? 5 : 1;
 const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
-const failovers = managers < 3 ? 0 : turns;
 const aimsMs = { slice: 20, late: 50 } as const;
 const limitMs = 3_600_000;
-/** A single short round on a busy machine shows no more than that nothing grows with the number of tasks. */
-const ratioMin = isFull ? 0.5 : 0.2;
+/** Ratios to the control. A single short turn on a busy machine shows no more than that nothing grows with the number of tasks. */
+const flat = { writesMin: isFull ? 0.8 : 0.2, failoverMax: 1.5 } as const;
 
 let busy: BusyWatch;
 let bed: Testbed;
 let swarm: Swarm;
+let control: Swarm;
 
 beforeAll(async () => {
   busy = await BusyWatch.begin();
-  bed = await Testbed.start({ hosts: managers + 1 });
+  bed = await Testbed.start({ hosts: 2 * managers + 1 });
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, managers));
-  await writeRate(swarm, 'warm', isFull ? 10_000 : 1000);
+  control = await Swarm.form(shoalSwarm, bed.hosts.slice(-managers));
+  await fillTo(control, Math.min(...sizes));
 }, limitMs);
 
 afterAll(async () => {
@@ -69,44 +73,69 @@ function listed(values: readonly number[]): string {
   return values.map((value) => value.toFixed(0)).join(' ');
 }
 
-test('writes and failover with more and more tasks', { timeout: limitMs }, async () => {
-  const rates: number[] = [];
-  for (const tasks of sizes) {
-    const filledMs = await fillTo(swarm, tasks);
-    const leader = await swarm.agreedLeader();
-    await mainThreadOf(leader);
-    const sinceMs = Date.now();
-    const perSecond: number[] = [];
-    for (let turn = 0; turn < turns; turn += 1) {
-      const name = `with-${String(tasks)}-${String(turn)}`;
-      perSecond.push((await writeRate(swarm, name, writeMs)).perSecond);
-    }
-    const main = await mainThreadOf(leader);
-    const rate = median(perSecond);
-    rates.push(rate);
-    show(
-      tasks,
-      `filled in ${(filledMs / 1000).toFixed(1)} s; ${rate.toFixed(0)} writes/s (${listed(perSecond)}), ratio ${(rate / (rates[0] ?? rate)).toFixed(2)}; ` +
-        `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most, ${main.residentMb.toFixed(0)} MB`,
-    );
-    for (const daemon of await busy.measure(swarm.managers, sinceMs))
-      show(tasks, describeBusy(daemon));
-    const times: number[] = [];
-    for (let round = 0; round < failovers; round += 1) {
-      times.push(
-        await measureFailover(swarm, 'killed', `failover-${String(tasks)}-${String(round)}`),
-      );
-      for (const host of swarm.managers) await untilHolds(host, tasks);
-      // Else the next one would measure what the start of this one still does to the others.
-      for (const host of swarm.managers) await untilIdle(host);
-    }
-    if (failovers > 0)
-      show(tasks, `leader killed: median ${median(times).toFixed(0)} ms (${listed(times)})`);
+/** Measures the growing cluster and the small one in turns. @returns the figures of each */
+async function inTurns(
+  measure: (cluster: Swarm, turn: number) => Promise<number>,
+): Promise<{ readonly large: number[]; readonly small: number[] }> {
+  const large: number[] = [];
+  const small: number[] = [];
+  for (let turn = 0; turn < turns; turn += 1) {
+    large.push(await measure(swarm, turn));
+    small.push(await measure(control, turn));
   }
-  expect((rates.at(-1) ?? 0) / (rates[0] ?? 1)).toBeGreaterThan(ratioMin);
+  return { large, small };
+}
+
+async function compareWrites(tasks: number): Promise<void> {
+  const leader = await swarm.agreedLeader();
+  // A manager that was killed has to compile its code again, and filling has warmed up only one of the clusters.
+  for (const cluster of [swarm, control])
+    await writeRate(cluster, `warm-${String(tasks)}`, writeMs);
+  await mainThreadOf(leader);
+  const sinceMs = Date.now();
+  const { large, small } = await inTurns(async (cluster, turn) => {
+    const name = `with-${String(tasks)}-${String(turn)}`;
+    return (await writeRate(cluster, name, writeMs)).perSecond;
+  });
+  const main = await mainThreadOf(leader);
+  // A median would hide the turns in which a large heap is collected.
+  const ratio = mean(large) / mean(small);
+  show(
+    tasks,
+    `${mean(large).toFixed(0)} writes/s (${listed(large)}), control ${mean(small).toFixed(0)} (${listed(small)}), ratio ${ratio.toFixed(2)}; ` +
+      `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most, ${main.residentMb.toFixed(0)} MB`,
+  );
+  for (const daemon of await busy.measure(swarm.managers, sinceMs))
+    show(tasks, describeBusy(daemon));
+  expect.soft(ratio, 'writes against the control').toBeGreaterThan(flat.writesMin);
+}
+
+async function compareFailovers(tasks: number): Promise<void> {
+  const { large, small } = await inTurns(async (cluster, turn) => {
+    const name = `failover-${String(tasks)}-${String(turn)}`;
+    const tookMs = await measureFailover(cluster, 'killed', name);
+    // Else the next one would measure what the start of this one still does to the others.
+    await Promise.all(cluster.managers.map(untilIdle));
+    return tookMs;
+  });
+  const ratio = median(large) / median(small);
+  show(
+    tasks,
+    `leader killed: median ${median(large).toFixed(0)} ms (${listed(large)}), control ${median(small).toFixed(0)} ms (${listed(small)}), ratio ${ratio.toFixed(2)}`,
+  );
+  for (const host of swarm.managers) expect(await tasksIn(host)).toBe(tasks);
+  if (isFull) expect.soft(ratio, 'failover against the control').toBeLessThan(flat.failoverMax);
+}
+
+test.each(sizes)('writes and failover with %i tasks', { timeout: limitMs }, async (tasks) => {
+  const filledMs = await fillTo(swarm, tasks);
+  show(tasks, `filled in ${(filledMs / 1000).toFixed(1)} s`);
+  await compareWrites(tasks);
+  if (managers >= 3) await compareFailovers(tasks);
 });
 
 test('another manager catches up while writes go on', { timeout: limitMs }, async () => {
+  await Promise.all(control.managers.map((manager) => manager.kill()));
   const [tasks = 0] = sizes.slice(-1);
   const host = bed.host(managers + 1);
   const leader = await swarm.agreedLeader();
