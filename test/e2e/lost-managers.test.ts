@@ -2,6 +2,8 @@
  * Five managers on five hosts, of which two may be lost: killed together, parted from the others, or without their log, their disk or their
  * membership. What was acknowledged is there, what runs runs on, and whoever lost something comes back in the way that docs/operations.md says.
  */
+import { mkdtemp, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
 import type { Host } from '../integration/testbed/host.ts';
@@ -66,6 +68,25 @@ async function untilRefused(host: Host): Promise<void> {
 
 async function until(what: string, look: () => Promise<boolean>): Promise<void> {
   await eventually(what, async () => ((await look()) ? true : undefined), minuteMs);
+}
+
+async function untilInfoSays(host: Host, text: RegExp): Promise<void> {
+  await until(`${host.name} says ${String(text)}`, async () => {
+    const { stdout, stderr } = await host.docker('info');
+    return text.test(stdout + stderr);
+  });
+}
+
+/** Copies the directory of consensus to where every host can read it. @returns the path of the copy */
+async function copyLog(host: Host): Promise<string> {
+  const copy = await mkdtemp(join(host.node.directory, 'log-'));
+  await host.engine.exec('cp', ['-aT', `${host.node.dataRoot}/raft`, copy]);
+  return copy;
+}
+
+async function replaceLog(host: Host, copy: string): Promise<void> {
+  await host.engine.exec('rm', ['-r', `${host.node.dataRoot}/raft`]);
+  await host.engine.exec('mv', [copy, `${host.node.dataRoot}/raft`]);
 }
 
 /** Waits until the node of this id is seen as `Down`, demotes it and takes it out, through `via`. */
@@ -183,10 +204,7 @@ describe('a manager that lost', () => {
       const damage = `dd if=/dev/urandom of=$(ls ${host.node.dataRoot}/raft/wal/* | head -n 1) bs=1 count=8 seek=700 conv=notrunc`;
       await host.engine.exec('sh', ['-c', damage]);
       await host.startDaemon();
-      await until('it says what is wrong and what helps', async () => {
-        const { stdout, stderr } = await host.docker('info');
-        return /log is damaged.*demote this node there and promote it again/.test(stdout + stderr);
-      });
+      await untilInfoSays(host, /log is damaged.*demote this node there and promote it again/);
       await until('it is there as a node', async () =>
         (await swarm.nodes(via)).some((node) => node.id === id && node.status === 'Ready'),
       );
@@ -198,6 +216,37 @@ describe('a manager that lost', () => {
       await life.expectAcknowledged();
     },
   );
+
+  test('its log for an older copy says so, and comes back by itself', { timeout }, async () => {
+    const host = await follower();
+    const id = await idOf(host);
+    await host.stop();
+    const copy = await copyLog(host);
+    await host.startDaemon();
+    await swarm.settled();
+    await life.writer.until(life.writer.acknowledged.length + 6);
+    await life.expectAcknowledged([host]);
+    await life.endureDeath([host], () => replaceLog(host, copy));
+    expect(await readFile(host.node.logPath, 'utf8')).toContain(
+      'older than what it has acknowledged',
+    );
+    expect(await idOf(host)).toBe(id);
+  });
+
+  test('its log in a swap with another says so, and what helps', { timeout }, async () => {
+    const [one, other, via] = [bed.host(2), bed.host(3), bed.host(1)];
+    const ids = [await idOf(one), await idOf(other)];
+    const before = await life.running();
+    await Promise.all([one.stop(), other.stop()]);
+    const [ones, others] = await Promise.all([copyLog(one), copyLog(other)]);
+    await Promise.all([replaceLog(one, others), replaceLog(other, ones)]);
+    await Promise.all([one.startDaemon(), other.startDaemon()]);
+    for (const host of [one, other])
+      await untilInfoSays(host, /belongs to another member.*demote this node there and promote it/);
+    await swarm.must(via, 'node', 'demote', ...ids);
+    await swarm.must(via, 'node', 'promote', ...ids);
+    await life.expectWhole(before);
+  });
 
   test('all of its disk joins anew, and its old row is taken out', { timeout }, async () => {
     const host = await follower();
@@ -221,10 +270,7 @@ describe('a manager that lost', () => {
     await host.kill();
     await takeOut(id, via);
     await host.startDaemon();
-    await until('it knows that it was removed', async () => {
-      const { stdout, stderr } = await host.docker('info');
-      return /removed/i.test(stdout + stderr);
-    });
+    await untilInfoSays(host, /removed/i);
     await host.mustDocker('swarm', 'leave', '--force');
     expect(await host.containers()).toEqual([]);
     await swarm.join(host, 'manager', via);

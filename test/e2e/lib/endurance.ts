@@ -127,10 +127,9 @@ export class Endurance {
   /** Kills the daemons of `hosts` while the client writes, waits until writes come through, starts them again after `harm`, and looks whether all is there. */
   async endureDeath(hosts: readonly Host[], harm?: () => Promise<void>): Promise<void> {
     const before = await this.runningByHost();
-    const acknowledged = this.writer.acknowledged.length;
     const startMs = performance.now();
     await Promise.all(hosts.map(async (host) => await host.kill()));
-    await this.writer.until(acknowledged + writesDuringFault);
+    await this.#untilMoreWrites();
     await harm?.();
     await Promise.all(hosts.map(async (host) => await host.startDaemon()));
     await this.expectWholeBut({ hosts, durationMs: performance.now() - startMs }, before);
@@ -139,10 +138,9 @@ export class Endurance {
   /** Does `fault` while the client writes, waits until writes come through, heals, and looks whether all is there. */
   async endure(fault: () => void | Promise<void>, heal: () => void | Promise<void>): Promise<void> {
     const before = await this.running();
-    const acknowledged = this.writer.acknowledged.length;
     try {
       await fault();
-      await this.writer.until(acknowledged + writesDuringFault);
+      await this.#untilMoreWrites();
     } finally {
       // What one test leaves broken would fail all that come after it.
       await heal();
@@ -157,13 +155,17 @@ export class Endurance {
         await Promise.all(hosts.map((host) => host.fillDisk(0)));
         await untilDisksAreSeen('full', hosts);
         await meanwhile?.();
-        await this.writer.until(this.writer.acknowledged.length + writesDuringFault);
       },
       async () => {
         await Promise.all(hosts.map((host) => host.freeDisk()));
         await untilDisksAreSeen('free', hosts);
       },
     );
+  }
+
+  /** Counts from now: what came through while a fault was being prepared proves nothing. */
+  async #untilMoreWrites(): Promise<void> {
+    await this.writer.until(this.writer.acknowledged.length + writesDuringFault);
   }
 }
 
