@@ -4,7 +4,8 @@
  * 20 ms of the product's own work at a time on a main thread, and consensus threads late by 50 ms at most.
  *
  * The speed of a machine varies by a third within minutes. So they take turns with a control: a cluster that is written to and loses its leader
- * in the same way, and keeps the fewest tasks. With that number the two are alike, and their ratio shows the noise.
+ * in the same way, and keeps the fewest tasks. With that number the two are alike, and their ratio shows the noise. Both keep the
+ * services that are written, so the control's store grows too: the ratio tells what tasks add to that.
  *
  * `SHOAL_BENCH=full` goes up to a million tasks, or to what `SHOAL_BENCH_TASKS` lists (`10000,100000`). With `SHOAL_BENCH_MANAGERS=1` there is one
  * manager, whom a second one joins: on a machine with two processors each of them has one. Results with machine and commit stand in docs/benchmarks.md.
@@ -38,6 +39,9 @@ const aimsMs = { slice: 20, late: 50 } as const;
 const limitMs = 3_600_000;
 /** Ratios to the control. A single short turn on a busy machine shows no more than that nothing grows with the number of tasks. */
 const flat = { writesMin: isFull ? 0.8 : 0.2, failoverMax: 1.5 } as const;
+
+/** Of the writes with the most tasks to those with the fewest, minutes before: this sees what slows the control down too. */
+const ratioMin = isFull ? 0.5 : 0.2;
 
 let busy: BusyWatch;
 let bed: Testbed;
@@ -73,20 +77,29 @@ function listed(values: readonly number[]): string {
   return values.map((value) => value.toFixed(0)).join(' ');
 }
 
+/** Else a turn would measure what the one before has left to do: a snapshot, a collection, the start of a manager. */
+async function untilAllIdle(): Promise<void> {
+  await Promise.all([...swarm.managers, ...control.managers].map(untilIdle));
+}
+
 /** Measures the growing cluster and the small one in turns. @returns the figures of each */
 async function inTurns(
   measure: (cluster: Swarm, turn: number) => Promise<number>,
 ): Promise<{ readonly large: number[]; readonly small: number[] }> {
   const large: number[] = [];
   const small: number[] = [];
+  await untilAllIdle();
   for (let turn = 0; turn < turns; turn += 1) {
     large.push(await measure(swarm, turn));
+    await untilAllIdle();
     small.push(await measure(control, turn));
+    await untilAllIdle();
   }
   return { large, small };
 }
 
-async function compareWrites(tasks: number): Promise<void> {
+/** @returns writes a second of the growing cluster, the median of its turns */
+async function compareWrites(tasks: number): Promise<number> {
   const leader = await swarm.agreedLeader();
   // A manager that was killed has to compile its code again, and filling has warmed up only one of the clusters.
   for (const cluster of [swarm, control])
@@ -108,15 +121,13 @@ async function compareWrites(tasks: number): Promise<void> {
   for (const daemon of await busy.measure(swarm.managers, sinceMs))
     show(tasks, describeBusy(daemon));
   expect.soft(ratio, 'writes against the control').toBeGreaterThan(flat.writesMin);
+  return median(large);
 }
 
 async function compareFailovers(tasks: number): Promise<void> {
   const { large, small } = await inTurns(async (cluster, turn) => {
     const name = `failover-${String(tasks)}-${String(turn)}`;
-    const tookMs = await measureFailover(cluster, 'killed', name);
-    // Else the next one would measure what the start of this one still does to the others.
-    await Promise.all(cluster.managers.map(untilIdle));
-    return tookMs;
+    return await measureFailover(cluster, 'killed', name);
   });
   const ratio = median(large) / median(small);
   show(
@@ -127,11 +138,15 @@ async function compareFailovers(tasks: number): Promise<void> {
   if (isFull) expect.soft(ratio, 'failover against the control').toBeLessThan(flat.failoverMax);
 }
 
-test.each(sizes)('writes and failover with %i tasks', { timeout: limitMs }, async (tasks) => {
-  const filledMs = await fillTo(swarm, tasks);
-  show(tasks, `filled in ${(filledMs / 1000).toFixed(1)} s`);
-  await compareWrites(tasks);
-  if (managers >= 3) await compareFailovers(tasks);
+test('writes and failover with more and more tasks', { timeout: limitMs }, async () => {
+  const rates: number[] = [];
+  for (const tasks of sizes) {
+    const filledMs = await fillTo(swarm, tasks);
+    show(tasks, `filled in ${(filledMs / 1000).toFixed(1)} s`);
+    rates.push(await compareWrites(tasks));
+    if (managers >= 3) await compareFailovers(tasks);
+  }
+  expect((rates.at(-1) ?? 0) / (rates[0] ?? 1)).toBeGreaterThan(ratioMin);
 });
 
 test('another manager catches up while writes go on', { timeout: limitMs }, async () => {
