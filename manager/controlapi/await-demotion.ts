@@ -11,7 +11,7 @@ export interface StoreChanges {
 }
 
 /**
- * Waits while a node is `isLeaving` the group of managers, for `limits.demotionMs` at most: whoever demotes a node and removes it at once need not ask twice.
+ * Waits while a node is `isLeaving` the group of managers, for `limits.demotionMs` at most: whoever demotes a node and removes or promotes it at once need not ask twice.
  *
  * Its row has to stay until then: it says where the manager is, whose vote its own removal from the group may need.
  */

@@ -16,7 +16,12 @@ import type {
   ServiceView,
   TaskView,
 } from '../../common/ports/cluster-api.ts';
-import type { ClusterSpec, NodeSpec, ServiceSpec } from '../../proto/gen/specs.ts';
+import {
+  NodeRole,
+  type ClusterSpec,
+  type NodeSpec,
+  type ServiceSpec,
+} from '../../proto/gen/specs.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
@@ -104,19 +109,29 @@ export class ControlApi implements ClusterApi {
     return { leaderId: leaderNodeId(), isReachable };
   }
 
-  updateNode(context: RequestContext, ref: string, version: number, spec: NodeSpec): Promise<void> {
-    return submitChange(this.#parts, context, (view) =>
+  async updateNode(
+    context: RequestContext,
+    ref: string,
+    version: number,
+    spec: NodeSpec,
+  ): Promise<void> {
+    // Else a promotion would call off the demotion before it, and the node would keep the log that it was to lose.
+    if (spec.role === NodeRole.manager) await this.#awaitDemotion(context, ref);
+    await submitChange(this.#parts, context, (view) =>
       updateNodeChange(view, ref, { version, spec }, this.#parts.canGo),
     );
   }
 
   async removeNode(context: RequestContext, ref: string, force: boolean): Promise<void> {
-    const { changes, proposer } = this.#parts;
-    if (changes !== undefined) {
-      const { id } = await this.#read(context, (view) => findNode(view, ref));
-      await awaitDemotion(changes, () => isLeavingManagers(proposer.view, id), context.signal);
-    }
+    await this.#awaitDemotion(context, ref);
     await submitAnyway(this.#parts, context, (view) => removeNodeChange(view, ref, force));
+  }
+
+  async #awaitDemotion(context: RequestContext, ref: string): Promise<void> {
+    const { changes, proposer } = this.#parts;
+    if (changes === undefined) return;
+    const { id } = await this.#read(context, (view) => findNode(view, ref));
+    await awaitDemotion(changes, () => isLeavingManagers(proposer.view, id), context.signal);
   }
 
   async createService(

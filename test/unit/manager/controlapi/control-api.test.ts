@@ -581,6 +581,19 @@ describe('a manager that was demoted a moment ago', () => {
     await expect(api.getNode(context, 'n2')).rejects.toMatchObject({ code: 'notFound' });
   });
 
+  test('is promoted only once it has left the group of managers', async () => {
+    const { meta, spec } = await api.getNode(context, 'n2');
+    const promoted = api.updateNode(context, 'n2', meta.version, {
+      ...spec,
+      role: NodeRole.manager,
+    });
+    await rig.clock.advance(limits.demotionMs - 1);
+    expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.worker);
+    change('n2', { kind: 'nodeLifecycle', value: newNodeLifecycle({ role: NodeRole.worker }) });
+    await promoted;
+    expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.manager);
+  });
+
   test('is not removed while it cannot leave the group, and nobody waits for ever', async () => {
     const refused = api.removeNode(context, 'n2', true).catch((error: unknown) => error);
     await rig.clock.advance(limits.demotionMs);
