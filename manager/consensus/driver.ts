@@ -9,7 +9,7 @@ import { noData, type Entry, type EntryId } from '../raft/entry.ts';
 import type { Message } from '../raft/message.ts';
 import { Delivery } from './delivery.ts';
 import type { FromConsensus, Leadership, ToConsensus } from './port.ts';
-import type { Peers } from './peers.ts';
+import type { Envelope, Peers } from './peers.ts';
 import { GroupWatch } from './group-watch.ts';
 import { Proposals } from './proposals.ts';
 import { RaftMember } from './raft-member.ts';
@@ -162,7 +162,7 @@ export class ConsensusDriver {
   }
 
   /** Takes a message of another member. Before this one has begun, and after it has ended, it is lost. */
-  receive(message: Message): void {
+  receive(message: Envelope): void {
     if (this.#isEnding || this.#isOver || this.#isLeftBehind) return;
     this.#watch?.heard(message.from);
     this.#member?.receive(message);

@@ -3,6 +3,7 @@ import type { DriverOptions } from './options.ts';
 import type { Message } from '../raft/message.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { ownMessage } from './message.ts';
+import type { Envelope } from './peers.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from './port.ts';
 
 /** Runs `action` on the side that it goes to, later, never within the call. Calls in one direction keep their order. */
@@ -40,7 +41,7 @@ export class LocalConsensusPort implements ConsensusPort {
   }
 
   /** Takes a message of another member. */
-  deliver(message: Message): void {
+  deliver(message: Envelope): void {
     this.#driver.receive(message);
   }
 

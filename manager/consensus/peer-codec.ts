@@ -1,14 +1,16 @@
 import {
   newPeerEntry,
   newPeerEntryId,
+  newPeerHolding,
   newPeerId,
   newPeerMessage,
   newPeerSnapshot,
 } from '../../proto/gen/raft.ts';
 import type { PeerId, PeerMessage, PeerSnapshot } from '../../proto/gen/raft.ts';
 import type { Entry, EntryType } from '../raft/entry.ts';
-import { message, type Message, type MessageType } from '../raft/message.ts';
+import { message, type MessageType } from '../raft/message.ts';
 import type { Snapshot } from '../raft/snapshot.ts';
+import type { Envelope } from './peers.ts';
 
 /** By their number on the wire, which is final. What never leaves a member is not among them. */
 const messageTypes: readonly MessageType[] = [
@@ -34,7 +36,7 @@ const typeNumbers: ReadonlyMap<MessageType, number> = new Map(
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 
 /** As it goes to another member; undefined for what never leaves one. Entries keep their buffers. */
-export function toWire(sent: Message): PeerMessage | undefined {
+export function toWire(sent: Envelope): PeerMessage | undefined {
   const type = typeNumbers.get(sent.type);
   if (type === undefined) return undefined;
   const { to, from, term, logTerm, index, commit, reject, rejectHint, force, context } = sent;
@@ -55,11 +57,12 @@ export function toWire(sent: Message): PeerMessage | undefined {
     ),
     snapshot: sent.snapshot && snapshotToWire(sent.snapshot),
     committed: sent.committed && newPeerEntryId(sent.committed),
+    holdings: sent.holdings?.map((holding) => newPeerHolding(holding)) ?? [],
   });
 }
 
 /** Undefined when it is none that this version knows. What its numbers claim is for the library to judge. */
-export function fromWire(received: PeerMessage): Message | undefined {
+export function fromWire(received: PeerMessage): Envelope | undefined {
   const type = messageTypes[received.type];
   if (type === undefined) return undefined;
   const entries: Entry[] = [];
@@ -69,8 +72,8 @@ export function fromWire(received: PeerMessage): Message | undefined {
     entries.push({ type: entryType, term: entry.term, index: entry.index, data: entry.data });
   }
   const { to, from, term, logTerm, index, commit, reject, rejectHint, force, context } = received;
-  const { snapshot, committed } = received;
-  return message({
+  const { snapshot, committed, holdings } = received;
+  const plain = message({
     type,
     to,
     from,
@@ -86,6 +89,8 @@ export function fromWire(received: PeerMessage): Message | undefined {
     snapshot: snapshot && snapshotFromWire(snapshot),
     committed: committed && { term: committed.term, index: committed.index },
   });
+  if (holdings.length === 0) return plain;
+  return { ...plain, holdings: holdings.map((one) => ({ id: one.id, index: one.index })) };
 }
 
 function snapshotToWire({ data, index, term, confState }: Snapshot): PeerSnapshot {

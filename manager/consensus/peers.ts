@@ -8,10 +8,21 @@ export type Belonging = Omit<Extract<ToConsensus, { kind: 'incarnation' }>, 'kin
 /** What a member proves itself with. */
 type PeerCredentials = Omit<Extract<ToConsensus, { kind: 'credentials' }>, 'kind'>;
 
+/** Member `id` has had all entries up to `index` on its disk, and they are committed. */
+export interface Holding {
+  readonly id: number;
+  readonly index: number;
+}
+
+/** What goes from one member to another: a message of the library, some with what the sender knows of all members' logs. */
+export interface Envelope extends Message {
+  readonly holdings?: readonly Holding[];
+}
+
 /** The way to the other members. What is sent may be lost, late or come twice; it is never changed. */
 export interface Peers {
   /** Sends to the member that the message names, in order with what was sent to it before. Never waits. */
-  send(message: Message): void;
+  send(message: Envelope): void;
   /** Where the others are now, and who is none any more; see `port.ts`. */
   update(peers: readonly PeerAddress[], removed: readonly number[], self?: string): void;
   /** Which incarnation of the cluster this member belongs to, and who may not know of it; see `port.ts`. */

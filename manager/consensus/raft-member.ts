@@ -10,9 +10,10 @@ import type { Ready } from '../raft/ready.ts';
 import type { HardState, Snapshot } from '../raft/snapshot.ts';
 import { silentTrace } from '../raft/trace.ts';
 import { Configurations } from './configurations.ts';
+import { Holdings } from './holdings.ts';
 import { LogWindow } from './log-window.ts';
 import type { DriverOptions } from './options.ts';
-import type { Peers } from './peers.ts';
+import type { Envelope, Peers } from './peers.ts';
 import type { Leadership, PeerProgress } from './port.ts';
 import type { WriteAheadLog } from './wal/log.ts';
 import { encodeHandle } from './snapshot-handle.ts';
@@ -68,6 +69,7 @@ interface Applying {
 export class RaftMember {
   readonly #parts: MemberParts;
   readonly #window = new LogWindow();
+  readonly #holdings = new Holdings();
   readonly #node: RawNode;
   readonly #configurations: Configurations;
   readonly #applying: Applying[] = [];
@@ -191,17 +193,11 @@ export class RaftMember {
   }
 
   /** Takes a message of another member, but no snapshot. One with entries for which disk or memory has no room counts as lost. */
-  receive(message: Message): void {
-    if (message.type === 'MsgSnap') return;
+  receive(message: Envelope): void {
+    if (this.#isClosed || message.type === 'MsgSnap' || this.#isFoundOut(message)) return;
     const bytes = message.entries.reduce((sum, entry) => sum + entry.data.length, 0);
     if (bytes > 0 && !this.#parts.log.hasRoomFor(bytes)) return;
     if (bytes > 0 && this.#window.waitingBytes > this.#parts.options.waitingBytes) return;
-    if (this.#showsLoss(message)) {
-      if (this.#isClosed) return;
-      this.#isClosed = true;
-      this.#parts.events.outdated(message.commit);
-      return;
-    }
     const isOfLeader = message.type === 'MsgHeartbeat' || message.type === 'MsgApp';
     if (isOfLeader) this.#patienceLeft = this.#parts.options.raft.electionTicks;
     this.#do(() => {
@@ -209,14 +205,14 @@ export class RaftMember {
     });
   }
 
-  /**
-   * A heartbeat names no commit index that this member has not acknowledged in the leader's term, and what is acknowledged stays as long as the term
-   * lasts: where the log ends before it, entries were lost, and with them perhaps a vote.
-   */
-  #showsLoss({ type, term, commit }: Message): boolean {
-    if (type !== 'MsgHeartbeat') return false;
-    const { hardState, lastIndex } = this.#node.status();
-    return term >= hardState.term && commit > lastIndex;
+  /** True when others know that this member had more of the log than it has. It does nothing any more then. */
+  #isFoundOut(message: Envelope): boolean {
+    this.#holdings.learn(message);
+    const held = this.#holdings.of(this.#parts.options.memberId);
+    if (held <= this.lastIndex) return false;
+    this.#isClosed = true;
+    this.#parts.events.outdated(held);
+    return true;
   }
 
   /** Takes a `MsgSnap` whose content is in the file that `mark` tells of; undefined: it holds nothing new, and is only answered. */
@@ -406,7 +402,7 @@ export class RaftMember {
     else if (message.to === applyThread) this.#handOver(message);
     else if (message.to === this.#parts.options.memberId) this.#node.step(message);
     else if (message.type === 'MsgSnap') this.#parts.events.sendSnapshot(message);
-    else this.#parts.peers.send(message);
+    else this.#parts.peers.send(this.#holdings.enclose(message));
   }
 
   /**
@@ -508,7 +504,9 @@ export class RaftMember {
       this.#changeConfiguration(entry);
       this.#parts.events.committed(entry);
     }
-    this.#applying.push({ lastIndex: entries.at(-1)?.index ?? 0, responses });
+    const index = entries.at(-1)?.index ?? 0;
+    this.#holdings.note({ id: this.#parts.options.memberId, index });
+    this.#applying.push({ lastIndex: index, responses });
     if (entries.some(({ type }) => type !== 'EntryNormal')) this.#noteCommit();
   }
 
@@ -517,6 +515,7 @@ export class RaftMember {
     const change = decodeConfChange(entry);
     if (change === undefined) return;
     this.#configurations.add(entry.index, this.#node.applyConfChange(change));
+    this.#holdings.keep(this.#configurations.confState);
     this.#window.configIndex = entry.index;
     this.#parts.events.reconfigured(entry.index);
   }

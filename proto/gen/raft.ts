@@ -304,6 +304,8 @@ export interface PeerMessage {
   readonly committed: PeerEntryId | undefined;
   readonly force: boolean;
   readonly context: number;
+  /** Not etcd's: only with heartbeats and in elections. */
+  readonly holdings: readonly PeerHolding[];
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -325,6 +327,7 @@ export function newPeerMessage(fields: Partial<PeerMessage> = {}): PeerMessage {
     committed: fields.committed,
     force: fields.force ?? false,
     context: fields.context ?? 0,
+    holdings: fields.holdings ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -368,10 +371,15 @@ export function writePeerMessage(writer: Writer, value: PeerMessage): void {
   }
   if (value.force) writer.bool(104, value.force);
   if (value.context !== 0) writer.uint64(112, value.context, 'PeerMessage.context');
+  for (const item of value.holdings) {
+    const mark = writer.begin(122);
+    writePeerHolding(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const peerMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+const peerMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
 
 export function readPeerMessage(reader: Reader): PeerMessage {
   const value: Draft<PeerMessage> = {
@@ -389,6 +397,7 @@ export function readPeerMessage(reader: Reader): PeerMessage {
     committed: undefined,
     force: false,
     context: 0,
+    holdings: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -445,8 +454,74 @@ export function readPeerMessage(reader: Reader): PeerMessage {
       case 112:
         value.context = reader.uint64('context');
         break;
+      case 122: {
+        const outerEnd = reader.enter('holdings');
+        value.holdings = reader.added('holdings', value.holdings, readPeerHolding(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, peerMessageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** That member has had all entries up to the index on its disk, and they are committed. */
+export interface PeerHolding {
+  readonly id: number;
+  readonly index: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PeerHolding of `fields`, with defaults for the rest. */
+export function newPeerHolding(fields: Partial<PeerHolding> = {}): PeerHolding {
+  const value: PeerHolding = {
+    id: fields.id ?? 0,
+    index: fields.index ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePeerHolding(value: PeerHolding): Uint8Array {
+  const writer = new Writer();
+  writePeerHolding(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePeerHolding(bytes: Uint8Array): PeerHolding {
+  return readPeerHolding(new Reader(bytes, 'PeerHolding'));
+}
+
+export function writePeerHolding(writer: Writer, value: PeerHolding): void {
+  if (value.id !== 0) writer.uint64(8, value.id, 'PeerHolding.id');
+  if (value.index !== 0) writer.uint64(16, value.index, 'PeerHolding.index');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const peerHoldingFields: readonly number[] = [1, 2];
+
+export function readPeerHolding(reader: Reader): PeerHolding {
+  const value: Draft<PeerHolding> = {
+    id: 0,
+    index: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.id = reader.uint64('id');
+        break;
+      case 16:
+        value.index = reader.uint64('index');
+        break;
+      default:
+        unknown = reader.skip(tag, peerHoldingFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

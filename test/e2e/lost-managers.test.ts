@@ -226,7 +226,8 @@ describe('a manager that lost', () => {
     await swarm.settled();
     await life.writer.until(life.writer.acknowledged.length + 6);
     await life.expectAcknowledged([host]);
-    await life.endureDeath([host], () => replaceLog(host, copy));
+    // Whoever leads when it comes back has never had an acknowledgement from it.
+    await life.endureDeath([host, await swarm.agreedLeader()], () => replaceLog(host, copy));
     expect(await readFile(host.node.logPath, 'utf8')).toContain(
       'older than what it has acknowledged',
     );

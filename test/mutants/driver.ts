@@ -55,8 +55,8 @@ export const driverMutants: readonly Mutant[] = [
     },
     {
       name: 'entries-that-were-forgotten-not-noticed',
-      from: 'return term >= hardState.term && commit > lastIndex;',
-      to: 'return term < 0 && commit > lastIndex;',
+      from: 'if (held <= this.lastIndex) return false;',
+      to: 'if (held >= 0) return false;',
       reason: 'etcd #10166, dragonboat #256: a data root that was put back from a copy',
     },
     {
@@ -73,8 +73,8 @@ export const driverMutants: readonly Mutant[] = [
     },
     {
       name: 'news-of-a-commit-left-to-the-next-heartbeat',
-      from: '    else this.#parts.peers.send(message);\n',
-      to: "    else if (message.type !== 'MsgApp' || message.entries.length > 0) this.#parts.peers.send(message);\n",
+      from: '    else this.#parts.peers.send(this.#holdings.enclose(message));\n',
+      to: "    else if (message.type !== 'MsgApp' || message.entries.length > 0) this.#parts.peers.send(this.#holdings.enclose(message));\n",
       reason: 'whoever asked another manager waits for a tick more',
     },
     {

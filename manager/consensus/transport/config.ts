@@ -1,4 +1,5 @@
 import type { Message } from '../../raft/message.ts';
+import type { Envelope } from '../peers.ts';
 import type { NodeCredentials } from '../../../common/platform/tls/credentials.ts';
 import type { RefusalCount } from './refusal-tally.ts';
 import type { ClusterId } from '../../../common/pure/ids.ts';
@@ -24,7 +25,7 @@ export interface ProtocolRange {
 
 /** Who hears what comes from the others. None may throw unless it says so. */
 export interface TransportHearer {
-  receive(message: Message): void;
+  receive(message: Envelope): void;
   /** @throws when it was not stored */
   receiveSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void>;
   /** What was sent to this member may be lost. */

@@ -14,6 +14,7 @@ import {
   type PeerMessage,
 } from '../../../proto/gen/raft.ts';
 import { toWire } from '../peer-codec.ts';
+import type { Envelope } from '../peers.ts';
 import type { Message } from '../../raft/message.ts';
 import type { Refusal } from '../standing.ts';
 import { messagesMethod, raftChannelOptions } from './raft-service.ts';
@@ -76,7 +77,7 @@ export class PeerSender {
     return this.#isOpen;
   }
 
-  send(message: Message): void {
+  send(message: Envelope): void {
     const wire = toWire(message);
     if (wire === undefined || this.#isClosed) return;
     const bytes = wire.entries.reduce((sum, entry) => sum + entry.data.length, 0);

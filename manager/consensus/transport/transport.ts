@@ -11,7 +11,7 @@ import { addressOfPlace, isNodePlace } from '../../../common/pure/node-address.t
 import type { Random } from '../../../common/pure/random.ts';
 import { newPeerHello, type PeerHello } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';
-import type { Belonging, Peers } from '../peers.ts';
+import type { Belonging, Envelope, Peers } from '../peers.ts';
 import type { PeerAddress } from '../port.ts';
 import { Standing } from '../standing.ts';
 import type { TransportConfig, TransportHearer } from './config.ts';
@@ -119,7 +119,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     this.#server.update(credentials);
   }
 
-  send(message: Message): void {
+  send(message: Envelope): void {
     const sender = this.#sender(message.to);
     if (sender === undefined) this.#hearer?.unreachable(message.to);
     else sender.send(message);

@@ -22,7 +22,7 @@ export function outdatedLog(fields: ErrorFields): ShoalError {
   return new ShoalError(
     'corrupt',
     'the log of this member is older than what it has acknowledged, as if its data root had been put back from a copy: ' +
-      'it was set aside, and this node comes back as a new member by itself',
+      'it was set aside, and this node comes back as a new member by itself; where the others have no leader without it, run swarm init --force-new-cluster on one of them',
     { fields },
   );
 }

@@ -40,6 +40,12 @@ describe('messages between members', () => {
     );
   });
 
+  it('take along what their sender knows of the logs of all', () => {
+    const holdings = [{ id: 2 ** 47, index: 9 }];
+    const sent = { ...message({ type: 'MsgPreVote', to }), holdings };
+    expect(decode(encode([sent]))).toEqual([sent]);
+  });
+
   it('that are cut off are refused, or end between two fields; that are changed are refused, or others', () => {
     let refused = 0;
     fc.assert(

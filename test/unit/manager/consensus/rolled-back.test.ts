@@ -49,7 +49,7 @@ describe('a member whose disk was put back', () => {
     const [failure] = failures(group, id);
     expect(failure?.code).toBe('corrupt');
     expect(failure?.message).toMatch(
-      /older than what it has acknowledged.*it was set aside, and this node comes back as a new member by itself \(lastIndex \d+, acknowledged \d+, directory \/raft\)/s,
+      /older than what it has acknowledged.*it was set aside, and this node comes back as a new member by itself; .*--force-new-cluster on one of them \(lastIndex \d+, acknowledged \d+, directory \/raft\)/s,
     );
     await propose(group, 1);
     expect(await group.untilLeader()).not.toBe(id);
@@ -69,6 +69,46 @@ describe('a member whose disk was put back', () => {
     await group.clock.advance(20_000);
     expect(failures(group, id)[0]?.message).toContain('the log of this member is gone');
     expect(group.leader).toBeUndefined();
+  });
+
+  it('is found out by another leader than the one that it acknowledged to', async () => {
+    const { group, id, putBack } = await withOldCopy();
+    const leader = await group.untilLeader();
+    group.crash(id);
+    group.crash(leader);
+    group.start(leader);
+    await group.untilLeader();
+    await putBack();
+    await group.clock.advance(1000);
+    expect(failures(group, id)).toMatchObject([{ code: 'corrupt' }]);
+  });
+
+  it('is found out where it led', async () => {
+    const { group, id, putBack } = await withOldCopy();
+    group.probe(await group.untilLeader()).port.post({ kind: 'transfer', to: id });
+    await group.clock.advance(1000);
+    expect(group.leader).toBe(id);
+    await putBack();
+    await group.clock.advance(2000);
+    expect(failures(group, id)).toMatchObject([{ code: 'corrupt' }]);
+  });
+
+  it('makes no majority with one that lacks what it had acknowledged', async () => {
+    const { group, id, putBack } = await withOldCopy();
+    const leader = await group.untilLeader();
+    const behind = group.ids.find((other) => other !== id && other !== leader) ?? 0;
+    group.isolate(behind);
+    const request = group.probe(leader).propose('acknowledged');
+    await group.clock.advance(1000);
+    expect(group.probe(leader).outcomeOf(request)).toBe('committed');
+    group.crash(leader);
+    await putBack();
+    group.heal();
+    await group.clock.advance(10_000);
+    expect(group.leader).toBeUndefined();
+    group.start(leader);
+    await propose(group, 1);
+    expect(group.texts(behind)).toContain('acknowledged');
   });
 
   it('is found out also where all that it lacks is in a snapshot', async () => {
