@@ -25,7 +25,7 @@ import {
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import type { ClusterRow, NodeRow } from '../store/rows.ts';
+import type { ClusterRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitDemotion, type StoreChanges } from './await-demotion.ts';
 import { updateClusterChange } from './cluster.ts';
@@ -36,6 +36,7 @@ import {
   isLeavingManagers,
   removeNodeChange,
   updateNodeChange,
+  type ManagersSeen,
 } from './node.ts';
 import {
   createServiceChange,
@@ -50,15 +51,11 @@ import { taskView } from './task-view.ts';
 import { filterTasks, findTask } from './task.ts';
 import { clusterView, networkView, nodeView, serviceView, type ManagersView } from './views.ts';
 
-export interface ControlApiParts {
+export interface ControlApiParts extends ManagersSeen {
   readonly proposer: ProposerPort;
   readonly logs: Pick<LogBroker, 'read'>;
   /** Id of the node that leads, as this manager knows it; empty when nobody does. */
   readonly leaderNodeId: () => string;
-  /** True when a manager answers others, as far as this one knows. */
-  readonly isReachable: (row: NodeRow) => boolean;
-  /** True when the managers that are left without this one, and answer, are a quorum. */
-  readonly canGo: (row: NodeRow) => boolean;
   /** Without it nobody waits for a demotion that is under way: the node is a manager until then. */
   readonly changes?: StoreChanges;
   readonly newSetId: () => SetId;
@@ -118,7 +115,7 @@ export class ControlApi implements ClusterApi {
     // Else a promotion would call off the demotion before it, and the node would keep the log that it was to lose.
     if (spec.role === NodeRole.manager) await this.#awaitDemotion(context, ref);
     await submitChange(this.#parts, context, (view) =>
-      updateNodeChange(view, ref, { version, spec }, this.#parts.canGo),
+      updateNodeChange(view, ref, { version, spec }, this.#parts),
     );
   }
 

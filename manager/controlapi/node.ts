@@ -29,20 +29,35 @@ export function findNode(view: StoreView, ref: string): NodeRow {
   );
 }
 
+/** What one manager knows of the others. */
+export interface ManagersSeen {
+  /** True when a manager answers others, as far as this one knows. */
+  readonly isReachable: (row: NodeRow) => boolean;
+  /** True when the managers that are left without this one, and answer, are a quorum. */
+  readonly canGo: (row: NodeRow) => boolean;
+}
+
 /**
  * Gives a node another spec; the membership controller then gives it the role that this asks for.
- * @param canGo whether the managers that are left without this one, and answer, are a quorum
- * @throws ShoalError `outOfSequence`, `invalidSpec {field}`, `failedPrecondition` where the last manager would go, or the quorum with it
+ * @throws ShoalError `outOfSequence`, `invalidSpec {field}`, `failedPrecondition` where the last manager would go, or the quorum with it, and where the
+ *   demotion of a manager that does not answer would be called off
  */
 export function updateNodeChange(
   view: StoreView,
   ref: string,
   { version, spec }: { readonly version: number; readonly spec: NodeSpec },
-  canGo: (row: NodeRow) => boolean,
+  { isReachable, canGo }: ManagersSeen,
 ): Change<void> {
   const row = findNode(view, ref);
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkSpecSize({ kind: 'node', bytes: encodeNodeSpec(spec).length, fields: 'Labels or Name' });
+  // It would stay the member that it was, with the log that it was demoted to be rid of.
+  if (spec.role === NodeRole.manager && isLeavingManagers(view, row.id) && !isReachable(row)) {
+    throw new ShoalError(
+      'failedPrecondition',
+      'the node is still being demoted: promote it once it is shown as a worker',
+    );
+  }
   const isDemotion = spec.role === NodeRole.worker && row.spec.role === NodeRole.manager;
   const staying = isDemotion ? managersWithout(view, row, canGo) : [];
   const facet = { table: Table.nodes, key: row.id, facet: Facet.spec };

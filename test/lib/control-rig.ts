@@ -64,11 +64,13 @@ export class ControlRig {
   ids: string[] = ['s1', 's2', 's3', 's4'];
   /** What whoever wants to change something is told. */
   refusal: ShoalError | undefined;
+  /** Ids of managers that do not answer. */
+  readonly silent = new Set<string>();
   readonly api: ControlApi = new ControlApi({
     proposer: this.proposer,
     logs: noLogs,
     leaderNodeId: () => 'n1',
-    isReachable: () => true,
+    isReachable: ({ id }) => !this.silent.has(id),
     canGo: () => true,
     changes: { clock: this.clock, watch: (wake) => this.proposer.subscribe(wake) },
     newSetId: this.proposer.newSetId,

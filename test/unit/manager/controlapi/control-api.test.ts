@@ -594,6 +594,28 @@ describe('a manager that was demoted a moment ago', () => {
     expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.manager);
   });
 
+  describe('and cannot leave the group', () => {
+    async function promote(): Promise<unknown> {
+      const { meta, spec } = await api.getNode(context, 'n2');
+      const promoted = api
+        .updateNode(context, 'n2', meta.version, { ...spec, role: NodeRole.manager })
+        .catch((error: unknown) => error);
+      await rig.clock.advance(limits.demotionMs);
+      return await promoted;
+    }
+
+    test('may stay a manager after all', async () => {
+      expect(await promote()).toBeUndefined();
+      expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.manager);
+    });
+
+    test('may not where it does not answer', async () => {
+      rig.silent.add('n2');
+      expect(await promote()).toMatchObject({ code: 'failedPrecondition' });
+      expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.worker);
+    });
+  });
+
   test('is not removed while it cannot leave the group, and nobody waits for ever', async () => {
     const refused = api.removeNode(context, 'n2', true).catch((error: unknown) => error);
     await rig.clock.advance(limits.demotionMs);
