@@ -50,6 +50,7 @@ import { recoverySet } from './recovering.ts';
 import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import type { StoreEvent } from './store/events.ts';
+import { newestLevel } from './store/levels.ts';
 import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
@@ -453,6 +454,7 @@ export class Manager implements AsyncDisposable {
     const { raftId, consensus, clock, log, entropy } = this.#parts;
     return new Membership({
       raftId,
+      newestLevel,
       proposer: this.#proposer,
       changeMembers: (term, change, signal) => this.#proposer.changeMembers(term, change, signal),
       post: (message) => {

@@ -8,7 +8,6 @@ import type { FromConsensus, PeerProgress, ToConsensus } from '../consensus/port
 import type { ProposerPort } from '../proposer/port.ts';
 import type { ChangeType, ConfChange } from '../raft/confchange/change.ts';
 import { emptyConfState, type ConfState } from '../raft/snapshot.ts';
-import { newestLevel } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
 import { planLevel, type RowChange } from './plan-level.ts';
 import { canGo, planMembers, type MemberStep } from './plan-members.ts';
@@ -28,6 +27,8 @@ const changeTypes: Readonly<Record<'add' | 'promote' | 'remove', ChangeType>> = 
 
 export interface MembershipParts {
   readonly raftId: number;
+  /** That this version can apply. */
+  readonly newestLevel: number;
   readonly proposer: ProposerPort;
   readonly changeMembers: (
     term: number,
@@ -107,7 +108,7 @@ export class Membership {
     const { view } = this.#parts.proposer;
     const change =
       planRole(view, this.#confState, newRaftId(this.#parts.entropy)) ??
-      planLevel(view, newestLevel);
+      planLevel(view, this.#parts.newestLevel);
     if (change !== undefined && !(await this.#write(term, change, signal))) return false;
     const step = planMembers({
       wanted: wantedMembers(this.#parts.proposer.view),

@@ -13,6 +13,7 @@ import { newClaim } from '../../../../proto/gen/changeset.ts';
 import {
   newCluster,
   newClusterLifecycle,
+  newNodeDescription,
   newNodeLifecycle,
   newNodeStatus,
   NodeState,
@@ -53,6 +54,7 @@ beforeEach(() => {
   group = new TaskGroup();
   membership = new Membership({
     raftId: 1,
+    newestLevel: newestLevel + 1,
     proposer,
     changeMembers: (inTerm, change) => {
       asked.push({ term: inTerm, change: described(change) });
@@ -266,6 +268,24 @@ test('what was heard of the others before this leadership does not count', async
   want('b', NodeRole.worker);
   await clock.advance(5000);
   expect(takeAsked()).toEqual([]);
+});
+
+test('the level is raised when the last manager has been upgraded', async () => {
+  const upgrade = async (id: string): Promise<void> => {
+    const value = { ...ready, description: newNodeDescription({ levelMax: newestLevel + 1 }) };
+    proposer.fixture.change({ ops: [putValue(id, { kind: 'nodeStatus', value })] });
+    await clock.settle();
+  };
+  manager('a', 1);
+  manager('b', 2);
+  await become([1, 2]);
+  await lead();
+  await upgrade('a');
+  expect(proposer.requests).toEqual([]);
+  // The store of this version could not apply it.
+  proposer.answerOnce({ kind: 'unknown' });
+  await upgrade('b');
+  expect(proposer.requests).toMatchObject([{ term, reason: `level ${newestLevel + 1}` }]);
 });
 
 test('a leadership that ends asks for nothing more', async () => {
