@@ -81,6 +81,16 @@ describe('every manager', () => {
     ).toBe('b');
   });
 
+  test('lets other hosts reach its two ports with TLS and what is published, and no more', async () => {
+    for (const host of swarm.managers) {
+      const { stdout } = await host.engine.exec('ss', ['-Hltun']);
+      const places = stdout.match(/\S+:\d+(?= )/g) ?? [];
+      const open = places.filter((place) => !place.startsWith('127.'));
+      const ports = new Set(open.map((place) => Number(place.split(':').at(-1))));
+      expect(ports).toEqual(new Set([2377, 2378, 8080]));
+    }
+  });
+
   test('tells of what was changed through any of them', async () => {
     const until = String(Math.ceil(Date.now() / 1000));
     const which = ['--since', '1', '--until', until, '--filter', 'type=service'];
@@ -100,6 +110,17 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
   test('when the leader is killed', { timeout: 3 * minuteMs }, async () => {
     const leader = await swarm.agreedLeader();
     await life.endureDeath([leader]);
+  });
+
+  test('when the daemon of a worker restarts', { timeout: 3 * minuteMs }, async () => {
+    const worker = bed.host(4);
+    expect(await life.running([worker])).not.toEqual([]);
+    await life.endure(
+      async () => {
+        await worker.stop();
+      },
+      () => worker.startDaemon(),
+    );
   });
 
   test('when the leader is frozen', { timeout: 3 * minuteMs }, async () => {
@@ -191,6 +212,7 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
       expect(gentle.failures).toEqual([]);
       await leader.startDaemon();
       await swarm.settled();
+      await life.expectAcknowledged(swarm.managers, gentle);
     },
   );
 });
@@ -230,6 +252,37 @@ test(
     await eventually('it has ended', async () =>
       (await life.running([worker])).length === 0 ? true : undefined,
     );
+  },
+);
+
+test(
+  'what ran on a host that falls silent runs elsewhere, and ends there when the host is back',
+  { timeout: 3 * minuteMs },
+  async () => {
+    const [via, worker] = [bed.host(1), bed.host(4)];
+    const nodeOfTask = async (): Promise<string | undefined> => {
+      const wanted = ['--filter', 'desired-state=running'];
+      const format = ['--format', '{{.Node}} {{.CurrentState}}'];
+      const line = await swarm.must(via, 'service', 'ps', 'roaming', ...wanted, ...format);
+      return /^(n\d) Running/.exec(line)?.[1];
+    };
+    // It goes to the node with the fewest tasks.
+    await swarm.must(via, 'service', 'create', '--detach', '--name', 'roaming', bed.image);
+    expect(await eventually('it runs', nodeOfTask)).toBe('n4');
+    await worker.cutOff();
+    try {
+      const hasMoved = async (): Promise<true | undefined> =>
+        ((await nodeOfTask()) ?? 'n4') === 'n4' ? undefined : true;
+      await eventually('another node takes over', hasMoved, minuteMs);
+      expect(await life.running([worker])).toHaveLength(1);
+    } finally {
+      await worker.heal();
+    }
+    await swarm.settled();
+    await eventually('it has ended', async () =>
+      (await life.running([worker])).length === 0 ? true : undefined,
+    );
+    await swarm.must(via, 'service', 'rm', 'roaming');
   },
 );
 

@@ -82,8 +82,11 @@ export class Endurance {
   }
 
   /** Fails unless each of `via` (all managers unless given) shows everything that was acknowledged. */
-  async expectAcknowledged(via: readonly Host[] = this.swarm.managers): Promise<void> {
-    const acknowledged = [...this.writer.acknowledged];
+  async expectAcknowledged(
+    via: readonly Host[] = this.swarm.managers,
+    writer: Writer = this.writer,
+  ): Promise<void> {
+    const acknowledged = [...writer.acknowledged];
     for (const host of via) {
       const text = await this.swarm.must(host, 'service', 'ls', '--format', '{{.Name}}');
       const names = new Set(text.split('\n'));
@@ -114,6 +117,9 @@ export class Endurance {
       lost.push(...containers.filter((container) => !still.has(container)));
     }
     expect(lost).toEqual([]);
+    await eventually('nothing runs twice', async () =>
+      (await this.running()).length === this.#replicas ? true : undefined,
+    );
   }
 
   /** What runs, host by host. */

@@ -62,10 +62,11 @@ export class Writer {
   }
 
   async #write(name: string, number: number): Promise<void> {
-    const { managers } = this.#swarm;
     const { attempts = Number.POSITIVE_INFINITY } = this.#options;
     let complaint = '';
     for (let attempt = 0; attempt < attempts && (this.#isOn || attempt === 0); attempt += 1) {
+      // To wait for frozen ones in turn would take as long as their nodes are waited for.
+      const managers = this.#swarm.managers.filter(({ isPaused }) => !isPaused);
       const host = managers[(number + attempt) % managers.length];
       if (host === undefined) return;
       complaint = await this.#create(host, name);

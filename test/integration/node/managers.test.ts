@@ -87,6 +87,8 @@ test('a leader that is killed is replaced, and is one of them again when it is b
 
 test('a leader that is stopped hands over first: the next change is taken at once', async () => {
   expect(await member('one').end('SIGTERM')).toBe(0);
+  const changes = (await member('one').log(Infinity)).match(/^.*leadership changed.*$/gm);
+  expect(changes?.at(-1)).toMatch(/"leader":\d+,"self":false/);
   expect(await member('two').create('after')).toBe(201);
 });
 

@@ -101,6 +101,10 @@ export class Host {
     this.#isPaused = true;
   }
 
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   resume(): void {
     if (this.#isPaused) process.kill(this.node.pid, 'SIGCONT');
     this.#isPaused = false;
