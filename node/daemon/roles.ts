@@ -19,10 +19,11 @@ import { issuerFacts } from '../identity/certificate.ts';
 import type { KeptIdentity } from '../identity/kept-identity.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
-import { interfaceWithin, type Interfaces } from './addresses.ts';
+import { interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { ManagerRole } from './manager-role.ts';
 import { Membership } from './membership.ts';
 import { OwnAddress } from './own-address.ts';
+import { requireManagerPorts } from './ports-check.ts';
 import { SessionWays } from './session-ways.ts';
 
 /** Wait before a manager that could not start is started again, milliseconds. */
@@ -297,8 +298,7 @@ export class Roles implements AsyncDisposable {
     this.#isFirstManager = false;
     this.#group.signal.throwIfAborted();
     const { raftId } = identity.current;
-    // Begun logs are never begun anew under the same number.
-    if (!identity.current.hasLog) await identity.change({ hasLog: true });
+    await this.#prepareManager();
     // One that another change of the role has left: two would write one log.
     await this.#endManager();
     this.#group.signal.throwIfAborted();
@@ -333,6 +333,17 @@ export class Roles implements AsyncDisposable {
     }
     this.#spawnManager((signal) => this.#ways.moveToOwnManager(signal));
     return true;
+  }
+
+  /** @throws ShoalError why no manager may start here now */
+  async #prepareManager(): Promise<void> {
+    const { identity } = this.#parts;
+    const { raftId, listenAddress } = identity.current;
+    // It takes the port of the cluster only once it votes: to fail at that then may cost the others their quorum.
+    if (this.#manager === undefined) await requireManagerPorts(readHostPort(listenAddress));
+    // Begun logs are never begun anew under the same number.
+    if (identity.current.raftId === raftId && !identity.current.hasLog)
+      await identity.change({ hasLog: true });
   }
 
   async #endManager(): Promise<void> {

@@ -1,5 +1,7 @@
 // Runs real daemons over real sockets of the loopback and asks of their membership what people ask by mistake, twice, at once, or too early: each is refused in
 // swarm mode's words, or comes to what was asked for last.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { MemberDaemon, type Answer } from './lib/member-daemon.ts';
@@ -160,6 +162,32 @@ describe('joining', () => {
     await member('three').until('there is a leader', async () => (await reachable('three')) === 2);
     expect(await joined('four', 'three', Worker)).toEqual(ok);
     await awaitRole('four', false);
+  });
+});
+
+describe('a promotion', () => {
+  test('of a node whose port is taken costs no quorum, can be taken back, and goes on once the port is free', async () => {
+    await startAll('one', 'two');
+    const [one, two] = [member('one'), member('two')];
+    await one.init();
+    expect(await joined('two', 'one', (await one.tokens()).Worker)).toEqual(ok);
+    const [host = '', port = ''] = two.address.split(':');
+    await using inTheWay = createServer((socket) => socket.destroy()).listen(Number(port), host);
+    await once(inTheWay, 'listening');
+    const promote = async (): Promise<void> => {
+      expect(await setRole('one', 'two', 'manager')).toEqual(ok);
+      await two.until('it fails', async () => (await two.swarm()).LocalNodeState === 'error');
+    };
+    await promote();
+    expect(await one.create('meanwhile')).toBe(201);
+    expect((await two.swarm()).Error).toContain(`cannot listen on ${two.address}`);
+    expect(await setRole('one', 'two', 'worker')).toEqual(ok);
+    await awaitRole('two', false);
+    await promote();
+    await inTheWay[Symbol.asyncDispose]();
+    await awaitRole('two', true);
+    expect(await two.create('after')).toBe(201);
+    expect(await two.log(Infinity)).not.toContain('the log of this manager is gone');
   });
 });
 
