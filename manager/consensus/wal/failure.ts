@@ -1,7 +1,7 @@
 import { type ErrorFields, ShoalError } from '../../../common/pure/errors.ts';
 
 const advice =
-  'nothing was changed; where there are other managers, demote this node there and promote it again, and it gets their log; otherwise restore a backup';
+  'nothing was changed; where there are other managers, demote this node there and promote it again, and it gets their log (if they have no quorum without it, run init with --force-new-cluster on one of them instead); otherwise restore a backup';
 
 /** Refuses what is on disk: it is not what was written. The message says what a person can do. */
 export function corrupt(what: string, fields: ErrorFields): ShoalError {

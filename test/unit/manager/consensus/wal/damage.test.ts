@@ -353,6 +353,7 @@ describe('refusals', () => {
       (error) =>
         isShoalError(error, 'corrupt') &&
         error.message.includes('promote it again') &&
+        error.message.includes('--force-new-cluster on one of them') &&
         error.fields['offset'] === 512,
     );
   });
