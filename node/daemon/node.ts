@@ -34,7 +34,7 @@ import type { ClusterNets } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import { planFounding } from './founding.ts';
 import { enrol, planJoin } from './joining.ts';
-import { recoveryAddresses } from './recovery.ts';
+import { recoveryAddresses, requireWholeLog } from './recovery.ts';
 import type { JoinPlan } from './joining.ts';
 import { leaveRefusal } from './leaving.ts';
 import { hasSegments } from './membership.ts';
@@ -233,7 +233,8 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /**
-   * A manager whose quorum is lost for good goes on alone, with all that its log holds. What fails on the way shows as state `error`, and can be tried again.
+   * A manager whose quorum is lost for good goes on alone, with all that its log holds. One that cannot is refused, and is what it was before. What fails
+   * later on the way shows as state `error`, and can be tried again.
    * @returns the node's id
    */
   async #recover(identity: KeptIdentity, request: InitRequest): Promise<string> {
@@ -249,10 +250,9 @@ export class Node implements NodeControl, AsyncDisposable {
         'the log of this manager is gone, so it cannot go on alone: run this on another manager, or wait for one, from which it gets the log by itself',
       );
     this.#step({ kind: 'recoveryRequested' });
+    await this.#prepareRecovery(identity, addresses.listenAddress);
     const managers = identity.current.managers.filter((manager) => manager.nodeId === nodeId);
     try {
-      await this.#endRoles();
-      await requireManagerPorts(readHostPort(addresses.listenAddress));
       // Kept first: should the daemon end on the way, the next one goes on with it, and nobody of before is listened to.
       const recoversAs = laterIncarnation(incarnation, clock.wallMs());
       await identity.change({ ...addresses, managers, recoversAs });
@@ -264,6 +264,20 @@ export class Node implements NodeControl, AsyncDisposable {
     const failure = await this.#resuming;
     if (failure !== undefined) throw failure;
     return nodeId;
+  }
+
+  /** Ends the roles, which hold ports and log, and looks at both. @throws ShoalError what is in the way; the roles begin again then */
+  async #prepareRecovery(identity: KeptIdentity, listenAddress: string): Promise<void> {
+    try {
+      await this.#endRoles();
+      await requireManagerPorts(readHostPort(listenAddress));
+      await requireWholeLog(identity.current, this.#parts);
+    } catch (error) {
+      // As after a start of the daemon: that may wait for other managers, and can be cut short.
+      this.#step({ kind: 'started', hasIdentity: true });
+      this.#resuming = this.#resume();
+      throw error;
+    }
   }
 
   /** Lets a cluster take the node in. What goes wrong leaves nothing behind. */

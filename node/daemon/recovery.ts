@@ -1,4 +1,12 @@
+import type { Disk } from '../../common/ports/disk.ts';
+import type { Entropy } from '../../common/ports/entropy.ts';
 import type { InitRequest } from '../../common/ports/node-control.ts';
+import { freeBytes } from '../../common/pure/bytes.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { driverOptions } from '../../manager/consensus/options.ts';
+import { Storage } from '../../manager/consensus/storage.ts';
+import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
+import type { DataRootPaths } from '../dataroot/data-root.ts';
 import type { Identity } from '../identity/identity.ts';
 import {
   chooseAdvertiseAddress,
@@ -7,6 +15,12 @@ import {
   readHostPort,
 } from './addresses.ts';
 import type { Interfaces } from './addresses.ts';
+
+interface LogParts {
+  readonly disk: Disk;
+  readonly entropy: Entropy;
+  readonly paths: Pick<DataRootPaths, 'raft'>;
+}
 
 /**
  * Where a manager that goes on alone listens and is found: as is asked for now, and under the host as before where nothing is said.
@@ -23,4 +37,36 @@ export function recoveryAddresses(
       ? { host: readHostPort(identity.advertiseAddress).host, port: listen.port }
       : chooseAdvertiseAddress(request.advertiseAddress, listen, interfaces);
   return { listenAddress: hostPortText(listen), advertiseAddress: hostPortText(advertise) };
+}
+
+/**
+ * Makes sure that a manager has something to go on with, before it forgets the others. Nobody else may have its log open.
+ * @throws ShoalError `failedPrecondition`
+ */
+export async function requireWholeLog(identity: Identity, parts: LogParts): Promise<void> {
+  try {
+    await readThrough(identity, parts);
+  } catch (cause) {
+    if (!isShoalError(cause)) throw cause;
+    const message = `this manager cannot go on alone: ${cause.message}`;
+    throw new ShoalError('failedPrecondition', message, { fields: cause.fields, cause });
+  }
+}
+
+/** Reads the log and its snapshot as a start does. */
+async function readThrough(identity: Identity, { disk, entropy, paths }: LogParts): Promise<void> {
+  const { clusterId, raftId, founderRaftId, dataKey } = identity;
+  const member = { directory: paths.raft, clusterId, memberId: raftId };
+  const options = driverOptions(member, { voters: [founderRaftId] });
+  const cipher = new NodeLogCipher(dataKey);
+  const storage = await Storage.open(options, { disk, entropy, cipher });
+  try {
+    const { mark, lastIndex } = storage.log;
+    if (lastIndex === 0)
+      throw new ShoalError('failedPrecondition', 'it has not got the log of the others yet');
+    if (mark === undefined) return;
+    for await (const { data } of storage.snapshots.read(mark)) freeBytes(data);
+  } finally {
+    await storage.close();
+  }
 }

@@ -27,27 +27,46 @@ async function main(): Promise<void> {
     port.postMessage(messages, transfer);
   });
   const transport = newTransport(config);
-  try {
-    await transport?.listen();
-  } catch (error) {
-    batch.add({ kind: 'failed', code: 'unavailable', message: textOf(error) });
+  const { recover } = config.options;
+  if (!recover && !(await listen(transport, batch))) {
     batch.flush();
     port.close();
     return;
   }
   // Its shell inherits this thread's priority.
   await using _will = config.transport && new LastWill(config.transport);
+  const hasLog = Promise.withResolvers<boolean>();
   const driver = newDriver(config, transport ?? noPeers, (message) => {
     batch.add(message);
+    if (message.kind === 'members') hasLog.resolve(true);
+    if (message.kind === 'failed') hasLog.resolve(false);
   });
   transport?.attach(driver);
   port.on('message', (messages: readonly ToConsensus[]) => {
     for (const message of messages) driver.post(message);
   });
-  await driver.run();
+  const running = driver.run();
+  // Whoever hears of the new incarnation serves no more: nobody does before this member has taken its log over.
+  if (recover && (await hasLog.promise) && !(await listen(transport, batch)))
+    driver.post({ kind: 'stop' });
+  await running;
   await transport?.[Symbol.asyncDispose]();
   batch.flush();
   port.close();
+}
+
+/** @returns false when it cannot: main is told why */
+async function listen(
+  transport: GrpcTransport | undefined,
+  batch: Batch<FromConsensus>,
+): Promise<boolean> {
+  try {
+    await transport?.listen();
+    return true;
+  } catch (error) {
+    batch.add({ kind: 'failed', code: 'unavailable', message: textOf(error) });
+    return false;
+  }
 }
 
 function newTransport({ transport }: ThreadConfig): GrpcTransport | undefined {

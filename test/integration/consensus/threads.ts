@@ -211,6 +211,11 @@ export class ThreadGroup implements AsyncDisposable {
     }
   }
 
+  /** Takes the log of a member that has ended, and leaves what shows that it had one. */
+  async loseSegments({ id }: ThreadMember): Promise<void> {
+    await rm(join(this.#directory, String(id), 'wal'), { recursive: true });
+  }
+
   /** Ends a member as a crash would. */
   async kill(member: ThreadMember): Promise<void> {
     this.members.splice(this.members.indexOf(member), 1);

@@ -1,6 +1,6 @@
 // Runs three managers as real daemons over real sockets of the loopback, and takes from them what can be taken: leader, log, role, quorum, membership.
 import { once } from 'node:events';
-import { cp, readFile, rm } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -66,6 +66,16 @@ async function setRole(by: string, name: string, role: 'manager' | 'worker'): Pr
   const path = `/nodes/${ID}/update?version=${String(Version.Index)}`;
   const answer = await member(by).ask('POST', path, { ...Spec, Role: role });
   expect(answer).toMatchObject({ status: 200 });
+}
+
+/** Has a manager get the log of the others, as its error advises. */
+async function mend(name: string): Promise<void> {
+  await setRole('one', name, 'worker');
+  await member(name).until('it is a worker', async () => {
+    return (await member(name).swarm()).LocalNodeState === 'active';
+  });
+  await setRole('one', name, 'manager');
+  await member(name).until('it serves', async () => (await member(name).swarm()).ControlAvailable);
 }
 
 test('each of them takes changes, and all show the same', async () => {
@@ -370,6 +380,27 @@ describe('a manager that goes on alone', () => {
     await again;
     await three.start();
     await three.until('a change is taken', async () => (await three.create('alone')) === 201);
+  });
+
+  test('needs its log whole: with a damaged one nothing is changed, and the others mend it', async () => {
+    const three = member('three');
+    expect(await three.create('kept')).toBe(201);
+    await three.end('SIGTERM');
+    const wal = join(three.dataRoot, 'raft', 'wal');
+    const segment = join(wal, (await readdir(wal)).find((name) => name.endsWith('.wal')) ?? '');
+    await writeFile(segment, (await readFile(segment)).fill(0xff, 530, 540));
+    await three.start();
+    const saysSo = async (): Promise<boolean> => /log is damaged/.test((await three.swarm()).Error);
+    await three.until('it says so', saysSo);
+    const { status, json } = await recover('three');
+    expect([status, (json as { message: string }).message]).toEqual([
+      400,
+      expect.stringContaining('this manager cannot go on alone: the log is damaged'),
+    ]);
+    await three.until('it says so again', saysSo);
+    expect((await three.swarm()).RemoteManagers).toHaveLength(3);
+    await mend('three');
+    expect(await services('three')).toEqual(['kept']);
   });
 
   test('needs its log: without it nothing is changed, and it comes back with that of the others', async () => {
