@@ -1,10 +1,13 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, ShoalError, type ErrorFields } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { StateCheck } from '../../proto/gen/changeset.ts';
 import { agrees } from '../store/state-checks.ts';
+
+const remedy =
+  'on another manager demote this node and promote it again, and it gets their state (if they have no quorum without it, run init with --force-new-cluster on one of them instead)';
 
 export interface StateVotesParts {
   readonly selfNodeId: string;
@@ -22,7 +25,8 @@ export interface StateVotesParts {
  *
  * At each check in the log every manager tells every other one what it has. Whoever has something else than most of them is wrong, also
  * when it leads. Where there is no such majority, because there are two managers or too few answer, the leader is believed after
- * `limits.stateVotesMs`: it is what users were answered from.
+ * `limits.stateVotesMs`: it is what users were answered from. But not on the word of the log alone, which is read again at each start and
+ * keeps the checks of a leader that was wrong itself: some manager has to say that it has something else.
  */
 export class StateVotes {
   readonly #parts: StateVotesParts;
@@ -105,13 +109,28 @@ export class StateVotes {
     spawn('states that differ', async (signal) => {
       await clock.sleep(limits.stateVotesMs, signal);
       this.#isInDoubt = false;
-      if (this.#sharedIndex >= index) return;
+      if (this.#sharedIndex >= index || !this.#isContradicted()) return;
       this.#fail("the state of this manager differs from the leader's", index);
     });
   }
 
-  #fail(what: string, index: number): void {
-    const remedy = 'leave the swarm with --force and join again';
-    this.#parts.failed(new ShoalError('corrupt', `${what}: ${remedy}`, { fields: { index } }));
+  #isContradicted(): boolean {
+    return this.#own.some((own) =>
+      this.#parts.managers().some((id) => !agrees(own, this.#voteOf(id, own) ?? own)),
+    );
   }
+
+  #fail(what: string, index: number): void {
+    this.#parts.failed(divergence(what, { index }));
+  }
+}
+
+/** Says that the state of this manager is wrong, and what a person can do. */
+export function divergence(what: string, fields: ErrorFields = {}): ShoalError {
+  return new ShoalError('corrupt', `${what}: ${remedy}`, { fields: { ...fields, diverged: true } });
+}
+
+/** True for what `divergence` makes. */
+export function isDivergence(error: unknown): boolean {
+  return isShoalError(error, 'corrupt') && error.fields['diverged'] === true;
 }

@@ -255,7 +255,8 @@ export class Node implements NodeControl, AsyncDisposable {
     try {
       // Kept first: should the daemon end on the way, the next one goes on with it, and nobody of before is listened to.
       const recoversAs = laterIncarnation(incarnation, clock.wallMs());
-      await identity.change({ ...addresses, managers, recoversAs });
+      // Alone it has nobody to differ from.
+      await identity.change({ ...addresses, managers, recoversAs, divergedRaftId: undefined });
     } catch (error) {
       this.#resumeFailed(error);
       throw error;

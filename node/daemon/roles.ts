@@ -9,6 +9,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { Founding } from '../../manager/founding.ts';
+import { divergence, isDivergence } from '../../manager/membership/state-votes.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
@@ -244,8 +245,16 @@ export class Roles implements AsyncDisposable {
     });
   }
 
-  /** A manager whose log turned out to be too old gets another one. All else that ends a manager ends the process. */
+  /**
+   * A manager whose log turned out to be too old gets another one; one whose state is wrong stops, and the worker goes on under the others. All else that
+   * ends a manager ends the process.
+   */
   async #outlive(error: unknown, signal: AbortSignal): Promise<void> {
+    if (isDivergence(error)) {
+      this.#fail(error, 'the manager of this node has stopped');
+      await this.#endManager();
+      return;
+    }
     if (!(await this.#isLogSetAside(error))) {
       this.#parts.failed(error);
       return;
@@ -320,8 +329,9 @@ export class Roles implements AsyncDisposable {
         if (this.#manager === manager) this.#membership.removed(incarnation);
       },
       failed: (error) => {
-        if (this.#manager === manager && manager.isServing)
-          this.#spawnManager((signal) => this.#outlive(error, signal));
+        if (this.#manager !== manager) return;
+        if (isDivergence(error)) this.#keepDivergence(raftId);
+        if (manager.isServing) this.#spawnManager((signal) => this.#outlive(error, signal));
       },
     });
     this.#manager = manager;
@@ -338,12 +348,22 @@ export class Roles implements AsyncDisposable {
   /** @throws ShoalError why no manager may start here now */
   async #prepareManager(): Promise<void> {
     const { identity } = this.#parts;
-    const { raftId, listenAddress } = identity.current;
+    const { raftId, divergedRaftId, listenAddress } = identity.current;
+    if (divergedRaftId === raftId)
+      throw divergence('the state of this manager differs from that of the others');
     // It takes the port of the cluster only once it votes: to fail at that then may cost the others their quorum.
     if (this.#manager === undefined) await requireManagerPorts(readHostPort(listenAddress));
     // Begun logs are never begun anew under the same number.
     if (identity.current.raftId === raftId && !identity.current.hasLog)
       await identity.change({ hasLog: true });
+  }
+
+  /** Else the next start of the daemon would serve what is wrong until managers compare again. */
+  #keepDivergence(raftId: number): void {
+    const { identity, log } = this.#parts;
+    identity.change({ divergedRaftId: raftId }).catch((error: unknown) => {
+      log.at('error', 'it could not be kept that the state of this manager is wrong', { error });
+    });
   }
 
   async #endManager(): Promise<void> {

@@ -27,6 +27,8 @@ export interface Identity {
   readonly incarnation: number;
   /** The manager goes on alone, and begins this incarnation: absent once it has. Whoever starts it again goes on with that. */
   readonly recoversAs?: number | undefined;
+  /** Under this number the state of the manager differed from that of the others: under this number it does not start again. */
+  readonly divergedRaftId?: number | undefined;
   /** The manager has served: its log is there, or was lost. Never true for a worker. */
   readonly hasLog: boolean;
   readonly certificatePem: string;
@@ -144,7 +146,14 @@ function parseIdentity(bytes: Uint8Array, path: string): Identity {
 
 type Member = Pick<
   Identity,
-  'role' | 'raftId' | 'founderRaftId' | 'incarnation' | 'recoversAs' | 'hasLog' | 'managers'
+  | 'role'
+  | 'raftId'
+  | 'founderRaftId'
+  | 'incarnation'
+  | 'recoversAs'
+  | 'divergedRaftId'
+  | 'hasLog'
+  | 'managers'
 >;
 
 /** What the node is among the managers; undefined when that cannot be. A file without a role is of the time when every node had founded its swarm. */
@@ -177,7 +186,8 @@ function parseMember(
   const isWhole = role === 'manager' && typeof hasLog === 'boolean';
   if (!isWhole || raftId === undefined || founderRaftId === undefined) return undefined;
   const recoversAs = wholeNumber(fields.get('recoversAs'));
-  return { role, raftId, founderRaftId, incarnation, recoversAs, hasLog, managers };
+  const divergedRaftId = wholeNumber(fields.get('divergedRaftId'));
+  return { role, raftId, founderRaftId, incarnation, recoversAs, divergedRaftId, hasLog, managers };
 }
 
 function parseManagers(value: unknown): readonly KnownManager[] | undefined {

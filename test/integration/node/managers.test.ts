@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { MemberDaemon, type Answer, type NodeRow } from './lib/member-daemon.ts';
+import { rewriteLog } from './lib/rewritten-log.ts';
 
 const names = ['one', 'two', 'three'] as const;
 
@@ -78,6 +79,12 @@ async function mend(name: string): Promise<void> {
   await member(name).until('it serves', async () => (await member(name).swarm()).ControlAvailable);
 }
 
+/** Asks for a manager to go on alone, and does not wait longer than the daemon lives. */
+async function recover(name: string): Promise<Answer> {
+  const body = { ListenAddr: member(name).address, ForceNewCluster: true, Spec: {} };
+  return await member(name).ask('POST', '/swarm/init', body);
+}
+
 test('each of them takes changes, and all show the same', async () => {
   for (const name of names) expect(await member(name).create(`by-${name}`)).toBe(201);
   for (const name of names) expect(await services(name)).toEqual(['by-one', 'by-three', 'by-two']);
@@ -136,6 +143,41 @@ test('a manager whose data root was put back from a copy is found out, and comes
   expect(await services('three')).toEqual(['acknowledged']);
   await awaitManagers('one', 3);
   expect((await row('one', 'three')).ID).toBe(ID);
+});
+
+describe('a manager whose state differs', () => {
+  async function expectStopped(): Promise<void> {
+    const three = member('three');
+    await three.until('it says so', async () =>
+      /state of this manager differs.*demote this node/.test((await three.swarm()).Error),
+    );
+    expect(await three.create('refused')).toBe(503);
+  }
+
+  beforeEach(async () => {
+    const three = member('three');
+    expect(await three.create('original')).toBe(201);
+    await three.end('SIGTERM');
+    await rewriteLog(three.dataRoot, { from: 'original', to: 'tampered' });
+    await three.start();
+    await three.until('it serves', async () => (await three.swarm()).ControlAvailable);
+    for (let at = 0; at < 70; at += 1) await member('one').create(`filler-${String(at)}`);
+    await expectStopped();
+  });
+
+  test('stops, works on as a worker, and gets the state of the others when it is demoted and promoted', async () => {
+    await awaitManagers('one', 2);
+    await mend('three');
+    expect(await services('three')).toContain('original');
+  });
+
+  test('stays stopped where nobody is left to compare with, until it is told to go on alone', async () => {
+    for (const name of names) await member(name).end('SIGTERM');
+    await member('three').start();
+    await expectStopped();
+    expect(await recover('three')).toMatchObject({ status: 200 });
+    expect(await services('three')).toContain('tampered');
+  });
 });
 
 describe('managers whose addresses change', () => {
@@ -315,12 +357,6 @@ test('the last of them goes on alone when told to, with all that was acknowledge
 });
 
 describe('a manager that goes on alone', () => {
-  /** Asks for it, and does not wait longer than the daemon lives. */
-  async function recover(name: string): Promise<Answer> {
-    const body = { ListenAddr: member(name).address, ForceNewCluster: true, Spec: {} };
-    return await member(name).ask('POST', '/swarm/init', body);
-  }
-
   async function endOthers(): Promise<void> {
     expect(await member('one').create('kept')).toBe(201);
     for (const name of ['one', 'two']) await member(name).end('SIGKILL');

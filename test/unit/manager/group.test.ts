@@ -72,7 +72,7 @@ describe('a row that differs at one of three managers', () => {
     await group.clock.advance(60_000);
     expect([...group.failed]).toEqual([wrong]);
     expect(String(group.failures[0])).toMatch(
-      /differs from that of most managers: leave the swarm/,
+      /differs from that of most managers: on another manager demote/,
     );
     await group.end();
   });

@@ -60,7 +60,9 @@ test('whoever has something else than most stops at once, and is told what to do
   expect(failures).toEqual([]);
   await tell('c', check(1));
   expect(failures).toEqual([
-    'the state of this manager differs from that of most managers: leave the swarm with --force and join again',
+    expect.stringMatching(
+      /^the state of this manager differs from that of most managers: .*demote this node and promote it/,
+    ),
   ]);
 });
 
@@ -86,8 +88,14 @@ test('without a majority the leader is believed, once the others have had time t
   expect(failures).toEqual([]);
   await clock.advance(1);
   expect(failures).toEqual([
-    "the state of this manager differs from the leader's: leave the swarm with --force and join again",
+    expect.stringMatching(/^the state of this manager differs from the leader's: .*--force-new/),
   ]);
+});
+
+test('a check that only the log still holds stops nobody: its leader may have been the wrong one', async () => {
+  votes.applied(check(1), check(2));
+  await clock.advance(60_000);
+  expect(failures).toEqual([]);
 });
 
 test('a majority that shows itself while the leader is in doubt ends the doubt', async () => {
