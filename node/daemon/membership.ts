@@ -5,6 +5,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
@@ -55,6 +56,7 @@ export class Membership {
   #isLeftBehind = false;
   #isExpelled = false;
   #isDoubted = false;
+  #doubtWaitMs: number = limits.renewRetryMs;
   #isChanging = false;
   #isRegaining = false;
 
@@ -110,8 +112,9 @@ export class Membership {
     while (!signal.aborted) {
       if (this.#isDoubted) await this.#dispelDoubt(signal);
       if (this.#isLeftBehind) await this.#expel(leftBehindText, signal);
-      if (this.#isSettled) await this.#changed.wait(signal);
-      else await this.#follow(signal);
+      if (!this.#isSettled) await this.#follow(signal);
+      else if (this.#isDoubted) await this.#backOff(signal);
+      else await this.#changed.wait(signal);
     }
   }
 
@@ -204,7 +207,7 @@ export class Membership {
     if (isNewMember) this.#parts.startManager();
   }
 
-  /** Whoever signs certificates knows all that is committed. Where nobody answers, the next session that fails asks again. */
+  /** Whoever signs certificates knows all that is committed. The doubt stays until one answers: a session that holds does not raise it again. */
   async #dispelDoubt(signal: AbortSignal): Promise<void> {
     this.#isDoubted = false;
     const { identity, net, renew = renewCertificate } = this.#parts;
@@ -217,12 +220,23 @@ export class Membership {
       signal.throwIfAborted();
       if (!isShoalError(error)) throw error;
       if (isShoalError(error, 'notFound')) await this.#expel(expelledText, signal);
+      else this.#isDoubted ||= this.knowsOthers;
       return;
     }
+    this.#doubtWaitMs = limits.renewRetryMs;
     const isOther = asked.role === 'manager' && answer.raftId !== asked.raftId;
     // One that lost its log takes its new number by itself, or has done so meanwhile.
     if (isOther && !this.#isRegaining && identity.current.raftId === asked.raftId)
       this.#isRemoved = true;
+  }
+
+  /** Waits before the next manager is asked about a doubt, unless there is news. */
+  async #backOff(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    const { clock, random } = this.#parts;
+    const durationMs = this.#doubtWaitMs * (0.5 + random.unit());
+    this.#doubtWaitMs = Math.min(this.#doubtWaitMs * 2, limits.renewRetryMsMax);
+    await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
   }
 
   /** Nothing more is to be heard of this cluster. */

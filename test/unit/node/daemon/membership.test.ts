@@ -258,6 +258,21 @@ describe('a manager that was removed from the group', () => {
     expect(done).toHaveLength(4);
   });
 
+  test('and hears of its other number while no manager answers asks, ever more slowly, until one does', async () => {
+    await node();
+    managers.role = NodeRole.manager;
+    managers.failures.set('m2:2377', new ShoalError('lostQuorum', 'nobody leads'));
+    follow();
+    const lifecycle = newNodeLifecycle({ role: NodeRole.manager, raftId: 77 });
+    membership.hear(said(NodeRole.manager, { node: newNode({ lifecycle }) }));
+    const beganMs = clock.nowMs();
+    await until(() => managers.dialed.length === 8);
+    expect(clock.nowMs() - beganMs).toBeGreaterThan(5000);
+    managers.failures.clear();
+    await until(() => done.includes('start'));
+    expect(kept.current).toMatchObject({ role: 'manager', raftId: 77 });
+  });
+
   test('is told nothing by managers that do not answer, however long', async () => {
     await node();
     managers.failures.set('m2:2377', new ShoalError('lostQuorum', 'nobody leads'));
