@@ -16,29 +16,31 @@ import { StoreProposer } from '../../lib/store-proposer.ts';
 
 const signal = new AbortController().signal;
 
-function manager(id: string, raftId: number) {
+const base = { term: 0, actor: { kind: 'user', name: 't' }, reason: '', traceId: '' } as const;
+const self = { nodeId: asId<'node'>('n2'), raftId: 2, managerAddress: 'n2:9', recoversAs: 3 };
+
+function manager(id: string, raftId: number, wanted: NodeRole = NodeRole.manager) {
+  const role = raftId === 0 ? NodeRole.worker : NodeRole.manager;
   return createOp({
     kind: 'node',
     value: newNode({
       id,
-      spec: newNodeSpec({ role: NodeRole.manager }),
-      lifecycle: newNodeLifecycle({ role: NodeRole.manager, raftId, managerAddress: `${id}:1` }),
+      spec: newNodeSpec({ role: wanted }),
+      lifecycle: newNodeLifecycle({ role, raftId, managerAddress: `${id}:1` }),
     }),
   });
 }
 
-test('the cluster begins another incarnation with one manager', async () => {
+/** Managers `n1` and `n3`, and `n2` as given. @param owners who holds the raft ids from 1 on */
+async function founded(second = manager('n2', 2), owners = ['n1', 'n2', 'n3']) {
   const proposer = new StoreProposer();
-  const base = { term: 0, actor: { kind: 'user', name: 't' }, reason: '', traceId: '' } as const;
   await proposer.submit(
     {
       ...base,
       id: 'founding',
       minLevel: 0,
       reads: [],
-      claims: [1, 2, 3].map((id) =>
-        newClaim({ space: 'raft-id', key: String(id), owner: `n${id}` }),
-      ),
+      claims: owners.map((owner, at) => newClaim({ space: 'raft-id', key: String(at + 1), owner })),
       ops: [
         createOp({
           kind: 'cluster',
@@ -49,15 +51,19 @@ test('the cluster begins another incarnation with one manager', async () => {
           }),
         }),
         manager('n1', 1),
-        manager('n2', 2),
+        second,
         manager('n3', 3),
       ],
     },
     signal,
   );
+  return proposer;
+}
+
+test('the cluster begins another incarnation with one manager', async () => {
+  const proposer = await founded();
   const { view } = proposer;
   const before = view.revision;
-  const self = { nodeId: asId<'node'>('n2'), managerAddress: 'n2:9', recoversAs: 3 };
   const set = recoverySet(view, self, asId<'set'>('recovery'));
   expect((await proposer.submit(set, signal)).kind).toBe('done');
   expect(view.cluster()?.lifecycle.incarnation).toBe(5);
@@ -79,6 +85,21 @@ test('the cluster begins another incarnation with one manager', async () => {
     ).kind,
   ).toBe('done');
   expect(view.revision).toBe(before + 2 ** 32 + 1);
+});
+
+test.each([
+  ['was being demoted', manager('n2', 2, NodeRole.worker), 'n2', 2, [1, 3]],
+  ['was demoted', manager('n2', 0, NodeRole.worker), 'c', 2, [1, 3]],
+  ['has another raft id than its log knows', manager('n2', 2), 'n2', 9, [1, 2, 3]],
+])('the last manager is one by its row too, where it %s', async (_, row, owner, raftId, gone) => {
+  const proposer = await founded(row, ['n1', owner, 'n3']);
+  const { view } = proposer;
+  const set = recoverySet(view, { ...self, raftId }, asId<'set'>('recovery'));
+  expect((await proposer.submit(set, signal)).kind).toBe('done');
+  const role = NodeRole.manager;
+  expect(view.node(self.nodeId)).toMatchObject({ spec: { role }, lifecycle: { role, raftId } });
+  expect(view.claimOwner('raft-id', String(raftId))).toBe('n2');
+  expect(new Set(removedRaftIds(view))).toEqual(new Set(gone));
 });
 
 test('the later of two recoveries counts, whatever both knew; and each is later than what it recovers, whatever the clock says', () => {
