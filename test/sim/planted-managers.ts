@@ -2,10 +2,12 @@ import type { ClusterApi } from '../../common/ports/cluster-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import type { ConsensusPort, FromConsensus } from '../../manager/consensus/port.ts';
 import { standardDeciders } from '../../manager/manager.ts';
-import type { Decider, Draft } from '../../manager/store/decider.ts';
+import { createTask, putDesired } from '../../manager/orchestrator/slot/drafts.ts';
+import { slotIdOf, slotIn } from '../../manager/orchestrator/slot/slot.ts';
+import { placeholderId, type Decider, type Draft } from '../../manager/store/decider.ts';
 import { homeOf, putOp } from '../../manager/store/ops.ts';
 import type { StoreView } from '../../manager/store/view.ts';
-import { newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
+import { newNodeStatus, NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { override } from './override.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { noPlantedParts } from './planted-parts.ts';
@@ -14,6 +16,8 @@ import { noPlantedParts } from './planted-parts.ts';
 const longChaosMs = 60_000;
 /** An entry that one manager skips. */
 const skippedEntry = 40;
+/** Beyond those that a decision uses itself. */
+const sparePlaceholder = 1000;
 
 /** Bugs of one manager among several that the simulator must find. */
 export const plantedManagers: readonly PlantedBug[] = [
@@ -42,7 +46,7 @@ export const plantedManagers: readonly PlantedBug[] = [
   },
   {
     name: 'managers that never hear who leads after the first one',
-    invariants: ['L6'],
+    invariants: ['L1'],
     faults: ['managerKill'],
     changes: { managers: 3, chaosMs: longChaosMs, faultEveryMs: 5000, faultMs: 2000 },
     parts: () => ({ ...noPlantedParts, consensus: hearsFirstLeader }),
@@ -52,7 +56,17 @@ export const plantedManagers: readonly PlantedBug[] = [
     invariants: ['D2'],
     faults: ['gracefulStop', 'demote'],
     changes: { managers: 3, chaosMs: longChaosMs, linkMs: 1, faultEveryMs: 5000, faultMs: 2000 },
-    parts: () => ({ ...noPlantedParts, managerParts: { deciders: doubtingDeciders } }),
+    parts: () => ({ ...noPlantedParts, managerParts: { deciders: () => beginningWith(allDown) } }),
+  },
+  {
+    name: 'a new leader that replaces a task which is well',
+    invariants: ['T11'],
+    faults: ['managerKill'],
+    changes: { managers: 3, chaosMs: longChaosMs, faultEveryMs: 5000, faultMs: 2000 },
+    parts: () => ({
+      ...noPlantedParts,
+      managerParts: { deciders: () => beginningWith(oneReplaced) },
+    }),
   },
   {
     name: 'managers that answer and take sessions without asking whether they are up to date',
@@ -140,8 +154,8 @@ function hearsFirstLeader(port: ConsensusPort): ConsensusPort {
   );
 }
 
-/** Deciders of one leadership: the first that is asked marks every node down. */
-function doubtingDeciders(): readonly Decider[] {
+/** Deciders of one leadership: the first that is asked adds what `mistake` drafts. */
+function beginningWith(mistake: (view: StoreView) => readonly Draft[]): readonly Decider[] {
   let isFirst = true;
   return standardDeciders().map((decider) =>
     override(decider, {
@@ -149,18 +163,38 @@ function doubtingDeciders(): readonly Decider[] {
         const decision = decider.decide(view, key, now, budget);
         if (!isFirst) return decision;
         isFirst = false;
-        return { ...decision, sets: [...decision.sets, allDown(view)] };
+        return { ...decision, sets: [...decision.sets, ...mistake(view)] };
       },
     }),
   );
 }
 
-function allDown(view: StoreView): Draft {
+function allDown(view: StoreView): readonly Draft[] {
   const ops = view.nodes().map(({ id, status }) => {
     const value = newNodeStatus({ ...status, state: NodeState.nodeDown });
     return putOp({ ...homeOf.nodeStatus, key: id }, { kind: 'nodeStatus', value });
   });
-  return { reason: 'a new leader doubts', reads: [], claims: [], ops };
+  return [{ reason: 'a new leader doubts', reads: [], claims: [], ops }];
+}
+
+/** In good order, so that the cluster converges all the same. */
+function oneReplaced(view: StoreView): readonly Draft[] {
+  const task = [...view.tasks()].find(
+    ({ desiredState, reportedState, revision, serviceId }) =>
+      desiredState === TaskState.running &&
+      reportedState === TaskState.running &&
+      revision === view.service(serviceId)?.current,
+  );
+  const service = task && view.service(task.serviceId);
+  if (task === undefined || service === undefined) return [];
+  const { clusterMs } = view;
+  const slot = slotIn(view, service.id, slotIdOf(task));
+  const desired = { state: TaskState.ready, delaySinceMs: clusterMs };
+  const ops = [
+    putDesired(task, { state: TaskState.shutdown }),
+    createTask({ id: placeholderId(sparePlaceholder), service, slot, clusterMs, desired }),
+  ];
+  return [{ reason: 'a new leader begins anew', reads: [], claims: [], ops }];
 }
 
 /** Main hears at once that what it has is new enough. */

@@ -8,7 +8,7 @@ const lostMax = 0.1;
 /** How often is looked, virtual milliseconds. */
 const lookMs = 200;
 
-/** L6: where most managers run and reach each other somebody leads soon, also while the thread of one of them is always late. */
+/** L1: where most managers run and reach each other somebody leads soon, also while the thread of one of them is always late. */
 export class LeaderWatch {
   readonly #world: World;
 
@@ -23,7 +23,7 @@ export class LeaderWatch {
     for (;;) {
       if (!this.#lacksLeader()) fineMs = clock.nowMs();
       if (clock.nowMs() - fineMs > leaderlessMsMax)
-        this.#world.fail('L6', 'most managers run and reach each other, and nobody leads');
+        this.#world.fail('L1', 'most managers run and reach each other, and nobody leads');
       await this.#world.sleep(lookMs);
     }
   }

@@ -6,6 +6,7 @@ import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { Trace } from '../trace.ts';
+import { CauseRule } from './cause-rule.ts';
 import { RolloutRules } from './rollout-rules.ts';
 import { TaskRules, type Complain } from './task-rules.ts';
 
@@ -41,6 +42,7 @@ export class StoreHistory {
   readonly #parts: HistoryParts;
   readonly #rollouts: RolloutRules;
   readonly #rules: TaskRules;
+  readonly #causes: CauseRule;
   /** Digest of the events of each revision. */
   readonly #digests = new Map<number, string>();
   readonly #followers = new Map<string, Follower>();
@@ -52,6 +54,7 @@ export class StoreHistory {
     this.#parts = parts;
     this.#rollouts = new RolloutRules(complain, seen, isTimeTrue);
     this.#rules = new TaskRules(complain, (id) => this.#rollouts.maySpareTwo(id));
+    this.#causes = new CauseRule(complain);
   }
 
   /** Begins with a manager that has applied nothing yet. What an earlier one of that name does from now on is its own affair. */
@@ -103,6 +106,7 @@ export class StoreHistory {
     if (known !== undefined) return;
     this.#digests.set(revision, digest);
     this.#newest = Math.max(this.#newest, revision);
+    this.#causes.note(events);
     for (const event of events) {
       this.#rules.note(event);
       this.#rollouts.note(event);

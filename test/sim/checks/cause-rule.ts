@@ -1,0 +1,93 @@
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import { nodeMatcher } from '../../../manager/store/constraint.ts';
+import type { StoreEvent } from '../../../manager/store/events.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
+import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
+import {
+  encodeServiceSpec,
+  newServiceSpec,
+  NodeAvailability,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
+import type { Complain } from './task-rules.ts';
+
+/**
+ * T11: a task that runs is given up only for a cause that the store showed before. Who leads is none, so no change of leader restarts a task
+ * whose node is not marked down.
+ *
+ * It asks nothing of the network or of time, so it holds in every world.
+ */
+export class CauseRule {
+  readonly #complain: Complain;
+  readonly #nodes = new Map<string, NodeRow>();
+  readonly #services = new Map<string, ServiceRow>();
+  readonly #tasks = new Map<string, TaskRow>();
+
+  constructor(complain: Complain) {
+    this.#complain = complain;
+  }
+
+  /** Takes all events of one set: nothing that it does is a cause for the rest of it. */
+  note(events: readonly StoreEvent[]): void {
+    for (const { table, before, after } of events) {
+      if (table === Table.tasks && before !== undefined && after !== undefined)
+        this.#check(before as TaskRow, after as TaskRow);
+    }
+    for (const event of events) {
+      if (event.table === Table.nodes) follow(this.#nodes, event);
+      else if (event.table === Table.services) follow(this.#services, event);
+      else if (event.table === Table.tasks) follow(this.#tasks, event);
+    }
+  }
+
+  #check(task: TaskRow, after: TaskRow): void {
+    if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
+    const service = this.#services.get(task.serviceId);
+    if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
+    const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
+    const hasCause =
+      after.desiredState === TaskState.remove
+        ? hasSurplus(service, tasks)
+        : !isSameWork(task.revision.spec, service.current.spec) || sharesSlot(task, tasks);
+    if (!hasCause) this.#complain('T11', `task ${task.id} runs, and is given up without a cause`);
+  }
+}
+
+function follow<Row>(rows: Map<string, Row>, { key, after }: StoreEvent): void {
+  if (after === undefined) rows.delete(key);
+  else rows.set(key, after as Row);
+}
+
+function isWanted({ desiredState }: TaskRow): boolean {
+  return desiredState <= TaskState.running;
+}
+
+function mayStay({ revision }: TaskRow, node: NodeRow | undefined): boolean {
+  if (node === undefined || node.status.state === NodeState.nodeDown) return false;
+  const isFit = nodeMatcher(revision.spec.task?.placement?.constraints ?? []);
+  return node.spec.availability !== NodeAvailability.drain && isFit(node);
+}
+
+/** A slot whose task has ended for good is a replica too. */
+function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean {
+  const mode = current.spec.mode?.mode;
+  const kept = tasks.filter(({ desiredState }) => desiredState < TaskState.remove);
+  const slots = new Set(kept.map(({ slot }) => slot));
+  return mode?.kind === 'replicated' && slots.size > mode.value.replicas;
+}
+
+/** Scale, labels and the settings of updates are nothing to a task. */
+function isSameWork(one: ServiceSpec, other: ServiceSpec): boolean {
+  return equalBytes(workBytes(one), workBytes(other));
+}
+
+function workBytes({ task, endpoint }: ServiceSpec): Uint8Array {
+  return encodeServiceSpec(newServiceSpec({ task, endpoint }));
+}
+
+/** An update that stands still leaves one task in a slot, which may be the old one. */
+function sharesSlot(task: TaskRow, tasks: readonly TaskRow[]): boolean {
+  const isBeside = ({ id, slot, nodeId }: TaskRow): boolean =>
+    id !== task.id && slot === task.slot && (slot > 0 || nodeId === task.nodeId);
+  return tasks.some((other) => isBeside(other) && isWanted(other));
+}
