@@ -49,6 +49,7 @@ export class Scenario {
   async run(): Promise<void> {
     const world = this.#world;
     await world.found();
+    world.seen.add(`managers at first: ${world.serving.length}`);
     const startMs = world.clock.nowMs();
     const untilMs = startMs + world.options.chaosMs;
     world.spawn('nemesis', () => this.nemesis.run(startMs, untilMs));

@@ -16,6 +16,9 @@ const freshSeeds = 2;
 
 /** What the fixed seeds must come across between them, or they no longer test it. */
 const rareThings = [
+  'managers at first: 3',
+  'managers at first: 5',
+  'managers at first: 7',
   'fault daemonKill',
   'fault managerKill',
   'fault powerCut',
@@ -37,6 +40,13 @@ const rareThings = [
   'fault consensusLate',
   'fault partition',
   'fault partitionOneWay',
+  'fault fullDisk',
+  'leader stopped gracefully',
+  'worker left and joined anew',
+  'worker removed while it ran',
+  'manager left by force and was replaced',
+  'manager demoted, removed and replaced',
+  'recovered from a lost majority',
   'log lost',
   'acknowledgements of a commit counted',
   // Noted where the answers to several clients were checked for an order that explains them.

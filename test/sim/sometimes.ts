@@ -3,6 +3,7 @@ import { faultKinds } from './options.ts';
 /** Rare things that a long run must come across, or it does not test them. */
 export const sometimes: readonly string[] = [
   ...faultKinds.map((kind) => `fault ${kind}`),
+  ...[1, 3, 5, 7].map((count) => `managers at first: ${count}`),
   'manager started from a snapshot',
   'manager ended during an update',
   'operation without an answer',
