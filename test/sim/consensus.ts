@@ -15,6 +15,7 @@ import { emptyConfState } from '../../manager/raft/snapshot.ts';
 import type { Message } from '../../manager/raft/message.ts';
 import { clusterId, testCipher } from '../lib/consensus.ts';
 import type { RaftWatch } from './checks/raft-watch.ts';
+import type { RunWatch } from './checks/run-watch.ts';
 import type { Incarnation } from './incarnation.ts';
 
 export interface SimConsensusParts {
@@ -58,10 +59,11 @@ export class SimConsensus implements ConsensusPort {
       { voters: [founderRaftId], recover: parts.recover, ...parts.changes },
     );
     const never = new AbortController().signal;
+    const run = parts.watch.started(memberId);
     this.#led = parts.led;
     this.#local = new LocalConsensusPort(
       options,
-      { disk, entropy, cipher: testCipher(), clock, peers: watchedPeers(peers, parts.watch) },
+      { disk, entropy, cipher: testCipher(), clock, peers: watchedPeers(peers, parts.watch, run) },
       (action, to) => {
         const receiver = to === 'main' ? main : thread;
         void world.sleep(parts.handOverMs, never).then(async () => {
@@ -70,7 +72,7 @@ export class SimConsensus implements ConsensusPort {
         });
       },
     );
-    this.#port = parts.planted(watchedPort(this.#local, parts.watch));
+    this.#port = parts.planted(watchedPort(this.#local, parts.watch, run));
     this.done = this.#local.done;
   }
 
@@ -110,26 +112,26 @@ export class SimConsensus implements ConsensusPort {
   }
 }
 
-function watchedPeers(peers: Peers, watch: RaftWatch): Peers {
+function watchedPeers(peers: Peers, watch: RaftWatch, run: RunWatch): Peers {
   return {
     ...peers,
     send: (message) => {
+      run.sent(message);
       watch.sent(message);
       peers.send(message);
     },
   };
 }
 
-function watchedPort(port: ConsensusPort, watch: RaftWatch): ConsensusPort {
-  const followCredit = watch.credit();
+function watchedPort(port: ConsensusPort, watch: RaftWatch, run: RunWatch): ConsensusPort {
   return {
     post: (message) => {
-      followCredit(message);
+      run.posted(message);
       port.post(message);
     },
     receive: (handler) => {
       port.receive((message) => {
-        followCredit(message);
+        run.told(message);
         watch.told(message);
         handler(message);
       });

@@ -37,6 +37,31 @@ test.each<[string, string[], Step[]]>([
   ['two more voters at once', ['R9'], [members(1, [1, 2, 3, 4, 5])]],
   ['members that differ about who votes', ['R9'], [members(0, [1, 2])]],
 ])('in %s it finds %j', (_, wanted, steps) => {
+  expect(findIn(steps)).toEqual(wanted);
+});
+
+const removes = members(1, [1, 3]);
+const second = { ...first, index: 2 };
+const goesOn: Step[] = [
+  { ...append, index: 1, logTerm: 1, entries: [second] },
+  { ...ack, index: 2 },
+  { kind: 'committed', entries: [second] },
+];
+const standsAgain = { ...stand, from: 2, to: 3, logTerm: 1, index: 1 };
+
+test.each<[string, string[], number, Step[]]>([
+  ['it counts for a leader that does not know', [], 3, goesOn],
+  ['it counts for a leader that knows', ['R11'], 1, goesOn],
+  ['it stands for election and does not know', [], 1, [standsAgain]],
+  ['it stands for election and knows', ['R11'], 2, [standsAgain]],
+  ['it leads and knows', ['R11'], 2, [{ ...lead, from: 2, to: 3 }]],
+  ['it stands for election when it is back', [], 2, [members(2, [1, 2, 3]), standsAgain]],
+])('where a member was removed and %s it finds %j', (_, wanted, knower, steps) => {
+  expect(findIn([ack, removes, commit, ...steps], knower)).toEqual(wanted);
+});
+
+/** @param knower the member whose main is told of configurations. */
+function findIn(steps: readonly Step[], knower = 1): readonly string[] {
   const found: string[] = [];
   const watch = new RaftWatch(
     (invariant) => {
@@ -44,9 +69,11 @@ test.each<[string, string[], Step[]]>([
     },
     () => undefined,
   );
+  const run = watch.started(knower);
   for (const step of [members(0, [1, 2, 3]), append, ...steps]) {
     if ('kind' in step) watch.told(step);
     else watch.sent(step);
+    if ('confState' in step) run.told(step);
   }
-  expect(found).toEqual(wanted);
-});
+  return found;
+}

@@ -1,12 +1,8 @@
 import { crc32 } from '../../../common/pure/crc.ts';
-import { limits } from '../../../common/pure/limits.ts';
-import type {
-  CommittedEntry,
-  FromConsensus,
-  ToConsensus,
-} from '../../../manager/consensus/port.ts';
-import type { Message } from '../../../manager/raft/message.ts';
+import type { CommittedEntry, FromConsensus } from '../../../manager/consensus/port.ts';
+import type { Message, MessageType } from '../../../manager/raft/message.ts';
 import type { ConfState } from '../../../manager/raft/snapshot.ts';
+import { RunWatch } from './run-watch.ts';
 import type { Complain } from './task-rules.ts';
 
 /** A term in which somebody has spoken as the leader. */
@@ -16,7 +12,16 @@ interface LedTerm {
   firstIndex: number;
   /** By member. */
   readonly acknowledged: Map<number, number>;
+  /** The same of members that the leader knew to be removed. */
+  readonly ofRemoved: Map<number, number>;
 }
+
+const claimsToLead: ReadonlySet<MessageType> = new Set<MessageType>([
+  'MsgPreVote',
+  'MsgVote',
+  'MsgApp',
+  'MsgHeartbeat',
+]);
 
 /**
  * The invariants of Raft for one incarnation of a cluster, by what its drivers send each other and hand to their mains.
@@ -34,6 +39,10 @@ export class RaftWatch {
   /** The last term in which each member has promised something. */
   readonly #promised = new Map<number, number>();
   readonly #configurations: { readonly index: number; readonly confState: ConfState }[] = [];
+  /** Index of the change that took a member out of the group, until one takes it in again. */
+  readonly #removedAt = new Map<number, number>();
+  /** The last run of each member. */
+  readonly #runs = new Map<number, RunWatch>();
   #committed = { index: 0, term: 0 };
 
   constructor(complain: Complain, seen: (name: string) => void) {
@@ -41,9 +50,18 @@ export class RaftWatch {
     this.#complain = complain;
   }
 
+  /** A member starts. Gives what follows this run of it: to be told what it sends, and what passes between it and its main. */
+  started(memberId: number): RunWatch {
+    const run = new RunWatch(this.#complain);
+    this.#runs.set(memberId, run);
+    return run;
+  }
+
   /** A member sends this to another one. */
   sent(message: Message): void {
-    const { type, reject, index } = message;
+    const { type, from, reject, index } = message;
+    if (claimsToLead.has(type) && this.#knowsRemoved({ knower: from, id: from }))
+      this.#complain('R11', `${from} knows that it was removed, and sends ${type}`);
     if (type === 'MsgVote') this.#stands(message);
     if (type === 'MsgApp' || type === 'MsgHeartbeat') this.#leads(message);
     const isPromise = type === 'MsgVoteResp' || (type === 'MsgAppResp' && index > 0);
@@ -56,23 +74,9 @@ export class RaftWatch {
     if (message.kind === 'committed') for (const entry of message.entries) this.#commits(entry);
   }
 
-  /** R12: gives what follows the credit of one run of a member. */
-  credit(): (message: ToConsensus | FromConsensus) => void {
-    const left = { entries: 0, bytes: 0 };
-    return (message) => {
-      if (message.kind === 'credit') {
-        left.entries += message.entries;
-        left.bytes += message.bytes;
-      } else if (message.kind === 'committed') {
-        left.entries -= message.entries.length;
-        for (const { data } of message.entries) left.bytes -= data.length;
-      }
-      const isBeyond =
-        left.entries > limits.consensusCreditEntries || left.bytes > limits.consensusCreditBytes;
-      if (isBeyond) this.#complain('R12', 'main gives more credit than it has room');
-      if (left.entries < 0 || left.bytes < 0)
-        this.#complain('R12', 'main is handed more than its credit');
-    };
+  /** R11 asks for this knowledge: until they have applied the change, members rightly count one that it removes, and may even elect it. */
+  #knowsRemoved({ knower, id }: { readonly knower: number; readonly id: number }): boolean {
+    return (this.#runs.get(knower)?.membersIndex ?? 0) >= (this.#removedAt.get(id) ?? Infinity);
   }
 
   #stands({ from, term, logTerm, index }: Message): void {
@@ -96,18 +100,33 @@ export class RaftWatch {
   #begin(term: number, leader: number): LedTerm {
     if (this.#unfit.has(`${leader} ${term}`))
       this.#complain('R3', `${leader} leads term ${term} without all that is committed`);
-    const led = { leader, firstIndex: Infinity, acknowledged: new Map<number, number>() };
+    const led: LedTerm = {
+      leader,
+      firstIndex: Infinity,
+      acknowledged: new Map(),
+      ofRemoved: new Map(),
+    };
     this.#terms.set(term, led);
     return led;
   }
 
-  #promises({ type, from, to, term, index }: Message): void {
+  #promises(message: Message): void {
+    const { type, from, to, term } = message;
     if (term < (this.#promised.get(from) ?? 0))
       this.#complain('R7', `the term of ${from} goes back to ${term}`);
     this.#promised.set(from, term);
-    const acknowledged = this.#terms.get(term)?.acknowledged;
     if (type === 'MsgVoteResp') this.#once('R7', `the vote of ${from} in term ${term}`, `${to}`);
-    else acknowledged?.set(from, Math.max(index, acknowledged.get(from) ?? 0));
+    else this.#acknowledges(message);
+  }
+
+  #acknowledges(message: Message): void {
+    const { from, to, term, index } = message;
+    this.#runs.get(to)?.acknowledged(message);
+    const led = this.#terms.get(term);
+    const indexes = this.#knowsRemoved({ knower: to, id: from })
+      ? led?.ofRemoved
+      : led?.acknowledged;
+    indexes?.set(from, Math.max(index, indexes.get(from) ?? 0));
   }
 
   #commits({ index, term, data }: CommittedEntry): void {
@@ -123,6 +142,8 @@ export class RaftWatch {
     if (since.some(isOfOwnTerm)) return;
     if (since.some(([, led]) => this.#hasQuorum(led, index)))
       this.#complain('R5', `${index} is committed by counting, though it is of an earlier term`);
+    else if (since.some(([, led]) => this.#hasQuorum(withRemoved(led), index)))
+      this.#complain('R11', `${index} is committed by counting a member that was removed`);
     else this.#complain('R6', `${index} is committed without a quorum`);
   }
 
@@ -144,7 +165,10 @@ export class RaftWatch {
     if (last !== undefined && !quorumsMeet(last.confState, confState))
       this.#complain('R9', `quorums before and after ${index} need not meet`);
     const isNew = JSON.stringify(last?.confState) !== JSON.stringify(confState);
-    if (isNew) this.#configurations.push({ index, confState });
+    if (!isNew) return;
+    this.#configurations.push({ index, confState });
+    for (const id of membersOf(last?.confState)) this.#removedAt.set(id, index);
+    for (const id of membersOf(confState)) this.#removedAt.delete(id);
   }
 
   #once(invariant: string, subject: string, fact: string): void {
@@ -152,6 +176,16 @@ export class RaftWatch {
     if (known !== fact) this.#complain(invariant, `${subject} is ${known}, and ${fact}`);
     this.#facts.set(subject, fact);
   }
+}
+
+function withRemoved(led: LedTerm): LedTerm {
+  return { ...led, acknowledged: new Map([...led.acknowledged, ...led.ofRemoved]) };
+}
+
+function membersOf(confState: ConfState | undefined): readonly number[] {
+  if (confState === undefined) return [];
+  const { voters, votersOutgoing, learners, learnersNext } = confState;
+  return [...voters, ...votersOutgoing, ...learners, ...learnersNext];
 }
 
 function halvesOf({ voters, votersOutgoing }: ConfState): readonly (readonly number[])[] {
