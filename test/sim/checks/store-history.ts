@@ -7,6 +7,7 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { Trace } from '../trace.ts';
 import { CauseRule } from './cause-rule.ts';
+import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
 import { TaskRules, type Complain } from './task-rules.ts';
 
@@ -131,10 +132,12 @@ interface FollowerParts {
 class Follower {
   readonly #parts: FollowerParts;
   readonly #rows = new Map<string, object>();
+  readonly #resumed: ResumedWatch;
   readonly close: () => void;
 
   constructor(manager: Manager, parts: FollowerParts) {
     this.#parts = parts;
+    this.#resumed = new ResumedWatch(manager.store, manager.view.revision, parts.complain);
     const watcher = manager.store.watch(undefined, () => {
       for (let take = watcher.take(); take.kind !== 'empty'; take = watcher.take()) {
         if (take.kind === 'events') this.#read(take.events);
@@ -161,6 +164,7 @@ class Follower {
     add(Table.services, view.services());
     add(Table.tasks, view.tasks());
     this.#parts.restarted(view.revision);
+    this.#resumed.replaced(view.revision);
   }
 
   #read(events: readonly StoreEvent[]): void {
@@ -177,6 +181,7 @@ class Follower {
       this.#parts.read(revision, set);
       start = end;
     }
+    this.#resumed.took(events);
   }
 
   /** S2: each event begins where the last one of its row ended, so none is missing and none comes twice. */
