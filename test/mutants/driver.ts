@@ -25,7 +25,7 @@ export const driverMutants: readonly Mutant[] = [
     },
     {
       name: 'applied-told-before-main-has-applied',
-      from: '    this.#applying.push({ lastIndex: entries.at(-1)?.index ?? 0, responses });\n',
+      from: '    this.#applying.push({ lastIndex: index, responses });\n',
       to: '    for (const response of responses) this.#node.step(response);\n',
       reason: 'the library compacts, campaigns and changes the group by what is applied',
     },
