@@ -49,6 +49,8 @@ export class VirtualProxyProcess implements ProxySpawner {
     this.proxy = proxy;
     this.#control = control;
     await control.restore(never);
+    // Killed while it started: it would listen, and follow nothing.
+    if (this.#control !== control) return;
     this.#listener = await net.listen({ kind: 'unix', path: this.socketPath }, (stream) => {
       control.accept(stream);
     });
