@@ -99,7 +99,12 @@ function replaceManager({ world, admin, owner }: People, node: SimNode): Steps |
   if (!canSpare(world, node)) return undefined;
   const { nodeId } = node;
   return {
-    first: () => admin.remove(nodeId),
+    first: async () => {
+      // No row shows the demotion before it has arrived.
+      world.changingRole.add(node);
+      await admin.remove(nodeId);
+      world.changingRole.delete(node);
+    },
     later: async () => {
       await owner.leave(node);
       await owner.join(node, 'manager');
