@@ -165,7 +165,8 @@ export class Session {
   async #beat(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#parts.clock.sleep(this.#heartbeatPeriodMs, signal);
-      await this.#sendHeartbeat(signal, callDeadlineMs);
+      // A node is given up after three periods: it needs the last one to turn to another manager.
+      await this.#sendHeartbeat(signal, Math.min(callDeadlineMs, this.#heartbeatPeriodMs));
     }
   }
 

@@ -10,7 +10,7 @@ import { Dispatcher } from '../../../../manager/dispatcher/dispatcher.ts';
 import { EndpointAcks } from '../../../../manager/observed/endpoint-acks.ts';
 import { LivenessTable } from '../../../../manager/observed/liveness.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
-import type { EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import { newHeartbeatResponse, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import {
   newNetwork,
   newNetworkAllocation,
@@ -77,6 +77,7 @@ class Rig {
   readonly endpoints = new FakeEndpointServer();
   readonly log = new KeptLog();
   readonly group = new TaskGroup();
+  readonly dispatcher: Dispatcher;
   readonly server: MemoryRpcServer;
   readonly channels: MemoryRpcChannel[] = [];
   disk = new MemoryDisk({ random: seededRandom(1) });
@@ -95,6 +96,7 @@ class Rig {
       newSessionId: () => `session-${(sessions += 1)}`,
       newSetId: this.proposer.newSetId,
     });
+    this.dispatcher = dispatcher;
     this.server = new MemoryRpcServer(dispatcherHandlers(dispatcher), this.clock);
     this.group.spawn('dispatcher', (signal) => dispatcher.run(signal));
     this.group.spawn('liveness', (signal) => dispatcher.lead(0, signal));
@@ -444,4 +446,19 @@ test('an agent is disposed twice without harm, and leaves everything as it is', 
   await agent[Symbol.asyncDispose]();
   expect(rig.executor.containers.get('a')?.state).toBe('running');
   expect(rig.served).toEqual(['a']);
+});
+
+test('a node whose manager falls silent turns to another before three short heartbeats have passed', async () => {
+  const periodMs = 1000;
+  let isSilent = false;
+  rig.dispatcher.heartbeat = async (_request, { signal }) => {
+    if (isSilent) await rig.clock.sleep(60_000, signal);
+    return newHeartbeatResponse({ periodMs });
+  };
+  await rig.startAgent();
+  await rig.clock.advance(5000);
+  isSilent = true;
+  expect(rig.channels).toHaveLength(1);
+  await rig.clock.advance(2.5 * periodMs);
+  expect(rig.channels).toHaveLength(2);
 });
