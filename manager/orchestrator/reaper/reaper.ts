@@ -16,7 +16,7 @@ import { taskPortions } from '../../store/task-portions.ts';
 import { statusOf } from '../../store/task-row.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { readDesired, readNode, readPlacement } from '../slot/drafts.ts';
+import { readDesired, readNode, readPlacement, readStatus } from '../slot/drafts.ts';
 import { parseKey, serviceKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { slotIn } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
@@ -109,6 +109,8 @@ function orphaning(view: StoreView, tasks: readonly TaskRow[], now: DecideTime):
   return {
     reason: 'node is gone',
     reads: tasks.flatMap((task) => [
+      // The last report of its node may still be on its way.
+      readStatus(task),
       readDesired(task),
       readPlacement(task),
       ...readNode(task.nodeId, view.node(task.nodeId)),
