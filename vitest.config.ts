@@ -1,41 +1,53 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 
-/** One folder of `test/` is one project. What several projects may wait for differs, so the limits do too. */
-interface ProjectLimits {
+import { testFiles } from './test/tiers.ts';
+
+/** `quick` or `long`, set by test/run.sh. Without it vitest finds every file. */
+const tier = process.env['SHOAL_TEST_TIER'];
+
+/** One folder of `test/` is one project. */
+interface Project {
   readonly name: string;
   readonly testTimeoutMs: number;
-  /** One file after the other, in one process: for what owns a real engine, the disk or the clock. */
+  /** Runs one file at a time: for tests that start engines or measure time. */
   readonly sequential: boolean;
 }
 
-const projects: readonly ProjectLimits[] = [
+const projects: readonly Project[] = [
   { name: 'tidy', testTimeoutMs: 120_000, sequential: false },
   { name: 'unit', testTimeoutMs: 60_000, sequential: false },
   { name: 'conformance', testTimeoutMs: 60_000, sequential: false },
   { name: 'sim', testTimeoutMs: 300_000, sequential: false },
-  { name: 'integration', testTimeoutMs: 300_000, sequential: true },
+  { name: 'integration', testTimeoutMs: 300_000, sequential: tier !== 'quick' },
   { name: 'e2e', testTimeoutMs: 300_000, sequential: true },
   { name: 'bench', testTimeoutMs: 600_000, sequential: true },
 ];
 
-function projectConfig(limits: ProjectLimits): TestProjectInlineConfiguration {
+function projectConfig(project: Project): TestProjectInlineConfiguration {
   return {
     test: {
-      name: limits.name,
-      include: [`test/${limits.name}/**/*.test.ts`],
-      exclude: ['test/testdata/**'],
+      name: project.name,
+      include: testFiles(project.name, tier),
+      setupFiles: ['unit', 'sim'].includes(project.name) ? ['test/fixed-seed.ts'] : [],
+      tags: [
+        { name: 'long', description: 'Left out of `npm test`; `npm run test:long` runs it.' },
+        { name: 'shared', description: 'Needs ../shared/reference and is skipped without it.' },
+      ],
       pool: 'forks',
-      testTimeout: limits.testTimeoutMs,
-      // What differs is all that a reader of the log of a run has.
+      testTimeout: project.testTimeoutMs,
+      // A log of a run should show the whole difference.
       chaiConfig: { truncateThreshold: 0 },
-      hookTimeout: limits.testTimeoutMs,
-      ...(limits.sequential ? { maxWorkers: 1, fileParallelism: false } : {}),
+      hookTimeout: project.testTimeoutMs,
+      ...(project.sequential ? { maxWorkers: 1, fileParallelism: false } : {}),
     },
   };
 }
 
 export default defineConfig({
   test: {
+    // vitest's default leaves one core idle, which is half of a small machine.
+    maxWorkers: availableParallelism(),
     projects: projects.map(projectConfig),
     coverage: {
       provider: 'v8',

@@ -1,5 +1,9 @@
 #!/bin/sh
-# Runs every check and every test, and installs what is missing for them.
+# Runs one tier of the tests and installs what is missing for it: run.sh quick|long [FILTER...]
+#
+# `quick` is `npm test`, `long` is `npm run test:long`; tiers.ts says which files each has. With filters, only the test
+# files whose path contains one of them run. Without filters, `quick` begins with the static checks and `long` ends with
+# the mutants, which the filter `mutants` also selects.
 #
 # As root on Debian it installs the packages that the tests against a real Docker Engine need; the tests start a private
 # engine of their own and leave a running one alone. Where that cannot be had, it says what is missing and leaves those
@@ -12,6 +16,10 @@ cd "$(dirname "$0")/.." || exit 1
 PATH="$PWD/node_modules/.bin:$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 export PATH
 
+tier=${1:?usage: run.sh quick|long [FILTER...]}
+shift
+export SHOAL_TEST_TIER="$tier"
+
 engine_projects='integration e2e bench'
 other_projects='tidy unit conformance sim'
 
@@ -19,9 +27,10 @@ say() { printf '%s\n' "$*"; }
 loud() { printf '\n*** %s\n' "$*" >&2; }
 
 missing_packages() {
+  long_only=
+  [ "$tier" = quick ] || long_only='etcd=etcd-server dnsmasq=dnsmasq-base'
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
-    openssl=openssl zsh=zsh fish=fish etcd=etcd-server \
-    gcc=gcc; do
+    openssl=openssl zsh=zsh fish=fish gcc=gcc conntrack=conntrack $long_only; do
     command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
   done
   # The static busybox becomes the images of the tests, which have no C library.
@@ -53,21 +62,23 @@ prepare_engine() {
   [ -z "$packages" ] || lacking="apt-get could not install: $packages"
 }
 
-run_check() {
-  say "== check: $1"
-  npm run --silent "check:$1"
-  printf '%s\n' "$?" >"$reports/check-$1.code"
+# run_part NAME COMMAND...: runs the command and records its exit code and time for summary.ts.
+run_part() {
+  part=$1
+  shift
+  say "== $part"
+  started=$(date +%s)
+  SHOAL_TEST_REPORT="$reports/$part.json" "$@"
+  say "$part $? $(($(date +%s) - started))" >>"$reports/parts.txt"
 }
 
+# run_project NAME [FILTER...]: does nothing if the project has no matching file in this tier.
 run_project() {
-  if ! find "test/$1" -name '*.test.ts' 2>/dev/null | grep -q .; then
-    say "== $1: has no tests"
-    return
-  fi
-  say "== $1"
-  SHOAL_HOOK_FAILURES="$reports/$1.hooks.txt" vitest run --project "$1" \
-    --reporter=default --reporter=./test/hook-failures.ts --reporter=json --outputFile.json="$reports/$1.json"
-  printf '%s\n' "$?" >"$reports/$1.code"
+  project=$1
+  shift
+  printf '%s\n' "$files" | grep -q "^\[$project\]" || return 0
+  [ "$tier" = long ] || set -- '--tagsFilter=!long' "$@"
+  run_part "$project" vitest run --project "$project" --reporter=default --reporter=./test/reporter.ts "$@"
 }
 
 reports=${SHOAL_TEST_REPORTS:-}
@@ -83,13 +94,20 @@ if [ -n "$lacking" ] && [ "${CI:-}" = true ]; then
   exit 1
 fi
 
-for check in types lint format unused; do run_check "$check"; done
-for project in $other_projects; do run_project "$project"; done
+: >"$reports/parts.txt"
+files=$(NO_COLOR=1 vitest list --filesOnly "$@") || exit 1
+if [ "$tier" = quick ] && [ $# -eq 0 ]; then
+  for check in types lint format unused; do run_part "check:$check" npm run --silent "check:$check"; done
+fi
+for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
-  for project in $engine_projects; do run_project "$project"; done
+  for project in $engine_projects; do run_project "$project" "$@"; done
 else
   loud "LEFT OUT: $engine_projects. $lacking"
 fi
+case "$tier $* " in
+  'long  ' | long*' mutants '*) run_part mutants npm run --silent mutants ;;
+esac
 
 node test/summary.ts "$reports" >"$reports/summary.txt"
 code=$?

@@ -1,7 +1,9 @@
-// Adds up what `run.sh` left in a directory of reports: what failed and why, a line for each part, then `N passed, N failed, N skipped`.
-// Fails if anything failed, and with CI=true also if a test against the real engine was skipped.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+// Sums up the reports that run.sh left in a directory: failures, skipped tests, the slowest files, the time of each part, and last
+// `N passed, N failed, N skipped`. Exits with 1 if anything failed or no test ran.
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { FileReport } from './reporter.ts';
 
 interface Counts {
   readonly passed: number;
@@ -9,84 +11,101 @@ interface Counts {
   readonly skipped: number;
 }
 
-/** The part of vitest's JSON report that is read here. */
-interface Report {
-  readonly numPassedTests: number;
-  readonly numFailedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
-  readonly testResults: readonly FileReport[];
-}
-
-interface FileReport {
+/** One check or one vitest project. */
+interface Part extends Counts {
   readonly name: string;
-  readonly message: string;
-  readonly assertionResults: readonly {
-    readonly status: string;
-    readonly fullName: string;
-    readonly failureMessages: readonly string[];
-  }[];
+  readonly seconds: number;
+  readonly files: readonly FileReport[];
 }
 
-/** Characters of a failure that are repeated at the end, where a long log is looked at first. */
+/** How much of a failure is repeated at the end of the log. */
 const failureChars = 1500;
+const slowestFiles = 10;
 
-/** A part that ended badly without a failed test (it crashed, or a file did not load) counts as one failure. */
-function countPart(directory: string, part: string): Counts & { readonly failures: string[] } {
-  const endedWell = readFileSync(join(directory, `${part}.code`), 'utf8').trim() === '0';
-  const path = join(directory, `${part}.json`);
-  if (!existsSync(path)) {
-    return { passed: endedWell ? 1 : 0, failed: endedWell ? 0 : 1, skipped: 0, failures: [] };
-  }
-  const report = JSON.parse(readFileSync(path, 'utf8')) as Report;
+/** In these projects a skipped test counts as failed, unless it lacks only ../shared. */
+const strictProjects = new Set(['integration', 'e2e']);
+
+function sum<T>(items: readonly T[], pick: (item: T) => number): number {
+  return items.reduce((total, item) => total + pick(item), 0);
+}
+
+/**
+ * Reads the part of one line of `parts.txt`: name, exit code, seconds.
+ * A part that exits with an error but has no failed test (a crash, a failed hook) counts as one failure.
+ */
+function readPart(directory: string, line: string): Part {
+  const [name = '', code, time] = line.split(' ');
+  const seconds = Number(time);
+  const failedAtLeast = code === '0' ? 0 : 1;
+  const path = join(directory, `${name}.json`);
+  if (!existsSync(path))
+    return {
+      name,
+      seconds,
+      files: [],
+      passed: 1 - failedAtLeast,
+      failed: failedAtLeast,
+      skipped: 0,
+    };
+  const files = JSON.parse(readFileSync(path, 'utf8')) as readonly FileReport[];
+  const forbidden = strictProjects.has(name)
+    ? sum(files, (file) => file.skipped - file.withoutShared)
+    : 0;
   return {
-    passed: report.numPassedTests,
-    failed: Math.max(report.numFailedTests, endedWell ? 0 : 1),
-    skipped: report.numPendingTests + report.numTodoTests,
-    failures: [...hookFailures(directory, part), ...report.testResults.flatMap(failuresOf)],
+    name,
+    seconds,
+    files,
+    passed: sum(files, (file) => file.passed),
+    failed: Math.max(sum(files, (file) => file.failed) + forbidden, failedAtLeast),
+    skipped: sum(files, (file) => file.skipped) - forbidden,
   };
 }
 
-/** What `hook-failures.ts` wrote down. */
-function hookFailures(directory: string, part: string): readonly string[] {
-  const path = join(directory, `${part}.hooks.txt`);
-  return existsSync(path) ? [readFileSync(path, 'utf8').trimEnd()] : [];
-}
-
-function failuresOf({ name, message, assertionResults }: FileReport): string[] {
-  const file = relative(process.cwd(), name);
-  const failed = assertionResults.filter(({ status }) => status === 'failed');
-  const tests = failed.map(({ fullName, failureMessages }) =>
-    `FAILED ${file} > ${fullName}\n${failureMessages.join('\n')}`.slice(0, failureChars),
-  );
-  return message === '' ? tests : [...tests, `FAILED ${file}\n${message}`.slice(0, failureChars)];
+function describeSkipped({ name, files }: Part): string[] {
+  const verdict = strictProjects.has(name) ? ', which counts as failed' : '';
+  return files.flatMap(({ file, skipped, withoutShared }) => [
+    ...(withoutShared > 0
+      ? [`SKIPPED ${withoutShared} in ${file}: ../shared/reference is absent`]
+      : []),
+    ...(skipped > withoutShared ? [`SKIPPED ${skipped - withoutShared} in ${file}${verdict}`] : []),
+  ]);
 }
 
 function describeCounts(counts: Counts): string {
   return `${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`;
 }
 
+function timed(seconds: number, text: string): string {
+  return `${seconds.toFixed(0).padStart(5)} s  ${text}`;
+}
+
 function summarize(directory: string): number {
-  const parts = readdirSync(directory)
-    .filter((name) => name.endsWith('.code'))
-    .map((name) => name.slice(0, -'.code'.length));
-  const lines: string[] = [];
-  const failures: string[] = [];
-  let total: Counts = { passed: 0, failed: 0, skipped: 0 };
-  for (const part of parts) {
-    const counts = countPart(directory, part);
-    const mayNotSkip = process.env['CI'] === 'true' && (part === 'integration' || part === 'e2e');
-    const forbidden = mayNotSkip ? counts.skipped : 0;
-    failures.push(...counts.failures);
-    lines.push(`${part}: ${describeCounts(counts)}`);
-    if (forbidden > 0) lines.push(`${part}: here no test may be skipped, so these count as failed`);
-    total = {
-      passed: total.passed + counts.passed,
-      failed: total.failed + counts.failed + forbidden,
-      skipped: total.skipped + counts.skipped - forbidden,
-    };
-  }
-  process.stdout.write(`${[...failures, ...lines].join('\n')}\n${describeCounts(total)}\n`);
+  const parts = readFileSync(join(directory, 'parts.txt'), 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => readPart(directory, line));
+  const files = parts.flatMap((part) => part.files);
+  const slowest = files.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, slowestFiles);
+  const total = {
+    passed: sum(parts, (part) => part.passed),
+    failed: sum(parts, (part) => part.failed),
+    skipped: sum(parts, (part) => part.skipped),
+  };
+  const lines = [
+    ...files.flatMap(({ failures }) => failures.map((text) => text.slice(0, failureChars))),
+    ...parts.flatMap(describeSkipped),
+    'Slowest files:',
+    ...slowest.map(({ file, durationMs }) => timed(durationMs / 1000, file)),
+    'Parts:',
+    ...parts.map((part) => timed(part.seconds, `${part.name}: ${describeCounts(part)}`)),
+    timed(
+      sum(parts, (part) => part.seconds),
+      'in all',
+    ),
+    ...(parts.length === 0 ? ['No test file matches.'] : []),
+    describeCounts(total),
+  ];
+  process.stdout.write(`${lines.join('\n')}\n`);
   return total.failed === 0 && parts.length > 0 ? 0 : 1;
 }
 

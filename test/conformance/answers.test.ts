@@ -85,7 +85,7 @@ async function readEvents(inside: Session, rig: ApiRig): Promise<void> {
 const swarmRoutes =
   /^\w+ \/(?:swarm|nodes|services|tasks|secrets|configs|info|version|events|distribution|networks)\b(?!.*(?:connect|disconnect|prune|create)$)/;
 
-describe.skipIf(definitions === undefined)('the answers', () => {
+describe.skipIf(definitions === undefined)('the answers', { tags: ['shared'] }, () => {
   let answers: readonly Answered[] = [];
   let problems: readonly Problem[] = [];
 
@@ -113,7 +113,7 @@ describe.skipIf(definitions === undefined)('the answers', () => {
   });
 });
 
-describe.skipIf(definitions === undefined)('the check', () => {
+describe.skipIf(definitions === undefined)('the check', { tags: ['shared'] }, () => {
   const task = { ID: 'a', Version: { Index: 1 }, CreatedAt: '2026-01-01T00:00:00Z', Status: {} };
 
   test.each<[string, Partial<Answered>, string, string]>([

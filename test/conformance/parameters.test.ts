@@ -160,7 +160,7 @@ test.each(flat)('%s: %s', async (name, target, { body, status, says }) => {
 /** What is the engine's as well stands in tests of its own: events, networks. */
 const swarmRoutes = /^\w+ \/(?:swarm|nodes|services|tasks|secrets|configs)\b/;
 
-test.skipIf(definitions === undefined)('every parameter has a case', () => {
+test.skipIf(definitions === undefined)('every parameter has a case', { tags: ['shared'] }, () => {
   const routes = definitions?.routes.filter((route) => swarmRoutes.test(route)) ?? [];
   const names = routes.flatMap((route) =>
     (definitions?.queryOf(route) ?? []).map((name) => `${route} ${name}`),

@@ -175,7 +175,7 @@ test.skipIf(definitions === undefined).each<[string, Samples]>([
   ['ServiceSpec', serviceSamples],
   ['SwarmSpec', clusterSamples],
   ['NodeSpec', nodeSamples],
-])('every field of %s has a sample here', (name, samples) => {
+])('every field of %s has a sample here', { tags: ['shared'] }, (name, samples) => {
   expect(Object.keys(samples).sort()).toEqual(definitions?.leavesOf(name).toSorted());
 });
 

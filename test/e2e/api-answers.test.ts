@@ -87,20 +87,24 @@ function eventsIn(text: string): readonly EventLine[] {
 
 const init = { ListenAddr: '127.0.0.1:2377', AdvertiseAddr: '127.0.0.1' };
 
-test.skipIf(definitions === undefined)('a node answers as the API is defined', async () => {
-  const session = new Session(ask);
-  await readAll(session);
-  await session.ask('POST', '/swarm/init', init);
-  await readAll(session);
-  await askWrongly(session);
-  await changeService(session, { ...smallService('web'), Labels: { a: 'b' } });
-  await session.get('/distribution/shoal-test/web:1/json');
-  await session.lines(`/events?since=1&until=${Date.now() / 1000 - 0.001}`);
-  await session.ask('POST', '/swarm/leave?force=1');
-  expect(session.answers.length).toBeGreaterThan(100);
-  const problems = session.answers.flatMap((answer) => definitions?.problems(answer) ?? []);
-  expect(unknownProblems(problems, [...knownProblems, ...knownOfEngines])).toEqual([]);
-});
+test.skipIf(definitions === undefined)(
+  'a node answers as the API is defined',
+  { tags: ['shared'] },
+  async () => {
+    const session = new Session(ask);
+    await readAll(session);
+    await session.ask('POST', '/swarm/init', init);
+    await readAll(session);
+    await askWrongly(session);
+    await changeService(session, { ...smallService('web'), Labels: { a: 'b' } });
+    await session.get('/distribution/shoal-test/web:1/json');
+    await session.lines(`/events?since=1&until=${Date.now() / 1000 - 0.001}`);
+    await session.ask('POST', '/swarm/leave?force=1');
+    expect(session.answers.length).toBeGreaterThan(100);
+    const problems = session.answers.flatMap((answer) => definitions?.problems(answer) ?? []);
+    expect(unknownProblems(problems, [...knownProblems, ...knownOfEngines])).toEqual([]);
+  },
+);
 
 test('events go on while the node makes and leaves swarms, and are told afterwards in order', async () => {
   const since = Date.now() / 1000;

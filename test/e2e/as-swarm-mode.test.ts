@@ -3,7 +3,7 @@
  * engine of one version, and compares all that is printed and the exit codes or statuses, with ids and times taken out.
  *
  * The cases are data: test/testdata/as-swarm-mode, in the form that as-swarm-mode/script.ts describes. `SHOAL_CASES='node|api'`
- * runs only the files of which the name matches, `SHOAL_CLIENT=28` only the clients of that version.
+ * runs only the files of which the name matches, and in a long run `SHOAL_CLIENT=28` only the clients of that version.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 

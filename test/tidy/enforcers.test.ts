@@ -14,7 +14,8 @@ const configurations = [
   'tsconfig.pure.json',
   'tsconfig.shell.json',
   'tsconfig.edge.json',
-  'tsconfig.test.json',
+  'test/tsconfig.json',
+  'test/tiers.ts',
   'vitest.config.ts',
   'shell.d.ts',
   '.oxlintrc.json',
@@ -29,7 +30,7 @@ function plant(files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-tidy-'));
   directories.push(directory);
   const tree = join(directory, 'tree');
-  mkdirSync(tree);
+  mkdirSync(join(tree, 'test'), { recursive: true });
   for (const name of configurations) cpSync(join(root, name), join(tree, name));
   // Beside the tree, where resolution finds the packages and no tool walks into them.
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));

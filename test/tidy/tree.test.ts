@@ -9,7 +9,7 @@ import { readText, repositoryFiles, root, sourceFiles } from './repository.ts';
 const files = repositoryFiles();
 const textFiles = files.filter((path) => !/\.(?:bin|png|ico|woff2|gz|zst|tar)$/.test(path));
 
-const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|config|d))?\.ts$/;
+const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|long\.test|config|d))?\.ts$/;
 const emptyName = /^(?:utils?|helpers?|misc|common|types)\./;
 /** The folder that this was written in: a path of one machine has no place in the product. */
 const workplacePath = /(?<![\w.-])\/wor[k](?![\w-])/;
@@ -121,7 +121,6 @@ describe('configurations', () => {
     ['pure', 'tsconfig.pure.json'],
     ['shell', 'tsconfig.shell.json'],
     ['edge', 'tsconfig.edge.json'],
-    ['test', 'tsconfig.test.json'],
   ])('the compiler checks %s code, and all of it, in %s', (codeClass, project) => {
     const expected = sources.filter(
       (path) => path !== 'shell.d.ts' && folderOf(path)?.codeClass === codeClass,

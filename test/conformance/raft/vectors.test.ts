@@ -23,8 +23,9 @@ const absent =
   'LEFT OUT: the scripts of etcd raft are not there; SHOAL_RAFT_VECTORS may name their directory';
 if (directory === undefined) console.warn(absent);
 
-describe.skipIf(directory === undefined && process.env['CI'] !== 'true')(
+describe.skipIf(directory === undefined)(
   'the scripts of etcd raft are replayed byte for byte',
+  { tags: ['shared'] },
   () => {
     const root = directory ?? '';
     const scripts = directory === undefined ? [] : scriptsUnder(directory);

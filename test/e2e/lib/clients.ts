@@ -2,6 +2,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 
+import { isLongRun } from '../../lib/long-run.ts';
+
 /** What a command gave. Ends of lines at the end of the output are cut. */
 export interface CommandResult {
   readonly code: number;
@@ -20,13 +22,14 @@ export interface DockerClient {
 const places = ['/usr/local/bin/docker', '/usr/bin/docker'];
 const commandLimitMs = 120_000;
 
-/** Every stock client that this machine has, one of each version; at least one, which test/run.sh installs. */
+/** The stock clients to test with: the first one found, and in a long run one of each version. test/run.sh installs one. */
 export function findDockerClients(): readonly DockerClient[] {
   const found = new Map<string, DockerClient>();
   for (const program of places.filter((path) => existsSync(path))) {
     const text = execFileSync(program, ['--version'], { encoding: 'utf8' });
     const version = /version ([\d.]+)/.exec(text)?.[1] ?? 'unknown';
     if (!found.has(version)) found.set(version, { program, version });
+    if (!isLongRun) break;
   }
   if (found.size === 0) throw new Error(`there is no Docker client at ${places.join(' or ')}`);
   const names = [...found.values()].map(({ program, version }) => `${program} (${version})`);

@@ -126,7 +126,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-describe.runIf(definitions !== undefined)('a route of the engine', () => {
+describe.runIf(definitions !== undefined)('a route of the engine', { tags: ['shared'] }, () => {
   test('is there in number', () => {
     expect(engineRoutes.length).toBeGreaterThan(60);
   });

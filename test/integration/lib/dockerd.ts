@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineClient } from '../../../common/platform/engine/client.ts';
 import { Namespaces, type InsideResult } from './namespaces.ts';
@@ -70,6 +70,15 @@ export async function startDockerd(options: DockerdOptions = {}): Promise<Docker
   return engine;
 }
 
+/** Puts the directory that SHOAL_TEST_ENGINE names first on the PATH, where dockerd also looks for containerd and runc. */
+function engineEnvironment(): NodeJS.ProcessEnv {
+  const { SHOAL_TEST_ENGINE: directory = '', PATH = '' } = process.env;
+  if (directory === '') return process.env;
+  if (!existsSync(join(directory, 'dockerd')))
+    throw new Error(`SHOAL_TEST_ENGINE: there is no dockerd in ${directory}`);
+  return { ...process.env, PATH: `${resolve(directory)}:${PATH}` };
+}
+
 /** A network that leads nowhere. */
 async function connectToNothing(namespaces: Namespaces): Promise<void> {
   await namespaces.exec('sh', [
@@ -81,6 +90,12 @@ async function connectToNothing(namespaces: Namespaces): Promise<void> {
     ip route add default via 192.168.199.254`,
   ]);
 }
+
+/** Real hosts drop forwarded packets by default and check reverse paths. A new namespace does neither. */
+const strictHostScript = `
+iptables -P FORWARD DROP
+echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter
+`;
 
 /** Ends the engine and waits until it is gone. */
 const endScript = `
@@ -128,7 +143,7 @@ class PrivateDockerd implements Dockerd {
 
   async hold(): Promise<void> {
     this.#namespaces = await Namespaces.hold(this.hostname, {
-      setUp: '',
+      setUp: strictHostScript,
       atEnd: endScript,
       atEndArgument: this.#pidPath,
     });
@@ -153,7 +168,7 @@ class PrivateDockerd implements Dockerd {
         `unix://${this.socketPath}`,
         ...(this.#options.args ?? []),
       ],
-      { stdio: ['ignore', log, log], detached: true },
+      { stdio: ['ignore', log, log], detached: true, env: engineEnvironment() },
     );
     closeSync(log);
     await this.#ready(this.#daemon);

@@ -33,7 +33,7 @@ describe('a simulated group', () => {
     expect(sometimes.neverSeen).toEqual([]);
   });
 
-  test('keeps them from fresh seeds', () => {
+  test('keeps them from fresh seeds', { tags: ['long'] }, () => {
     const first = Date.now() % 1_000_000_000;
     for (let seed = first; seed < first + freshSeeds; seed += 1) expectToHold(seed, runSeed(seed));
   });
@@ -46,7 +46,7 @@ describe('a simulated group', () => {
   });
 });
 
-describe('a run that fails', () => {
+describe('a run that fails', { tags: ['long'] }, () => {
   const planted: Failure = { invariant: 'R8', detail: 'planted' };
 
   /** Breaks its promise if member 1 proposes after it was restarted. */

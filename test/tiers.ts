@@ -1,0 +1,42 @@
+// Decides which test files `npm test` runs and which `npm run test:long` runs.
+import { globSync, readFileSync } from 'node:fs';
+import { join, matchesGlob } from 'node:path';
+
+const root = join(import.meta.dirname, '..');
+
+/** Files that only `npm run test:long` runs. Give a new file the suffix instead of adding it here. */
+const longOnly = [
+  'test/**/*.long.test.ts',
+  'test/bench/**',
+  // Tests of test tools.
+  'test/tidy/{enforcers,mutants}.test.ts',
+  'test/unit/{lib,soak}/**',
+  'test/sim/{planted,shrink,determinism,raft-watch,resumed-watch,run-watch}.test.ts',
+  'test/integration/testbed/**',
+  // Exhaustive search.
+  'test/sim/raft/search.test.ts',
+  // Tests that start engines of their own.
+  'test/integration/common/platform/engine/client.test.ts',
+  'test/integration/httpapi/docker-engine.test.ts',
+  'test/integration/worker/executor/docker-executor.test.ts',
+  'test/e2e/{api-answers,drain,full-disk,images,one-node,quickstart,service-logs,survival}.test.ts',
+  'test/e2e/{lost-managers,several-managers,several-managers-logs}.test.ts',
+  'test/e2e/{pass-through,pass-through-streams}.test.ts',
+];
+
+/** A file that matches does more in a long run (tagged tests, fresh seeds, a second client), so both tiers run it. */
+const doesMoreWhenLong = /tags: \[[^\]]*'long'|isLongRun|from 'fast-check'|findDockerClients/;
+
+/** The test files of one project in a tier, relative to the repository. Without a tier, all of them. */
+export function testFiles(project: string, tier: string | undefined): string[] {
+  const files = globSync(`test/${project}/**/*.test.ts`, { cwd: root });
+  if (tier === 'quick') return files.filter((file) => !isLongOnly(file));
+  if (tier !== 'long') return files;
+  return files.filter(
+    (file) => isLongOnly(file) || doesMoreWhenLong.test(readFileSync(join(root, file), 'utf8')),
+  );
+}
+
+function isLongOnly(file: string): boolean {
+  return longOnly.some((glob) => matchesGlob(file, glob));
+}
