@@ -130,6 +130,7 @@ function nodeObject(row: NodeRow): Node {
     spec: present(row.spec, row.specVersion),
     status: present(row.status, row.statusVersion),
     lifecycle: present(row.lifecycle, row.lifecycleVersion),
+    network: undefined,
     ...kept(row.unknown),
   };
 }

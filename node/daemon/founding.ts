@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { InitRequest } from '../../common/ports/node-control.ts';
+import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { newId } from '../../common/pure/ids.ts';
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
@@ -19,7 +20,6 @@ import {
 import type { Interfaces } from './addresses.ts';
 
 const dataKeyBytes = 32;
-const defaultDataPathPort = 4789;
 const defaultSubnetSize = 24;
 
 /**

@@ -661,7 +661,7 @@ export interface Assignment {
   readonly spec: TaskSpec | undefined;
   readonly serviceLabels: ReadonlyMap<string, string>;
   readonly addresses: readonly TaskAddress[];
-  /** Networks of `addresses`, as far as the node has to create them. */
+  /** The networks of `addresses`, then the task's node-local networks. */
   readonly networks: readonly NodeNetwork[];
   /** Ports to bind on the host. */
   readonly hostPorts: readonly PortConfig[];
@@ -811,6 +811,17 @@ export interface NodeNetwork {
   readonly gateway: string;
   readonly vni: number;
   readonly ingress: boolean;
+  readonly internal: boolean;
+  readonly attachable: boolean;
+  /**
+   * Empty for an overlay network. Otherwise the engine's driver of a node-local network (`host`, `bridge`, `macvlan`, ...), for which the
+   * managers assign no addresses.
+   */
+  readonly localDriver: string;
+  readonly driverOptions: ReadonlyMap<string, string>;
+  readonly labels: ReadonlyMap<string, string>;
+  /** `host` or `bridge`: every engine has the network under this very name. */
+  readonly predefined: boolean;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -824,6 +835,12 @@ export function newNodeNetwork(fields: Partial<NodeNetwork> = {}): NodeNetwork {
     gateway: fields.gateway ?? '',
     vni: fields.vni ?? 0,
     ingress: fields.ingress ?? false,
+    internal: fields.internal ?? false,
+    attachable: fields.attachable ?? false,
+    localDriver: fields.localDriver ?? '',
+    driverOptions: fields.driverOptions ?? noEntries,
+    labels: fields.labels ?? noEntries,
+    predefined: fields.predefined ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -847,10 +864,16 @@ export function writeNodeNetwork(writer: Writer, value: NodeNetwork): void {
   if (value.gateway !== '') writer.string(34, value.gateway);
   if (value.vni !== 0) writer.uint32(40, value.vni, 'NodeNetwork.vni');
   if (value.ingress) writer.bool(48, value.ingress);
+  if (value.internal) writer.bool(56, value.internal);
+  if (value.attachable) writer.bool(64, value.attachable);
+  if (value.localDriver !== '') writer.string(74, value.localDriver);
+  writer.stringMap(82, value.driverOptions);
+  writer.stringMap(90, value.labels);
+  if (value.predefined) writer.bool(96, value.predefined);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 
 export function readNodeNetwork(reader: Reader): NodeNetwork {
   const value: Draft<NodeNetwork> = {
@@ -860,6 +883,12 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
     gateway: '',
     vni: 0,
     ingress: false,
+    internal: false,
+    attachable: false,
+    localDriver: '',
+    driverOptions: noEntries,
+    labels: noEntries,
+    predefined: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -882,6 +911,24 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
         break;
       case 48:
         value.ingress = reader.bool('ingress');
+        break;
+      case 56:
+        value.internal = reader.bool('internal');
+        break;
+      case 64:
+        value.attachable = reader.bool('attachable');
+        break;
+      case 74:
+        value.localDriver = reader.string('localDriver');
+        break;
+      case 82:
+        value.driverOptions = reader.stringEntry('driverOptions', value.driverOptions);
+        break;
+      case 90:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 96:
+        value.predefined = reader.bool('predefined');
         break;
       default:
         unknown = reader.skip(tag, nodeNetworkFields, unknown);
@@ -951,6 +998,8 @@ export interface EndpointsMessage {
   /** Service ids. */
   readonly remove: readonly string[];
   readonly last: boolean;
+  /** Present when it has changed. */
+  readonly topology: Topology | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -964,6 +1013,7 @@ export function newEndpointsMessage(fields: Partial<EndpointsMessage> = {}): End
     put: fields.put ?? noItems,
     remove: fields.remove ?? noItems,
     last: fields.last ?? false,
+    topology: fields.topology,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -991,10 +1041,15 @@ export function writeEndpointsMessage(writer: Writer, value: EndpointsMessage): 
   }
   for (const item of value.remove) writer.string(42, item);
   if (value.last) writer.bool(48, value.last);
+  if (value.topology !== undefined) {
+    const mark = writer.begin(58);
+    writeTopology(writer, value.topology);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointsMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const endpointsMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readEndpointsMessage(reader: Reader): EndpointsMessage {
   const value: Draft<EndpointsMessage> = {
@@ -1004,6 +1059,7 @@ export function readEndpointsMessage(reader: Reader): EndpointsMessage {
     put: noItems,
     remove: noItems,
     last: false,
+    topology: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1030,6 +1086,12 @@ export function readEndpointsMessage(reader: Reader): EndpointsMessage {
       case 48:
         value.last = reader.bool('last');
         break;
+      case 58: {
+        const outerEnd = reader.enter('topology');
+        value.topology = readTopology(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, endpointsMessageFields, unknown);
     }
@@ -1038,14 +1100,278 @@ export function readEndpointsMessage(reader: Reader): EndpointsMessage {
   return value;
 }
 
-/** Where connections to the published ports of one service go. */
+/** The overlay networks of the cluster and the nodes that carry them. */
+export interface Topology {
+  /** Every overlay network that has a subnet. */
+  readonly networks: readonly NodeNetwork[];
+  /** Every node that has a tunnel address and a data path address, the receiver included. */
+  readonly peers: readonly Peer[];
+  readonly dataPathPort: number;
+  /** CIDR of all tunnel addresses. */
+  readonly tunnelSubnet: string;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Topology of `fields`, with defaults for the rest. */
+export function newTopology(fields: Partial<Topology> = {}): Topology {
+  const value: Topology = {
+    networks: fields.networks ?? noItems,
+    peers: fields.peers ?? noItems,
+    dataPathPort: fields.dataPathPort ?? 0,
+    tunnelSubnet: fields.tunnelSubnet ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTopology(value: Topology): Uint8Array {
+  const writer = new Writer();
+  writeTopology(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTopology(bytes: Uint8Array): Topology {
+  return readTopology(new Reader(bytes, 'Topology'));
+}
+
+export function writeTopology(writer: Writer, value: Topology): void {
+  for (const item of value.networks) {
+    const mark = writer.begin(10);
+    writeNodeNetwork(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.peers) {
+    const mark = writer.begin(18);
+    writePeer(writer, item);
+    writer.finish(mark);
+  }
+  if (value.dataPathPort !== 0) writer.uint32(24, value.dataPathPort, 'Topology.dataPathPort');
+  if (value.tunnelSubnet !== '') writer.string(34, value.tunnelSubnet);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const topologyFields: readonly number[] = [1, 2, 3, 4];
+
+export function readTopology(reader: Reader): Topology {
+  const value: Draft<Topology> = {
+    networks: noItems,
+    peers: noItems,
+    dataPathPort: 0,
+    tunnelSubnet: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('networks');
+        value.networks = reader.added('networks', value.networks, readNodeNetwork(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('peers');
+        value.peers = reader.added('peers', value.peers, readPeer(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.dataPathPort = reader.uint32('dataPathPort');
+        break;
+      case 34:
+        value.tunnelSubnet = reader.string('tunnelSubnet');
+        break;
+      default:
+        unknown = reader.skip(tag, topologyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface Peer {
+  readonly nodeId: string;
+  /** Both without prefix length. */
+  readonly dataPathAddress: string;
+  readonly tunnelAddress: string;
+  /** Other nodes must not route to this node's ingress addresses. */
+  readonly localIngressOnly: boolean;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Peer of `fields`, with defaults for the rest. */
+export function newPeer(fields: Partial<Peer> = {}): Peer {
+  const value: Peer = {
+    nodeId: fields.nodeId ?? '',
+    dataPathAddress: fields.dataPathAddress ?? '',
+    tunnelAddress: fields.tunnelAddress ?? '',
+    localIngressOnly: fields.localIngressOnly ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePeer(value: Peer): Uint8Array {
+  const writer = new Writer();
+  writePeer(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePeer(bytes: Uint8Array): Peer {
+  return readPeer(new Reader(bytes, 'Peer'));
+}
+
+export function writePeer(writer: Writer, value: Peer): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.dataPathAddress !== '') writer.string(18, value.dataPathAddress);
+  if (value.tunnelAddress !== '') writer.string(26, value.tunnelAddress);
+  if (value.localIngressOnly) writer.bool(32, value.localIngressOnly);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const peerFields: readonly number[] = [1, 2, 3, 4];
+
+export function readPeer(reader: Reader): Peer {
+  const value: Draft<Peer> = {
+    nodeId: '',
+    dataPathAddress: '',
+    tunnelAddress: '',
+    localIngressOnly: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 18:
+        value.dataPathAddress = reader.string('dataPathAddress');
+        break;
+      case 26:
+        value.tunnelAddress = reader.string('tunnelAddress');
+        break;
+      case 32:
+        value.localIngressOnly = reader.bool('localIngressOnly');
+        break;
+      default:
+        unknown = reader.skip(tag, peerFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A change of the state from which a node derives its routes, VIPs and DNS records. */
+export interface NetworkUpdate {
+  /** True: replaces all sets and the topology. */
+  readonly complete: boolean;
+  /** Present when it has changed. */
+  readonly topology: Topology | undefined;
+  readonly put: readonly EndpointSet[];
+  /** Values of `EndpointSet.service_id`. */
+  readonly remove: readonly string[];
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NetworkUpdate of `fields`, with defaults for the rest. */
+export function newNetworkUpdate(fields: Partial<NetworkUpdate> = {}): NetworkUpdate {
+  const value: NetworkUpdate = {
+    complete: fields.complete ?? false,
+    topology: fields.topology,
+    put: fields.put ?? noItems,
+    remove: fields.remove ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNetworkUpdate(value: NetworkUpdate): Uint8Array {
+  const writer = new Writer();
+  writeNetworkUpdate(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNetworkUpdate(bytes: Uint8Array): NetworkUpdate {
+  return readNetworkUpdate(new Reader(bytes, 'NetworkUpdate'));
+}
+
+export function writeNetworkUpdate(writer: Writer, value: NetworkUpdate): void {
+  if (value.complete) writer.bool(8, value.complete);
+  if (value.topology !== undefined) {
+    const mark = writer.begin(18);
+    writeTopology(writer, value.topology);
+    writer.finish(mark);
+  }
+  for (const item of value.put) {
+    const mark = writer.begin(26);
+    writeEndpointSet(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.remove) writer.string(34, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const networkUpdateFields: readonly number[] = [1, 2, 3, 4];
+
+export function readNetworkUpdate(reader: Reader): NetworkUpdate {
+  const value: Draft<NetworkUpdate> = {
+    complete: false,
+    topology: undefined,
+    put: noItems,
+    remove: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.complete = reader.bool('complete');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('topology');
+        value.topology = readTopology(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('put');
+        value.put = reader.added('put', value.put, readEndpointSet(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.remove = reader.added('remove', value.remove, reader.string('remove'));
+        break;
+      default:
+        unknown = reader.skip(tag, networkUpdateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/**
+ * Where traffic to one service goes: to its published ports, its VIPs and its names.
+ * An attached container is a set too: `service_id` is the attachment's id, `service_name` is empty, and it has one member and no VIP.
+ */
 export interface EndpointSet {
   readonly serviceId: string;
   readonly serviceName: string;
   readonly version: number;
   readonly ports: readonly PortConfig[];
-  /** Tasks that run, are healthy and are wanted. */
+  /** Backends of the published ports: tasks on the ingress network that run, are healthy and are wanted. */
   readonly endpoints: readonly Endpoint[];
+  /** The service's overlay networks. Empty once the service is removed, while its tasks stop. */
+  readonly networks: readonly ServiceNetwork[];
+  /** Every placed task that holds overlay addresses, also while it starts or stops. */
+  readonly members: readonly NetworkMember[];
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -1058,6 +1384,8 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     version: fields.version ?? 0,
     ports: fields.ports ?? noItems,
     endpoints: fields.endpoints ?? noItems,
+    networks: fields.networks ?? noItems,
+    members: fields.members ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1088,10 +1416,20 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writeEndpoint(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.networks) {
+    const mark = writer.begin(50);
+    writeServiceNetwork(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.members) {
+    const mark = writer.begin(58);
+    writeNetworkMember(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -1100,6 +1438,8 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     version: 0,
     ports: noItems,
     endpoints: noItems,
+    networks: noItems,
+    members: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1126,8 +1466,187 @@ export function readEndpointSet(reader: Reader): EndpointSet {
         reader.leave(outerEnd);
         break;
       }
+      case 50: {
+        const outerEnd = reader.enter('networks');
+        value.networks = reader.added('networks', value.networks, readServiceNetwork(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('members');
+        value.members = reader.added('members', value.members, readNetworkMember(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, endpointSetFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ServiceNetwork {
+  readonly networkId: string;
+  /** Without prefix length. Empty with `dnsrr`: the names then resolve to the serving members. */
+  readonly vip: string;
+  /** The service's name and its aliases on this network. Empty on the ingress network. */
+  readonly names: readonly string[];
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ServiceNetwork of `fields`, with defaults for the rest. */
+export function newServiceNetwork(fields: Partial<ServiceNetwork> = {}): ServiceNetwork {
+  const value: ServiceNetwork = {
+    networkId: fields.networkId ?? '',
+    vip: fields.vip ?? '',
+    names: fields.names ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeServiceNetwork(value: ServiceNetwork): Uint8Array {
+  const writer = new Writer();
+  writeServiceNetwork(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeServiceNetwork(bytes: Uint8Array): ServiceNetwork {
+  return readServiceNetwork(new Reader(bytes, 'ServiceNetwork'));
+}
+
+export function writeServiceNetwork(writer: Writer, value: ServiceNetwork): void {
+  if (value.networkId !== '') writer.string(10, value.networkId);
+  if (value.vip !== '') writer.string(18, value.vip);
+  for (const item of value.names) writer.string(26, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const serviceNetworkFields: readonly number[] = [1, 2, 3];
+
+export function readServiceNetwork(reader: Reader): ServiceNetwork {
+  const value: Draft<ServiceNetwork> = {
+    networkId: '',
+    vip: '',
+    names: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.networkId = reader.string('networkId');
+        break;
+      case 18:
+        value.vip = reader.string('vip');
+        break;
+      case 26:
+        value.names = reader.added('names', value.names, reader.string('names'));
+        break;
+      default:
+        unknown = reader.skip(tag, serviceNetworkFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface NetworkMember {
+  /** The task's or the attachment's id. */
+  readonly id: string;
+  readonly nodeId: string;
+  /** The container's name. */
+  readonly name: string;
+  /** CIDRs. */
+  readonly addresses: readonly TaskAddress[];
+  /** True while VIPs and names may lead to it. */
+  readonly serving: boolean;
+  /** Where its queries for outside names are forwarded; empty = the host's resolvers. */
+  readonly nameservers: readonly string[];
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NetworkMember of `fields`, with defaults for the rest. */
+export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMember {
+  const value: NetworkMember = {
+    id: fields.id ?? '',
+    nodeId: fields.nodeId ?? '',
+    name: fields.name ?? '',
+    addresses: fields.addresses ?? noItems,
+    serving: fields.serving ?? false,
+    nameservers: fields.nameservers ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNetworkMember(value: NetworkMember): Uint8Array {
+  const writer = new Writer();
+  writeNetworkMember(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNetworkMember(bytes: Uint8Array): NetworkMember {
+  return readNetworkMember(new Reader(bytes, 'NetworkMember'));
+}
+
+export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.nodeId !== '') writer.string(18, value.nodeId);
+  if (value.name !== '') writer.string(26, value.name);
+  for (const item of value.addresses) {
+    const mark = writer.begin(34);
+    writeTaskAddress(writer, item);
+    writer.finish(mark);
+  }
+  if (value.serving) writer.bool(40, value.serving);
+  for (const item of value.nameservers) writer.string(50, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readNetworkMember(reader: Reader): NetworkMember {
+  const value: Draft<NetworkMember> = {
+    id: '',
+    nodeId: '',
+    name: '',
+    addresses: noItems,
+    serving: false,
+    nameservers: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 26:
+        value.name = reader.string('name');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('addresses');
+        value.addresses = reader.added('addresses', value.addresses, readTaskAddress(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 40:
+        value.serving = reader.bool('serving');
+        break;
+      case 50:
+        value.nameservers = reader.added('nameservers', value.nameservers, reader.string('nameservers'));
+        break;
+      default:
+        unknown = reader.skip(tag, networkMemberFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -7,11 +7,14 @@ import {
   readEndpointSet,
   readManagerAddress,
   readTaskReport,
+  readTopology,
   type TaskReport,
+  type Topology,
   writeAssignment,
   writeEndpointSet,
   writeManagerAddress,
   writeTaskReport,
+  writeTopology,
 } from './dispatcher.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
@@ -23,7 +26,8 @@ export type JournalRecordRecord =
   | { readonly kind: 'endpoints'; readonly value: EndpointSet }
   /** Service id. */
   | { readonly kind: 'forgetEndpoints'; readonly value: string }
-  | { readonly kind: 'mark'; readonly value: JournalMark };
+  | { readonly kind: 'mark'; readonly value: JournalMark }
+  | { readonly kind: 'topology'; readonly value: Topology };
 
 /** A record of the worker's journal: what must survive a restart of the daemon. */
 export interface JournalRecord {
@@ -84,13 +88,19 @@ export function writeJournalRecord(writer: Writer, value: JournalRecord): void {
       writer.finish(mark);
       break;
     }
+    case 'topology': {
+      const mark = writer.begin(58);
+      writeTopology(writer, value.record.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const journalRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const journalRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readJournalRecord(reader: Reader): JournalRecord {
   const value: Draft<JournalRecord> = {
@@ -127,6 +137,12 @@ export function readJournalRecord(reader: Reader): JournalRecord {
       case 50: {
         const outerEnd = reader.enter('mark');
         value.record = { kind: 'mark', value: readJournalMark(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('topology');
+        value.record = { kind: 'topology', value: readTopology(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -1,5 +1,6 @@
 // Generated from proto/objects.proto by `npm run generate`: change that, not this.
 import {
+  type AttachmentSpec,
   type ClusterSpec,
   EndpointMode,
   type NetworkSpec,
@@ -7,18 +8,23 @@ import {
   type NodeSpec,
   type Platform,
   type PortConfig,
+  readAttachmentSpec,
   readClusterSpec,
   readNetworkSpec,
   readNodeSpec,
   readPlatform,
   readPortConfig,
+  readSecretSpec,
   readServiceSpec,
+  type SecretSpec,
   type ServiceSpec,
+  writeAttachmentSpec,
   writeClusterSpec,
   writeNetworkSpec,
   writeNodeSpec,
   writePlatform,
   writePortConfig,
+  writeSecretSpec,
   writeServiceSpec,
 } from './specs.ts';
 import { type Draft, noBytes, noEntries, noItems, Reader, Writer } from './wire.ts';
@@ -575,6 +581,7 @@ export interface Node {
   readonly spec: NodeSpec | undefined;
   readonly status: NodeStatus | undefined;
   readonly lifecycle: NodeLifecycle | undefined;
+  readonly network: NodeTunnel | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -587,6 +594,7 @@ export function newNode(fields: Partial<Node> = {}): Node {
     spec: fields.spec,
     status: fields.status,
     lifecycle: fields.lifecycle,
+    network: fields.network,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -621,10 +629,15 @@ export function writeNode(writer: Writer, value: Node): void {
     writeNodeLifecycle(writer, value.lifecycle);
     writer.finish(mark);
   }
+  if (value.network !== undefined) {
+    const mark = writer.begin(50);
+    writeNodeTunnel(writer, value.network);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeFields: readonly number[] = [1, 2, 3, 4, 5];
+const nodeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readNode(reader: Reader): Node {
   const value: Draft<Node> = {
@@ -633,6 +646,7 @@ export function readNode(reader: Reader): Node {
     spec: undefined,
     status: undefined,
     lifecycle: undefined,
+    network: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -662,8 +676,68 @@ export function readNode(reader: Reader): Node {
         reader.leave(outerEnd);
         break;
       }
+      case 50: {
+        const outerEnd = reader.enter('network');
+        value.network = readNodeTunnel(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node's address on the VXLAN device. */
+export interface NodeTunnel {
+  /** CIDR; the prefix is that of the pool from which all nodes have their tunnel address. */
+  readonly address: string;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NodeTunnel of `fields`, with defaults for the rest. */
+export function newNodeTunnel(fields: Partial<NodeTunnel> = {}): NodeTunnel {
+  const value: NodeTunnel = {
+    address: fields.address ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNodeTunnel(value: NodeTunnel): Uint8Array {
+  const writer = new Writer();
+  writeNodeTunnel(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNodeTunnel(bytes: Uint8Array): NodeTunnel {
+  return readNodeTunnel(new Reader(bytes, 'NodeTunnel'));
+}
+
+export function writeNodeTunnel(writer: Writer, value: NodeTunnel): void {
+  if (value.address !== '') writer.string(10, value.address);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const nodeTunnelFields: readonly number[] = [1];
+
+export function readNodeTunnel(reader: Reader): NodeTunnel {
+  const value: Draft<NodeTunnel> = {
+    address: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.address = reader.string('address');
+        break;
+      default:
+        unknown = reader.skip(tag, nodeTunnelFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -770,6 +844,16 @@ export interface NodeDescription {
   readonly levelMax: number;
   /** What the node warns of, in words for people. */
   readonly warnings: readonly string[];
+  /** Features that the node's worker implements; see common/pure/capabilities.ts. */
+  readonly capabilities: readonly string[];
+  /** IPv4 address at which the node receives VXLAN traffic. */
+  readonly dataPathAddress: string;
+  /** Routes, addresses and resolvers of the host, which no overlay subnet may shadow. */
+  readonly hostNetworks: readonly HostNetwork[];
+  /** Why the node cannot run overlay networks, or empty. */
+  readonly overlayError: string;
+  /** The node's ingress bridge cannot receive routed traffic, so peers must not route to it. */
+  readonly localIngressOnly: boolean;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -791,6 +875,11 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     levelMin: fields.levelMin ?? 0,
     levelMax: fields.levelMax ?? 0,
     warnings: fields.warnings ?? noItems,
+    capabilities: fields.capabilities ?? noItems,
+    dataPathAddress: fields.dataPathAddress ?? '',
+    hostNetworks: fields.hostNetworks ?? noItems,
+    overlayError: fields.overlayError ?? '',
+    localIngressOnly: fields.localIngressOnly ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -830,10 +919,19 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
   if (value.levelMin !== 0) writer.uint32(96, value.levelMin, 'NodeDescription.levelMin');
   if (value.levelMax !== 0) writer.uint32(104, value.levelMax, 'NodeDescription.levelMax');
   for (const item of value.warnings) writer.string(114, item);
+  for (const item of value.capabilities) writer.string(122, item);
+  if (value.dataPathAddress !== '') writer.string(130, value.dataPathAddress);
+  for (const item of value.hostNetworks) {
+    const mark = writer.begin(138);
+    writeHostNetwork(writer, item);
+    writer.finish(mark);
+  }
+  if (value.overlayError !== '') writer.string(146, value.overlayError);
+  if (value.localIngressOnly) writer.bool(152, value.localIngressOnly);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -851,6 +949,11 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     levelMin: 0,
     levelMax: 0,
     warnings: noItems,
+    capabilities: noItems,
+    dataPathAddress: '',
+    hostNetworks: noItems,
+    overlayError: '',
+    localIngressOnly: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -904,8 +1007,87 @@ export function readNodeDescription(reader: Reader): NodeDescription {
       case 114:
         value.warnings = reader.added('warnings', value.warnings, reader.string('warnings'));
         break;
+      case 122:
+        value.capabilities = reader.added('capabilities', value.capabilities, reader.string('capabilities'));
+        break;
+      case 130:
+        value.dataPathAddress = reader.string('dataPathAddress');
+        break;
+      case 138: {
+        const outerEnd = reader.enter('hostNetworks');
+        value.hostNetworks = reader.added('hostNetworks', value.hostNetworks, readHostNetwork(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 146:
+        value.overlayError = reader.string('overlayError');
+        break;
+      case 152:
+        value.localIngressOnly = reader.bool('localIngressOnly');
+        break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface HostNetwork {
+  /** CIDR; an address or a resolver is a /32. */
+  readonly subnet: string;
+  /** For messages: `route 10.0.0.0/24 dev eth0`, `address 10.0.0.11 of eth0`, `resolver 10.0.0.2`. */
+  readonly description: string;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HostNetwork of `fields`, with defaults for the rest. */
+export function newHostNetwork(fields: Partial<HostNetwork> = {}): HostNetwork {
+  const value: HostNetwork = {
+    subnet: fields.subnet ?? '',
+    description: fields.description ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHostNetwork(value: HostNetwork): Uint8Array {
+  const writer = new Writer();
+  writeHostNetwork(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHostNetwork(bytes: Uint8Array): HostNetwork {
+  return readHostNetwork(new Reader(bytes, 'HostNetwork'));
+}
+
+export function writeHostNetwork(writer: Writer, value: HostNetwork): void {
+  if (value.subnet !== '') writer.string(10, value.subnet);
+  if (value.description !== '') writer.string(18, value.description);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const hostNetworkFields: readonly number[] = [1, 2];
+
+export function readHostNetwork(reader: Reader): HostNetwork {
+  const value: Draft<HostNetwork> = {
+    subnet: '',
+    description: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.subnet = reader.string('subnet');
+        break;
+      case 18:
+        value.description = reader.string('description');
+        break;
+      default:
+        unknown = reader.skip(tag, hostNetworkFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1210,6 +1392,235 @@ export function readNetworkAllocation(reader: Reader): NetworkAllocation {
         break;
       default:
         unknown = reader.skip(tag, networkAllocationFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A secret or a config: the two tables have the same shape. */
+export interface Secret {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: SecretSpec | undefined;
+  /** The lifecycle facet. It never changes, so an update of the labels does not copy it. */
+  readonly content: SecretContent | undefined;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Secret of `fields`, with defaults for the rest. */
+export function newSecret(fields: Partial<Secret> = {}): Secret {
+  const value: Secret = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+    content: fields.content,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSecret(value: Secret): Uint8Array {
+  const writer = new Writer();
+  writeSecret(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSecret(bytes: Uint8Array): Secret {
+  return readSecret(new Reader(bytes, 'Secret'));
+}
+
+export function writeSecret(writer: Writer, value: Secret): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Secret.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeSecretSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.content !== undefined) {
+    const mark = writer.begin(34);
+    writeSecretContent(writer, value.content);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const secretFields: readonly number[] = [1, 2, 3, 4];
+
+export function readSecret(reader: Reader): Secret {
+  const value: Draft<Secret> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+    content: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readSecretSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('content');
+        value.content = readSecretContent(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, secretFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SecretContent {
+  readonly data: Uint8Array;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SecretContent of `fields`, with defaults for the rest. */
+export function newSecretContent(fields: Partial<SecretContent> = {}): SecretContent {
+  const value: SecretContent = {
+    data: fields.data ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSecretContent(value: SecretContent): Uint8Array {
+  const writer = new Writer();
+  writeSecretContent(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSecretContent(bytes: Uint8Array): SecretContent {
+  return readSecretContent(new Reader(bytes, 'SecretContent'));
+}
+
+export function writeSecretContent(writer: Writer, value: SecretContent): void {
+  if (value.data.length > 0) writer.bytes(10, value.data);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const secretContentFields: readonly number[] = [1];
+
+export function readSecretContent(reader: Reader): SecretContent {
+  const value: Draft<SecretContent> = {
+    data: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.data = reader.bytes('data');
+        break;
+      default:
+        unknown = reader.skip(tag, secretContentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The address of a container that is not a task, on an attachable network. */
+export interface Attachment {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: AttachmentSpec | undefined;
+  readonly network: TaskAddress | undefined;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Attachment of `fields`, with defaults for the rest. */
+export function newAttachment(fields: Partial<Attachment> = {}): Attachment {
+  const value: Attachment = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+    network: fields.network,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAttachment(value: Attachment): Uint8Array {
+  const writer = new Writer();
+  writeAttachment(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAttachment(bytes: Uint8Array): Attachment {
+  return readAttachment(new Reader(bytes, 'Attachment'));
+}
+
+export function writeAttachment(writer: Writer, value: Attachment): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Attachment.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeAttachmentSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.network !== undefined) {
+    const mark = writer.begin(34);
+    writeTaskAddress(writer, value.network);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const attachmentFields: readonly number[] = [1, 2, 3, 4];
+
+export function readAttachment(reader: Reader): Attachment {
+  const value: Draft<Attachment> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+    network: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readAttachmentSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('network');
+        value.network = readTaskAddress(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, attachmentFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

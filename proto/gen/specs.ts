@@ -507,6 +507,245 @@ export function readNetworkSpec(reader: Reader): NetworkSpec {
   return value;
 }
 
+/** The spec of a secret or a config, without its data. */
+export interface SecretSpec {
+  readonly name: string;
+  readonly labels: ReadonlyMap<string, string>;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SecretSpec of `fields`, with defaults for the rest. */
+export function newSecretSpec(fields: Partial<SecretSpec> = {}): SecretSpec {
+  const value: SecretSpec = {
+    name: fields.name ?? '',
+    labels: fields.labels ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSecretSpec(value: SecretSpec): Uint8Array {
+  const writer = new Writer();
+  writeSecretSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSecretSpec(bytes: Uint8Array): SecretSpec {
+  return readSecretSpec(new Reader(bytes, 'SecretSpec'));
+}
+
+export function writeSecretSpec(writer: Writer, value: SecretSpec): void {
+  if (value.name !== '') writer.string(10, value.name);
+  writer.stringMap(18, value.labels);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const secretSpecFields: readonly number[] = [1, 2];
+
+export function readSecretSpec(reader: Reader): SecretSpec {
+  const value: Draft<SecretSpec> = {
+    name: '',
+    labels: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      default:
+        unknown = reader.skip(tag, secretSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Mounts a secret or a config into a task's container. */
+export interface FileReference {
+  /** Id and name of the secret or config. */
+  readonly id: string;
+  readonly name: string;
+  /** Path in the container. A relative path is below /run/secrets for a secret, and below / for a config. */
+  readonly target: string;
+  readonly uid: string;
+  readonly gid: string;
+  readonly mode: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FileReference of `fields`, with defaults for the rest. */
+export function newFileReference(fields: Partial<FileReference> = {}): FileReference {
+  const value: FileReference = {
+    id: fields.id ?? '',
+    name: fields.name ?? '',
+    target: fields.target ?? '',
+    uid: fields.uid ?? '',
+    gid: fields.gid ?? '',
+    mode: fields.mode ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFileReference(value: FileReference): Uint8Array {
+  const writer = new Writer();
+  writeFileReference(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFileReference(bytes: Uint8Array): FileReference {
+  return readFileReference(new Reader(bytes, 'FileReference'));
+}
+
+export function writeFileReference(writer: Writer, value: FileReference): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.target !== '') writer.string(26, value.target);
+  if (value.uid !== '') writer.string(34, value.uid);
+  if (value.gid !== '') writer.string(42, value.gid);
+  if (value.mode !== 0) writer.uint32(48, value.mode, 'FileReference.mode');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fileReferenceFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readFileReference(reader: Reader): FileReference {
+  const value: Draft<FileReference> = {
+    id: '',
+    name: '',
+    target: '',
+    uid: '',
+    gid: '',
+    mode: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 26:
+        value.target = reader.string('target');
+        break;
+      case 34:
+        value.uid = reader.string('uid');
+        break;
+      case 42:
+        value.gid = reader.string('gid');
+        break;
+      case 48:
+        value.mode = reader.uint32('mode');
+        break;
+      default:
+        unknown = reader.skip(tag, fileReferenceFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Connects a container that is not a task to an attachable network. */
+export interface AttachmentSpec {
+  readonly nodeId: string;
+  readonly networkId: string;
+  readonly containerId: string;
+  readonly containerName: string;
+  readonly aliases: readonly string[];
+  /** The container's own `--dns` servers. */
+  readonly nameservers: readonly string[];
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AttachmentSpec of `fields`, with defaults for the rest. */
+export function newAttachmentSpec(fields: Partial<AttachmentSpec> = {}): AttachmentSpec {
+  const value: AttachmentSpec = {
+    nodeId: fields.nodeId ?? '',
+    networkId: fields.networkId ?? '',
+    containerId: fields.containerId ?? '',
+    containerName: fields.containerName ?? '',
+    aliases: fields.aliases ?? noItems,
+    nameservers: fields.nameservers ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAttachmentSpec(value: AttachmentSpec): Uint8Array {
+  const writer = new Writer();
+  writeAttachmentSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAttachmentSpec(bytes: Uint8Array): AttachmentSpec {
+  return readAttachmentSpec(new Reader(bytes, 'AttachmentSpec'));
+}
+
+export function writeAttachmentSpec(writer: Writer, value: AttachmentSpec): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.networkId !== '') writer.string(18, value.networkId);
+  if (value.containerId !== '') writer.string(26, value.containerId);
+  if (value.containerName !== '') writer.string(34, value.containerName);
+  for (const item of value.aliases) writer.string(42, item);
+  for (const item of value.nameservers) writer.string(50, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const attachmentSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readAttachmentSpec(reader: Reader): AttachmentSpec {
+  const value: Draft<AttachmentSpec> = {
+    nodeId: '',
+    networkId: '',
+    containerId: '',
+    containerName: '',
+    aliases: noItems,
+    nameservers: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 18:
+        value.networkId = reader.string('networkId');
+        break;
+      case 26:
+        value.containerId = reader.string('containerId');
+        break;
+      case 34:
+        value.containerName = reader.string('containerName');
+        break;
+      case 42:
+        value.aliases = reader.added('aliases', value.aliases, reader.string('aliases'));
+        break;
+      case 50:
+        value.nameservers = reader.added('nameservers', value.nameservers, reader.string('nameservers'));
+        break;
+      default:
+        unknown = reader.skip(tag, attachmentSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface ServiceSpec {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
@@ -1821,6 +2060,8 @@ export interface ContainerSpec {
   /** `X-Registry-Auth` of the request, as it came. Never returned by the API. */
   readonly registryAuth: string;
   readonly isolation: string;
+  readonly secrets: readonly FileReference[];
+  readonly configs: readonly FileReference[];
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -1854,6 +2095,8 @@ export function newContainerSpec(fields: Partial<ContainerSpec> = {}): Container
     oomScoreAdj: fields.oomScoreAdj ?? 0,
     registryAuth: fields.registryAuth ?? '',
     isolation: fields.isolation ?? '',
+    secrets: fields.secrets ?? noItems,
+    configs: fields.configs ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1913,10 +2156,20 @@ export function writeContainerSpec(writer: Writer, value: ContainerSpec): void {
   if (value.oomScoreAdj !== 0) writer.int64(192, value.oomScoreAdj, 'ContainerSpec.oomScoreAdj');
   if (value.registryAuth !== '') writer.string(202, value.registryAuth);
   if (value.isolation !== '') writer.string(210, value.isolation);
+  for (const item of value.secrets) {
+    const mark = writer.begin(218);
+    writeFileReference(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.configs) {
+    const mark = writer.begin(226);
+    writeFileReference(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26];
+const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28];
 
 export function readContainerSpec(reader: Reader): ContainerSpec {
   const value: Draft<ContainerSpec> = {
@@ -1946,6 +2199,8 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
     oomScoreAdj: 0,
     registryAuth: '',
     isolation: '',
+    secrets: noItems,
+    configs: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2041,6 +2296,18 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
       case 210:
         value.isolation = reader.string('isolation');
         break;
+      case 218: {
+        const outerEnd = reader.enter('secrets');
+        value.secrets = reader.added('secrets', value.secrets, readFileReference(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 226: {
+        const outerEnd = reader.enter('configs');
+        value.configs = reader.added('configs', value.configs, readFileReference(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, containerSpecFields, unknown);
     }

@@ -3,7 +3,7 @@ import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { Assignment, EndpointSet, TaskReport } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, EndpointSet, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
 import {
   decodeJournalRecord,
   encodeJournalRecord,
@@ -17,6 +17,7 @@ export interface JournalContent {
   readonly assignments: ReadonlyMap<string, Assignment>;
   readonly statuses: ReadonlyMap<string, TaskReport>;
   readonly endpoints: ReadonlyMap<string, EndpointSet>;
+  readonly topology: Topology | undefined;
   readonly mark: JournalMark;
 }
 
@@ -36,6 +37,7 @@ export class Journal implements AsyncDisposable {
   readonly #assignments = new Map<string, Assignment>();
   readonly #statuses = new Map<string, TaskReport>();
   readonly #endpoints = new Map<string, EndpointSet>();
+  #topology: Topology | undefined;
   #mark: JournalMark = newJournalMark();
   #file: DiskFile | undefined;
   #bytes = 0;
@@ -65,6 +67,7 @@ export class Journal implements AsyncDisposable {
       assignments: this.#assignments,
       statuses: this.#statuses,
       endpoints: this.#endpoints,
+      topology: this.#topology,
       mark: this.#mark,
     };
   }
@@ -132,6 +135,9 @@ export class Journal implements AsyncDisposable {
         break;
       case 'forgetEndpoints':
         this.#endpoints.delete(part.value);
+        break;
+      case 'topology':
+        this.#topology = part.value;
         break;
       case 'mark':
         this.#mark = part.value;
@@ -204,8 +210,10 @@ export class Journal implements AsyncDisposable {
   }
 
   #records(): JournalRecord[] {
+    const topology = this.#topology;
     return [
       newJournalRecord({ record: { kind: 'mark', value: this.#mark } }),
+      ...(topology ? [newJournalRecord({ record: { kind: 'topology', value: topology } })] : []),
       ...[...this.#assignments.values()].map((value) =>
         newJournalRecord({ record: { kind: 'assign', value } }),
       ),

@@ -1,0 +1,16 @@
+/**
+ * Features that a node announces in its description. The scheduler places a task only on nodes that have every capability it needs, so a
+ * worker never receives a field that it would ignore. These names are stored: never rename one.
+ */
+export const Capability = {
+  /** Mounts secrets and configs. */
+  secrets: 'secrets',
+  /** Reads a task's networks, node-local ones included, and the topology and members in endpoint messages. */
+  networks: 'networks',
+  /** Runs overlay networks: the daemon is root and the host has the kernel parts. */
+  overlay: 'overlay',
+  /** Reads `shoal.*` labels. */
+  labels: 'labels',
+} as const;
+
+export type Capability = (typeof Capability)[keyof typeof Capability];
