@@ -226,9 +226,10 @@ export class Host {
     if (ids === '') return [];
     const format =
       '{{.Id}} {{.Name}} {{.State.Running}} {{.State.StartedAt}} {{.RestartCount}} {{index .Config.Labels "com.docker.swarm.task.id"}}';
-    const lines = outputOf(
-      await this.dockerOfEngine('inspect', '--format', format, ...ids.split('\n')),
-    );
+    const shown = await this.dockerOfEngine('inspect', '--format', format, ...ids.split('\n'));
+    // The daemon may remove a container between the two commands.
+    const areOnlyGone = shown.stderr.split('\n').every((line) => /no such object/i.test(line));
+    const lines = areOnlyGone ? shown.stdout : outputOf(shown);
     return lines.split('\n').flatMap((line) => {
       const [id = '', name = '', running, startedAt = '', restarts, taskId = ''] = line.split(' ');
       if (taskId === '') return [];

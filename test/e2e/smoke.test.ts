@@ -1,0 +1,16 @@
+/**
+ * One swarm of three managers and a worker on four real hosts, used through the stock Docker client.
+ *
+ * Starting hosts is slow, so all steps share them and run in order. To add steps, write a module in smoke/ and call it here. Each
+ * module removes what it created and leaves all four nodes ready.
+ */
+import { describe } from 'vitest';
+
+import { sharedCluster } from './smoke/cluster.ts';
+import { joinSteps } from './smoke/join-steps.ts';
+import { serviceSteps } from './smoke/service-steps.ts';
+
+const cluster = sharedCluster();
+
+describe('four hosts', () => joinSteps(cluster));
+describe('a replicated service', () => serviceSteps(cluster));
