@@ -52,6 +52,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     random: random.fork('executor'),
   });
   const agent = new Agent({
+    nodeId,
+    networkSinks: [],
     executor,
     endpointServer: {
       apply: (version, sets, signal) =>

@@ -998,7 +998,10 @@ export interface EndpointsMessage {
   /** Service ids. */
   readonly remove: readonly string[];
   readonly last: boolean;
-  /** Present when it has changed. */
+  /**
+   * Present when it has changed. The receiver joins the networks and peers of all messages of one version, and likewise the members of
+   * sets that have the same id.
+   */
   readonly topology: Topology | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
@@ -1368,7 +1371,7 @@ export interface EndpointSet {
   readonly ports: readonly PortConfig[];
   /** Backends of the published ports: tasks on the ingress network that run, are healthy and are wanted. */
   readonly endpoints: readonly Endpoint[];
-  /** The service's overlay networks. Empty once the service is removed, while its tasks stop. */
+  /** The service's overlay networks, without ingress. Empty once the service is removed, while its tasks stop. */
   readonly networks: readonly ServiceNetwork[];
   /** Every placed task that holds overlay addresses, also while it starts or stops. */
   readonly members: readonly NetworkMember[];
@@ -1490,7 +1493,7 @@ export interface ServiceNetwork {
   readonly networkId: string;
   /** Without prefix length. Empty with `dnsrr`: the names then resolve to the serving members. */
   readonly vip: string;
-  /** The service's name and its aliases on this network. Empty on the ingress network. */
+  /** The service's name and its aliases on this network. */
   readonly names: readonly string[];
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;

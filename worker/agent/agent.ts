@@ -5,12 +5,13 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newTaskReport } from '../../proto/gen/dispatcher.ts';
-import type { Assignment, EndpointSet, SessionMessage } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus } from '../../proto/gen/objects.ts';
 import { newJournalRecord } from '../../proto/gen/node.ts';
@@ -18,7 +19,8 @@ import type { JournalMark } from '../../proto/gen/node.ts';
 import type { Executor } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
 import { EndpointApplier } from './endpoint-applier.ts';
-import type { EndpointServer } from './endpoint-applier.ts';
+import type { MemberKey } from './endpoint-applier.ts';
+import type { EndpointServer } from './port-sink.ts';
 import { Reporter } from './reporter.ts';
 import { Session } from './session.ts';
 import type { LogSource, SessionSink } from './session.ts';
@@ -40,8 +42,11 @@ invariant(
 const describeRetryMs = 1_000;
 
 export interface AgentParts {
+  readonly nodeId: string;
   readonly executor: Executor;
   readonly endpointServer: EndpointServer;
+  /** The kernel's data plane and the DNS server. */
+  readonly networkSinks: readonly NetworkSink[];
   readonly journal: Journal;
   readonly clock: Clock;
   readonly random: Random;
@@ -68,7 +73,6 @@ export class Agent implements AsyncDisposable {
   readonly #group: TaskGroup;
   readonly #reporter = new Reporter();
   readonly #tasks: TaskSet;
-  readonly #endpoints = new Map<string, EndpointSet>();
   readonly #applier: EndpointApplier;
   readonly #incarnation: string;
   readonly #engineChanged = new Wakeup();
@@ -85,6 +89,8 @@ export class Agent implements AsyncDisposable {
     this.#tasks = new TaskSet({
       executor: parts.executor,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
+      routed: ({ serviceId, taskId }, signal) =>
+        this.whenRouted({ setId: serviceId, memberId: taskId }, signal),
       clock: parts.clock,
       log: parts.log,
       group: this.#group,
@@ -96,7 +102,10 @@ export class Agent implements AsyncDisposable {
       },
     });
     this.#applier = new EndpointApplier({
+      nodeId: parts.nodeId,
       server: parts.endpointServer,
+      sinks: parts.networkSinks,
+      journal: parts.journal,
       clock: parts.clock,
       log: parts.log,
       applied: (version) => {
@@ -111,8 +120,13 @@ export class Agent implements AsyncDisposable {
     this.#adopt();
     this.#group.spawn('engine events', (signal) => this.#followEngine(signal));
     this.#group.spawn('description', (signal) => this.#followDescription(signal));
-    this.#group.spawn('endpoints', (signal) => this.#applier.run(signal));
+    this.#applier.start(this.#group);
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
+  }
+
+  /** See `EndpointApplier.whenRouted`. */
+  whenRouted(member: MemberKey, signal: AbortSignal): Promise<void> {
+    return this.#applier.whenRouted(member, signal);
   }
 
   /** True while a manager knows this node as ready. */
@@ -146,11 +160,9 @@ export class Agent implements AsyncDisposable {
   }
 
   #adopt(): void {
-    const { assignments, statuses, endpoints, mark } = this.#parts.journal.content;
+    const { assignments, statuses } = this.#parts.journal.content;
     for (const [taskId, assignment] of assignments)
       this.#tasks.assign(assignment, statuses.get(taskId)?.status);
-    for (const [serviceId, set] of endpoints) this.#endpoints.set(serviceId, set);
-    if (endpoints.size > 0) this.#applier.want(mark.endpointsVersion, [...endpoints.values()]);
   }
 
   async #followEngine(signal: AbortSignal): Promise<void> {
@@ -263,8 +275,8 @@ export class Agent implements AsyncDisposable {
       assignedVersion: (version) => {
         this.#mark({ assignmentsVersion: version });
       },
-      endpoints: (complete, version, put, remove) => {
-        this.#takeEndpoints(complete, version, put, remove);
+      endpoints: (update, version) => {
+        this.#applier.receive(update, version);
       },
       heard: (message) => {
         this.#mark({ managers: message.managers });
@@ -286,25 +298,6 @@ export class Agent implements AsyncDisposable {
       this.#tasks.assign(assignment, journal.content.statuses.get(assignment.taskId)?.status);
     }
     for (const taskId of remove) this.#tasks.remove(taskId);
-  }
-
-  #takeEndpoints(
-    complete: boolean,
-    version: number,
-    put: readonly EndpointSet[],
-    remove: readonly string[],
-  ): void {
-    const gone = complete
-      ? [...this.#endpoints.keys()].filter((id) => !put.some((set) => set.serviceId === id))
-      : remove;
-    for (const serviceId of gone) this.#endpoints.delete(serviceId);
-    for (const set of put) this.#endpoints.set(set.serviceId, set);
-    this.#parts.journal.append([
-      ...gone.map((value) => newJournalRecord({ record: { kind: 'forgetEndpoints', value } })),
-      ...put.map((value) => newJournalRecord({ record: { kind: 'endpoints', value } })),
-    ]);
-    this.#mark({ endpointsVersion: version });
-    this.#applier.want(version, [...this.#endpoints.values()]);
   }
 
   #mark(fields: Partial<JournalMark>): void {

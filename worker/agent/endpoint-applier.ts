@@ -1,92 +1,139 @@
-import { isShoalError } from '../../common/pure/errors.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
-import type { PortFailure } from '../../proto/gen/node.ts';
+import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
+import type { NetworkUpdate } from '../../proto/gen/dispatcher.ts';
+import { newJournalRecord } from '../../proto/gen/node.ts';
+import type { JournalRecord } from '../../proto/gen/node.ts';
+import type { Journal } from '../journal/journal.ts';
+import { type EndpointServer, PortSink } from './port-sink.ts';
+import { SinkFeeder, type SinkFeederParts } from './sink-feeder.ts';
 
-/** Wait before endpoints are applied again after the proxy failed, milliseconds. */
-const applyRetryMs = 500;
-
-/** What serves the endpoints: resolves once listeners and picks follow `version`. */
-export interface EndpointServer {
-  apply(
-    version: number,
-    sets: readonly EndpointSet[],
-    signal: AbortSignal,
-  ): Promise<{ readonly version: number; readonly failures: readonly PortFailure[] }>;
-  /** Resolves when no connection to the task is open any more. @throws ShoalError when that cannot be known */
-  drained(taskId: string, signal: AbortSignal): Promise<void>;
-}
+/** How long a container waits for its routes and DNS records, milliseconds. */
+const routedDeadlineMs = 30_000;
 
 export interface EndpointApplierParts {
+  readonly nodeId: string;
   readonly server: EndpointServer;
+  readonly sinks: readonly NetworkSink[];
+  /** Holds the state. */
+  readonly journal: Journal;
   readonly clock: Clock;
   readonly log: Log;
-  /** All parts that serve traffic follow this version now. */
+  /** Called when the published ports and all sinks follow a newer version. */
   readonly applied: (version: number) => void;
 }
 
-/**
- * Hands the newest endpoint sets to what serves them, one version at a time, and says when it follows.
- *
- * Versions that came while one was being applied are skipped: only the newest counts.
- */
+/** A task or an attached container, and the endpoint set that lists it. */
+export interface MemberKey {
+  readonly setId: string;
+  readonly memberId: string;
+}
+
+/** Persists the endpoint sets and the topology, and feeds them to the published ports and to each sink. A slow sink delays no other. */
 export class EndpointApplier {
   readonly #parts: EndpointApplierParts;
-  #wanted: { readonly version: number; readonly sets: readonly EndpointSet[] } | undefined;
-  /** Ports of the last version that could not be bound: each is told in the log once. */
-  #failures: readonly PortFailure[] = [];
-  readonly #changed = new Wakeup();
+  readonly #feeders: readonly SinkFeeder[];
+  readonly #waiters = new Set<Wakeup>();
+  #sequence = 0;
+  #appliedSequence = 0;
 
   constructor(parts: EndpointApplierParts) {
     this.#parts = parts;
+    const ports = new PortSink(parts.server, parts.log);
+    this.#feeders = [
+      this.#feeder((update, version, signal) => ports.apply(update, version, signal)),
+      ...parts.sinks.map((sink) => this.#feeder((update, _, signal) => sink.apply(update, signal))),
+    ];
   }
 
-  want(version: number, sets: readonly EndpointSet[]): void {
-    this.#wanted = { version, sets };
-    this.#changed.notify();
+  /** Applies the journal's state, then every update, until `group` ends. */
+  start(group: TaskGroup): void {
+    const { endpoints, topology, mark } = this.#parts.journal.content;
+    if (endpoints.size > 0 || topology !== undefined)
+      this.#feed(newNetworkUpdate({ complete: true }), mark.endpointsVersion);
+    for (const feeder of this.#feeders) group.spawn('endpoints', (signal) => feeder.run(signal));
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const wanted = this.#wanted;
-      if (wanted === undefined) await this.#changed.wait(signal);
-      else if (await this.#apply(wanted.version, wanted.sets, signal)) this.#done(wanted);
-    }
+  /** Takes an update from the manager. */
+  receive(update: NetworkUpdate, version: number): void {
+    const { journal } = this.#parts;
+    const kept = new Set(update.put.map(({ serviceId }) => serviceId));
+    const gone = update.complete
+      ? [...journal.content.endpoints.keys()].filter((id) => !kept.has(id))
+      : update.remove;
+    const records: JournalRecord['record'][] = [
+      ...gone.map((value) => ({ kind: 'forgetEndpoints', value }) as const),
+      ...update.put.map((value) => ({ kind: 'endpoints', value }) as const),
+      ...(update.topology ? [{ kind: 'topology', value: update.topology } as const] : []),
+      { kind: 'mark', value: { ...journal.content.mark, endpointsVersion: version } },
+    ];
+    journal.append(records.map((record) => newJournalRecord({ record })));
+    this.#feed(update, version);
   }
 
-  async #apply(
-    version: number,
-    sets: readonly EndpointSet[],
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    try {
-      const acknowledged = await this.#parts.server.apply(version, sets, signal);
-      this.#noteFailures(acknowledged.failures);
-      this.#parts.applied(version);
-      return true;
-    } catch (error) {
-      if (signal.aborted) return false;
-      if (!isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'endpoints could not be applied', { version, error });
-      await this.#parts.clock.sleep(applyRetryMs, signal).catch(() => undefined);
-      return false;
-    }
+  /**
+   * Resolves once this node's routes and DNS know the member, so that its first packet and its first query succeed.
+   * @throws ShoalError `timeout` with the cause; the signal's reason when it aborts first
+   */
+  async whenRouted(member: MemberKey, signal: AbortSignal): Promise<void> {
+    const deadline = { clock: this.#parts.clock, durationMs: routedDeadlineMs, signal };
+    const isRouted = await withDeadline(deadline, async (inner) => {
+      if (!(await this.#until(() => this.#missing(member) === '', inner))) return false;
+      const sequence = this.#sequence;
+      return await this.#until(() => this.#appliedSequence >= sequence, inner);
+    });
+    if (isRouted) return;
+    signal.throwIfAborted();
+    const failure = this.#feeders.find(({ error }) => error !== '')?.error;
+    const cause = this.#missing(member) || (failure ?? 'routes and DNS were not set up in time');
+    throw new ShoalError('timeout', `overlay networking is not ready on this node: ${cause}`);
   }
 
-  #done(wanted: object): void {
-    if (this.#wanted === wanted) this.#wanted = undefined;
+  /** What the state lacks for the member; empty when nothing. */
+  #missing({ setId, memberId }: MemberKey): string {
+    const { endpoints, topology } = this.#parts.journal.content;
+    if (topology?.peers.some(({ nodeId }) => nodeId === this.#parts.nodeId) !== true)
+      return 'the node has no tunnel address or no IPv4 data path address';
+    const isListed = endpoints.get(setId)?.members.some(({ id }) => id === memberId) === true;
+    return isListed ? '' : 'no manager has sent the addresses of the container';
   }
 
-  #noteFailures(failures: readonly PortFailure[]): void {
-    for (const failure of failures) {
-      if (
-        this.#failures.some((known) => known.port === failure.port && known.error === failure.error)
-      )
-        continue;
-      this.#parts.log.at('warn', 'published port could not be bound', { ...failure });
-    }
-    this.#failures = failures;
+  /** @returns false when `signal` aborted first */
+  async #until(holds: () => boolean, signal: AbortSignal): Promise<boolean> {
+    const changed = new Wakeup();
+    this.#waiters.add(changed);
+    while (!holds() && !signal.aborted) await changed.wait(signal);
+    this.#waiters.delete(changed);
+    return holds();
+  }
+
+  #feed(update: NetworkUpdate, version: number): void {
+    this.#sequence += 1;
+    const position = { sequence: this.#sequence, version };
+    for (const feeder of this.#feeders) feeder.note(update, position);
+    for (const waiter of this.#waiters) waiter.notify();
+  }
+
+  #feeder(apply: SinkFeederParts['apply']): SinkFeeder {
+    const { journal, clock, log } = this.#parts;
+    const progressed = (): void => {
+      this.#progressed();
+    };
+    return new SinkFeeder({ apply, state: () => journal.content, progressed, clock, log });
+  }
+
+  #progressed(): void {
+    const slowest = this.#feeders
+      .map(({ applied }) => applied)
+      .reduce((one, two) => (two.sequence < one.sequence ? two : one));
+    if (slowest.sequence === this.#appliedSequence) return;
+    this.#appliedSequence = slowest.sequence;
+    this.#parts.applied(slowest.version);
+    for (const waiter of this.#waiters) waiter.notify();
   }
 }

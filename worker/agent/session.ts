@@ -14,12 +14,14 @@ import {
 import type {
   Assignment,
   AssignmentsMessage,
-  EndpointSet,
+  EndpointsMessage,
+  NetworkUpdate,
   SessionMessage,
 } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
+import { joinRound } from './endpoint-round.ts';
 import { Latest } from './latest.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -49,12 +51,7 @@ export interface SessionSink {
   /** Everything was said: what is not in `keep` is not this node's any more. */
   assignedAll(keep: ReadonlySet<string>, version: number, clusterIncarnation: number): void;
   assignedVersion(version: number): void;
-  endpoints(
-    complete: boolean,
-    version: number,
-    put: readonly EndpointSet[],
-    remove: readonly string[],
-  ): void;
+  endpoints(update: NetworkUpdate, version: number): void;
   /** What the manager says of the node and of all managers: when it takes the session, and whenever that changes. */
   heard(message: SessionMessage): void;
   unknownTask(taskId: string): void;
@@ -215,17 +212,14 @@ export class Session {
 
   async #followEndpoints(signal: AbortSignal): Promise<void> {
     let version = 0;
-    let put: EndpointSet[] = [];
-    let remove: string[] = [];
+    let round: EndpointsMessage[] = [];
     const request = newEndpointsRequest({ sessionId: this.#sessionId });
     for await (const message of this.#client.endpoints(request, { signal })) {
       if (message.appliesTo !== version) return;
-      put.push(...message.put);
-      remove.push(...message.remove);
+      round.push(message);
       if (!message.last) continue;
-      this.#parts.sink.endpoints(message.complete, message.version, put, remove);
-      put = [];
-      remove = [];
+      this.#parts.sink.endpoints(joinRound(round), message.version);
+      round = [];
       version = message.version;
     }
   }

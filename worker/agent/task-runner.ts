@@ -5,7 +5,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Turn, Turns } from '../../common/run/turns.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { Assignment } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
@@ -24,6 +24,8 @@ export interface TaskRunnerParts {
   readonly executor: Executor;
   /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
+  /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
+  readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   /** For creating and starting a container, one after the other. */
   readonly launches: Turns;
   /** For removing one. */
@@ -178,12 +180,12 @@ export class TaskRunner {
     return false;
   }
 
-  /** True while connections through published ports may be open to a task that is well and to stop. */
+  /** True while connections through published ports or VIPs may be open to a task that is well and to stop. */
   #isServing(): boolean {
     const { state, error } = this.#status;
     const isStopping = this.#assignment.desiredState > TaskState.running;
     const isWell = state === TaskState.running && error === '';
-    return isStopping && isWell && isPublished(this.#assignment);
+    return isStopping && isWell && this.#assignment.networks.some(isRouted);
   }
 
   async #act(action: 'prepare' | 'start' | 'stop', signal: AbortSignal): Promise<void> {
@@ -244,6 +246,7 @@ export class TaskRunner {
     };
     await executor.pull(this.#assignment, tell, signal);
     this.#progress('preparing');
+    if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     this.#launch = await launches.take(signal);
     signal.throwIfAborted();
     await executor.prepare(this.#assignment, tell, signal);
@@ -342,9 +345,14 @@ function lostAddresses(
     .filter((address) => !container.addresses.includes(address));
 }
 
-/** True when connections to published ports of every node may lead to the task. */
-function isPublished({ networks }: Assignment): boolean {
-  return networks.some(({ ingress }) => ingress);
+/** True when the task is on an overlay network other than ingress. */
+function isOnOverlay({ networks }: Assignment): boolean {
+  return networks.some((network) => isRouted(network) && !network.ingress);
+}
+
+/** True when published ports or VIPs can lead to a task on the network. */
+function isRouted({ localDriver }: NodeNetwork): boolean {
+  return localDriver === '';
 }
 
 /** Failures that say something of the task; all others say something of the engine or of us. */

@@ -16,6 +16,8 @@ export interface TaskSetParts {
   readonly executor: Executor;
   /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
+  /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
+  readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly log: Log;
   readonly group: TaskGroup;

@@ -115,6 +115,8 @@ class Rig {
 
   async startAgent(): Promise<Agent> {
     const agent = new Agent({
+      nodeId: 'one',
+      networkSinks: [],
       executor: this.executor,
       endpointServer: this.endpoints,
       journal: await Journal.open(this.disk, '/journal', this.log),
