@@ -3,12 +3,14 @@ import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { RpcChannel } from '../common/ports/rpc.ts';
+import type { TaskFiles } from '../common/ports/task-files.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
 import type { SessionMessage } from '../proto/gen/dispatcher.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { Agent } from './agent/agent.ts';
+import { TaskSecrets } from './agent/task-secrets.ts';
 import { DockerExecutor } from './executor/docker/docker-executor.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
@@ -22,6 +24,7 @@ export interface WorkerParts {
   readonly engine: EngineApi;
   readonly publishedPorts: PublishedPorts;
   readonly disk: Disk;
+  readonly files: TaskFiles;
   /** The worker's folder of the data root. */
   readonly directory: string;
   readonly clock: Clock;
@@ -44,6 +47,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
   const executor = new DockerExecutor({
     engine,
+    files: parts.files,
     networks: new NodeNetworks(engine, parts.overlapping),
     clock,
     log,
@@ -55,6 +59,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     nodeId,
     networkSinks: [],
     executor,
+    secrets: new TaskSecrets(parts.files, log),
     endpointServer: {
       apply: (version, sets, signal) =>
         parts.publishedPorts.apply(version, nearest(sets, nodeId), signal),

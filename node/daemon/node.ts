@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterApi, ClusterEvent, RequestContext } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
@@ -428,6 +429,8 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#parts.publishedPorts.stop(proxyLeaveGraceMs, never);
     if (this.#identity !== undefined)
       await sweepNode(this.#parts.engine, this.#identity.current.nodeId, this.#parts.log, never);
+    if (this.#identity !== undefined)
+      await new TmpfsFiles(this.#identity.current.nodeId).removeAll();
     await this.#forget();
   }
 

@@ -1,3 +1,4 @@
+import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterApi, ClusterEvent } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
@@ -382,6 +383,7 @@ export class Roles implements AsyncDisposable {
       engine,
       publishedPorts: this.#parts.publishedPorts,
       disk,
+      files: new TmpfsFiles(nodeId),
       directory: paths.worker,
       clock,
       random,

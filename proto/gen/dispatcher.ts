@@ -22,7 +22,7 @@ import {
   writePortConfig,
   writeTaskSpec,
 } from './specs.ts';
-import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
+import { type Draft, noBytes, noEntries, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReadyRequest {
   /** Fields that this version does not know, as they came. */
@@ -564,6 +564,10 @@ export interface AssignmentsMessage {
   readonly assign: readonly Assignment[];
   readonly remove: readonly string[];
   readonly last: boolean;
+  /** Secrets and configs that live tasks of the node need. Each comes once, before or with the first assignment that names it. */
+  readonly files: readonly FileData[];
+  /** Ids of secrets and configs that no live task of the node needs any more. */
+  readonly dropFiles: readonly string[];
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -577,6 +581,8 @@ export function newAssignmentsMessage(fields: Partial<AssignmentsMessage> = {}):
     assign: fields.assign ?? noItems,
     remove: fields.remove ?? noItems,
     last: fields.last ?? false,
+    files: fields.files ?? noItems,
+    dropFiles: fields.dropFiles ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -604,10 +610,16 @@ export function writeAssignmentsMessage(writer: Writer, value: AssignmentsMessag
   }
   for (const item of value.remove) writer.string(42, item);
   if (value.last) writer.bool(48, value.last);
+  for (const item of value.files) {
+    const mark = writer.begin(58);
+    writeFileData(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.dropFiles) writer.string(66, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentsMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const assignmentsMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readAssignmentsMessage(reader: Reader): AssignmentsMessage {
   const value: Draft<AssignmentsMessage> = {
@@ -617,6 +629,8 @@ export function readAssignmentsMessage(reader: Reader): AssignmentsMessage {
     assign: noItems,
     remove: noItems,
     last: false,
+    files: noItems,
+    dropFiles: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -643,8 +657,77 @@ export function readAssignmentsMessage(reader: Reader): AssignmentsMessage {
       case 48:
         value.last = reader.bool('last');
         break;
+      case 58: {
+        const outerEnd = reader.enter('files');
+        value.files = reader.added('files', value.files, readFileData(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 66:
+        value.dropFiles = reader.added('dropFiles', value.dropFiles, reader.string('dropFiles'));
+        break;
       default:
         unknown = reader.skip(tag, assignmentsMessageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The content of a secret or a config. A node keeps it in memory only. */
+export interface FileData {
+  readonly id: string;
+  readonly data: Uint8Array;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FileData of `fields`, with defaults for the rest. */
+export function newFileData(fields: Partial<FileData> = {}): FileData {
+  const value: FileData = {
+    id: fields.id ?? '',
+    data: fields.data ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFileData(value: FileData): Uint8Array {
+  const writer = new Writer();
+  writeFileData(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFileData(bytes: Uint8Array): FileData {
+  return readFileData(new Reader(bytes, 'FileData'));
+}
+
+export function writeFileData(writer: Writer, value: FileData): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.data.length > 0) writer.bytes(18, value.data);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fileDataFields: readonly number[] = [1, 2];
+
+export function readFileData(reader: Reader): FileData {
+  const value: Draft<FileData> = {
+    id: '',
+    data: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.data = reader.bytes('data');
+        break;
+      default:
+        unknown = reader.skip(tag, fileDataFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -666,6 +749,8 @@ export interface Assignment {
   /** Ports to bind on the host. */
   readonly hostPorts: readonly PortConfig[];
   readonly specVersion: number;
+  /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
+  readonly incomplete: boolean;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -684,6 +769,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     networks: fields.networks ?? noItems,
     hostPorts: fields.hostPorts ?? noItems,
     specVersion: fields.specVersion ?? 0,
+    incomplete: fields.incomplete ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -728,10 +814,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writer.finish(mark);
   }
   if (value.specVersion !== 0) writer.uint64(88, value.specVersion, 'Assignment.specVersion');
+  if (value.incomplete) writer.bool(160, value.incomplete);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 20];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -746,6 +833,7 @@ export function readAssignment(reader: Reader): Assignment {
     networks: noItems,
     hostPorts: noItems,
     specVersion: 0,
+    incomplete: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -795,6 +883,9 @@ export function readAssignment(reader: Reader): Assignment {
       }
       case 88:
         value.specVersion = reader.uint64('specVersion');
+        break;
+      case 160:
+        value.incomplete = reader.bool('incomplete');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

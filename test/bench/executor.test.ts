@@ -19,6 +19,7 @@ import { NodeNetworks } from '../../worker/network/node-networks.ts';
 import { startDockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { KeptLog } from '../lib/kept-log.ts';
+import { MemoryFiles } from '../lib/memory-files.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const sizes = isFull ? [20, 60] : [4];
@@ -49,6 +50,7 @@ describe('executor against the engine', () => {
     await loadTestImage(dockerd.socketPath);
     await using engine = new EngineClient(dockerd.socketPath);
     const executor = new DockerExecutor({
+      files: new MemoryFiles(),
       engine,
       networks: new NodeNetworks(engine),
       clock: new NodeClock(),

@@ -13,6 +13,7 @@ import { FakeEngine } from './fake-engine/fake-engine.ts';
 import { fakeWebImage, webImage } from './fake-engine/web-image.ts';
 import { KeptLog } from './kept-log.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { MemoryFiles } from './memory-files.ts';
 
 /** Never aborts. */
 export const signal: AbortSignal = new AbortController().signal;
@@ -47,6 +48,7 @@ export function makeWorld(): ExecutorWorld {
   const engine = new FakeEngine({ clock, random: seededRandom(1), images: [fakeWebImage()] });
   const makeExecutor = (): DockerExecutor =>
     new DockerExecutor({
+      files: new MemoryFiles(),
       engine,
       networks: new NodeNetworks(engine),
       clock,

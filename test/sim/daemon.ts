@@ -422,6 +422,7 @@ export class Daemon {
       engine: this.#engine,
       publishedPorts: this.#proxy,
       disk: this.#disk,
+      files: node.files,
       directory: workerFolder,
       clock,
       random,

@@ -1,6 +1,7 @@
 import type { MemoryDisk } from '../lib/memory-disk.ts';
 import type { VirtualProxyProcess } from '../lib/virtual-proxy.ts';
 import type { NodeLink } from './links.ts';
+import type { MemoryFiles } from '../lib/memory-files.ts';
 
 /** What a daemon, and the network, know of the machine of a node. */
 export interface Machine {
@@ -10,6 +11,8 @@ export interface Machine {
   readonly link: NodeLink;
   readonly proxy: VirtualProxyProcess;
   readonly disk: MemoryDisk;
+  /** The tmpfs that holds secrets and configs. */
+  readonly files: MemoryFiles;
   /** What its wall clock is wrong by, milliseconds. */
   readonly skewMs: number;
   /** False after a power cut. */

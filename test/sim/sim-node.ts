@@ -11,6 +11,7 @@ import { NodeLink } from './links.ts';
 import type { Machine } from './machine.ts';
 import type { SimOptions } from './options.ts';
 import type { SimClock } from './sim-clock.ts';
+import { MemoryFiles } from '../lib/memory-files.ts';
 
 export interface SimNodeParts {
   readonly index: number;
@@ -33,6 +34,7 @@ export class SimNode implements Machine {
   readonly proxy: VirtualProxyProcess;
   readonly link: NodeLink;
   disk: MemoryDisk;
+  readonly files: MemoryFiles = new MemoryFiles();
   /** The role that it was seen with last. */
   isManager: boolean;
   /** The cluster was recovered without this manager: what it has is that of another one. */
@@ -104,6 +106,7 @@ export class SimNode implements Machine {
     this.daemon?.kill(false);
     this.daemon = undefined;
     this.disk = this.disk.crash('cut');
+    this.files.clear();
     this.#network.stopHost(this.name);
     void this.proxy.kill();
     this.engine.stop();

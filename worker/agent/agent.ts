@@ -24,6 +24,7 @@ import type { EndpointServer } from './port-sink.ts';
 import { Reporter } from './reporter.ts';
 import { Session } from './session.ts';
 import type { LogSource, SessionSink } from './session.ts';
+import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 
 /** Wait after a session that ended, or after no manager would have one: up to twice the one before, from the first to the second, milliseconds. */
@@ -44,6 +45,7 @@ const describeRetryMs = 1_000;
 export interface AgentParts {
   readonly nodeId: string;
   readonly executor: Executor;
+  readonly secrets: TaskSecrets;
   readonly endpointServer: EndpointServer;
   /** The kernel's data plane and the DNS server. */
   readonly networkSinks: readonly NetworkSink[];
@@ -88,6 +90,7 @@ export class Agent implements AsyncDisposable {
     this.#incarnation = parts.random.fork('incarnation').u32().toString(36);
     this.#tasks = new TaskSet({
       executor: parts.executor,
+      secrets: parts.secrets,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       routed: ({ serviceId, taskId }, signal) =>
         this.whenRouted({ setId: serviceId, memberId: taskId }, signal),
@@ -127,6 +130,11 @@ export class Agent implements AsyncDisposable {
   /** See `EndpointApplier.whenRouted`. */
   whenRouted(member: MemberKey, signal: AbortSignal): Promise<void> {
     return this.#applier.whenRouted(member, signal);
+  }
+
+  /** Ids of the secrets and configs whose data this node has in memory. */
+  get heldFileIds(): readonly string[] {
+    return this.#parts.secrets.heldIds;
   }
 
   /** True while a manager knows this node as ready. */
@@ -264,6 +272,7 @@ export class Agent implements AsyncDisposable {
 
   #sink(): SessionSink {
     return {
+      secrets: this.#parts.secrets,
       assign: (assignments, remove) => {
         this.#assign(assignments, remove);
       },

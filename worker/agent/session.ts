@@ -24,6 +24,7 @@ import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import { joinRound } from './endpoint-round.ts';
 import { Latest } from './latest.ts';
 import type { Reporter } from './reporter.ts';
+import type { TaskSecrets } from './task-secrets.ts';
 
 /** Version of the worker protocol that this build speaks. */
 const workerProtocol = 1;
@@ -47,6 +48,7 @@ export interface Hello {
 
 /** Where a session puts what it hears. All calls are synchronous and in order. */
 export interface SessionSink {
+  readonly secrets: Pick<TaskSecrets, 'receive'>;
   assign(assignments: readonly Assignment[], remove: readonly string[]): void;
   /** Everything was said: what is not in `keep` is not this node's any more. */
   assignedAll(keep: ReadonlySet<string>, version: number, clusterIncarnation: number): void;
@@ -203,6 +205,8 @@ export class Session {
 
   #takeAssignments(message: AssignmentsMessage, keep: Set<string>): void {
     const { sink } = this.#parts;
+    if (message.complete) for (const { id } of message.files) keep.add(id);
+    sink.secrets.receive(message, keep);
     sink.assign(message.assign, message.remove);
     if (message.complete) for (const { taskId } of message.assign) keep.add(taskId);
     if (!message.last) return;

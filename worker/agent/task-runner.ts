@@ -13,6 +13,7 @@ import { ConnectionDrain } from './connection-drain.ts';
 import { stepTask } from '../task/step.ts';
 import type { ActionFailure, StateChange } from '../task/step.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
+import type { TaskSecrets } from './task-secrets.ts';
 
 /** How long a stop may take without a grace period of the spec, milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
@@ -22,6 +23,7 @@ const engineRetryMs = 1_000;
 
 export interface TaskRunnerParts {
   readonly executor: Executor;
+  readonly secrets: TaskSecrets;
   /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
@@ -161,6 +163,8 @@ export class TaskRunner {
     });
     if (step.action !== 'start') this.#endLaunch();
     if (step.report !== undefined) this.#report(step.report, container);
+    if (this.#status.state > TaskState.running && container?.state !== 'running')
+      await this.#parts.secrets.release(this.#assignment);
     if (step.action === 'none') return;
     if (step.action === 'stop' && !(await this.#mayStop(signal))) return;
     await this.#act(step.action, signal);
@@ -249,6 +253,7 @@ export class TaskRunner {
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     this.#launch = await launches.take(signal);
     signal.throwIfAborted();
+    await this.#parts.secrets.provide(this.#assignment);
     await executor.prepare(this.#assignment, tell, signal);
   }
 
@@ -258,6 +263,8 @@ export class TaskRunner {
     this.#launch ??= await launches.take(signal, true);
     try {
       signal.throwIfAborted();
+      // A reboot since the container was created has emptied the tmpfs.
+      await this.#parts.secrets.provide(this.#assignment);
       await executor.start(this.#assignment, signal);
     } finally {
       this.#endLaunch();
@@ -291,6 +298,7 @@ export class TaskRunner {
     } finally {
       turn.end();
     }
+    await this.#parts.secrets.release(this.#assignment);
     return true;
   }
 

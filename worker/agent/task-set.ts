@@ -8,12 +8,14 @@ import type { Assignment, TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
 import { TaskRunner } from './task-runner.ts';
+import type { TaskSecrets } from './task-secrets.ts';
 
 /** Wait before removing orphans is tried again after the engine failed, milliseconds. */
 const orphanRetryMs = 2_000;
 
 export interface TaskSetParts {
   readonly executor: Executor;
+  readonly secrets: TaskSecrets;
   /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
@@ -122,6 +124,7 @@ export class TaskSet {
         log.at('info', 'removing a container without a task', { taskId });
         if (!(await this.#removedOrphan(taskId, signal))) areGone = false;
       }
+      await this.#parts.secrets.releaseOthers((taskId) => this.#runners.has(taskId));
       return areGone;
     } catch (error) {
       if (!isShoalError(error)) throw error;

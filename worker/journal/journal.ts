@@ -11,6 +11,7 @@ import {
   newJournalRecord,
 } from '../../proto/gen/node.ts';
 import type { JournalMark, JournalRecord } from '../../proto/gen/node.ts';
+import { withoutCredentials } from './without-credentials.ts';
 
 /** What the worker remembers across a restart of the daemon. */
 export interface JournalContent {
@@ -74,7 +75,7 @@ export class Journal implements AsyncDisposable {
 
   /** Takes `records` into the content at once; they reach the disk soon after. */
   append(records: readonly JournalRecord[]): void {
-    for (const record of records) {
+    for (const record of records.map(withoutCredentials)) {
       this.#take(record);
       this.#pending.push(frame(encodeJournalRecord(record)));
     }
@@ -100,7 +101,7 @@ export class Journal implements AsyncDisposable {
   async #load(): Promise<void> {
     try {
       for (const record of readFrames(await this.#readAll()))
-        this.#take(decodeJournalRecord(record));
+        this.#take(withoutCredentials(decodeJournalRecord(record)));
     } catch (error) {
       if (!isShoalError(error, 'corrupt')) throw error;
       this.#log.at('warn', 'journal ends in a record that cannot be read', { error });

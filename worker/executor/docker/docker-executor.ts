@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ContainerDetails, EngineApi } from '../../../common/ports/engine-api.ts';
+import type { TaskFiles } from '../../../common/ports/task-files.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -21,6 +22,7 @@ import { containerView } from './container-view.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
 import { EngineWatch } from './engine-watch.ts';
 import { EventQueue } from './event-queue.ts';
+import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
 import { taskLabels, taskName } from './names.ts';
@@ -31,6 +33,7 @@ const infoDeadlineMs = 1_000;
 export interface DockerExecutorParts {
   readonly engine: EngineApi;
   readonly networks: TaskNetworks;
+  readonly files: Pick<TaskFiles, 'pathOf'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -97,7 +100,8 @@ export class DockerExecutor implements Executor {
     signal: AbortSignal,
   ): Promise<void> {
     const { image = '', registryAuth = '' } = assignment.spec?.container ?? {};
-    if (image !== '') await this.#images.ensure(image, registryAuth, progress, signal);
+    const login = assignment.incomplete ? undefined : registryAuth;
+    if (image !== '') await this.#images.ensure(image, login, progress, signal);
   }
 
   async prepare(
@@ -238,7 +242,8 @@ export class DockerExecutor implements Executor {
     const { engine, nodeId } = this.#parts;
     const name = taskName(assignment, nodeId);
     try {
-      const { Id: containerId } = await engine.createContainer(name, body, signal);
+      const whole = withFileMounts(body, assignment, this.#parts.files);
+      const { Id: containerId } = await engine.createContainer(name, whole, signal);
       this.#table.put(assignment.taskId, containerId);
     } catch (error) {
       if (!isShoalError(error, 'conflict')) throw error;

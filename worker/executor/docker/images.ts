@@ -33,18 +33,19 @@ export class Images {
 
   /**
    * Makes sure that the engine has `image`; pulls it only when it has not.
-   * @param registryAuth value of `X-Registry-Auth`, or empty.
-   * @throws ShoalError `notFound` ("No such image: ...", with what the registry said) when it cannot be had.
+   * @param registryAuth value of `X-Registry-Auth`, or empty; undefined while the credentials are not known, which forbids a pull.
+   * @throws ShoalError `notFound` ("No such image: ...", with what the registry said) when it cannot be had; `unavailable` when it needs
+   * a pull that is forbidden.
    */
   async ensure(
     image: string,
-    registryAuth: string,
+    registryAuth: string | undefined,
     progress: Progress,
     signal: AbortSignal,
   ): Promise<void> {
     const seenAtMs = this.#seenAtMs.get(image);
     if (seenAtMs !== undefined && this.#clock.nowMs() - seenAtMs < limits.engineImageSeenMs) return;
-    const key = `${image}\n${registryAuth}`;
+    const key = registryAuth === undefined ? image : `${image}\n${registryAuth}`;
     const audience = this.#audiences.get(key) ?? { listeners: new Set(), text: '' };
     this.#audiences.set(key, audience);
     audience.listeners.add(progress);
@@ -70,11 +71,13 @@ export class Images {
 
   async #find(
     image: string,
-    registryAuth: string,
+    registryAuth: string | undefined,
     progress: Progress,
     signal: AbortSignal,
   ): Promise<void> {
     if (!(await this.#isLocal(image, signal))) {
+      if (registryAuth === undefined)
+        throw new ShoalError('unavailable', 'the pull waits for a manager to send the task again');
       await this.#pull(image, registryAuth, progress, signal);
     }
     this.#seenAtMs.delete(image);

@@ -27,6 +27,7 @@ import { NodeNetworks } from '../../../../worker/network/node-networks.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { startDockerd, type Dockerd } from '../../lib/dockerd.ts';
 import { loadTestImage, testImage } from '../../lib/test-image.ts';
+import { MemoryFiles } from '../../../lib/memory-files.ts';
 
 // The executor on a real Docker Engine: a task's whole life, adoption, refusals in the engine's words, an engine that is killed.
 
@@ -46,6 +47,7 @@ let executor: DockerExecutor;
 
 function makeExecutor(): DockerExecutor {
   return new DockerExecutor({
+    files: new MemoryFiles(),
     engine,
     networks: new NodeNetworks(engine),
     clock: new NodeClock(),

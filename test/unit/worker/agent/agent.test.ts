@@ -36,6 +36,8 @@ import { OpenConnections } from '../../../lib/open-connections.ts';
 import { putValue } from '../../../lib/store-fixture.ts';
 import { nodeId, StoreProposer } from '../../../lib/store-proposer.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 
 const one = nodeId('one');
 
@@ -74,6 +76,7 @@ class Rig {
   readonly proposer = new StoreProposer();
   readonly acks = new EndpointAcks();
   readonly executor = new FakeExecutor();
+  readonly files = new MemoryFiles();
   readonly endpoints = new FakeEndpointServer();
   readonly log = new KeptLog();
   readonly group = new TaskGroup();
@@ -118,6 +121,7 @@ class Rig {
       nodeId: 'one',
       networkSinks: [],
       executor: this.executor,
+      secrets: new TaskSecrets(this.files, this.log),
       endpointServer: this.endpoints,
       journal: await Journal.open(this.disk, '/journal', this.log),
       clock: this.clock,

@@ -10,6 +10,8 @@ import { TaskSet } from '../../../../worker/agent/task-set.ts';
 import { FakeExecutor } from '../../../lib/fake-executor.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 
 class Rig {
   readonly clock = new VirtualClock();
@@ -21,6 +23,7 @@ class Rig {
   constructor() {
     this.tasks = new TaskSet({
       executor: this.executor,
+      secrets: new TaskSecrets(new MemoryFiles(), new KeptLog()),
       drained: async () => undefined,
       clock: this.clock,
       log: new KeptLog(),

@@ -13,10 +13,13 @@ import { FakeExecutor } from '../../../lib/fake-executor.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { OpenConnections } from '../../../lib/open-connections.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 
 class Rig {
   readonly clock = new VirtualClock();
   readonly executor = new FakeExecutor();
+  readonly files = new MemoryFiles();
   readonly log = new KeptLog();
   readonly group = new TaskGroup();
   readonly reported: string[] = [];
@@ -28,6 +31,7 @@ class Rig {
   constructor() {
     this.tasks = new TaskSet({
       executor: this.executor,
+      secrets: new TaskSecrets(this.files, this.log),
       drained: (taskId, signal) => this.connections.drained(taskId, signal),
       clock: this.clock,
       log: this.log,

@@ -7,11 +7,13 @@ import { NodeNetworks } from '../../../../../worker/network/node-networks.ts';
 import { FakeEngine } from '../../../../lib/fake-engine/fake-engine.ts';
 import { KeptLog } from '../../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../../lib/virtual-clock.ts';
+import { MemoryFiles } from '../../../../lib/memory-files.ts';
 
 it('asks an engine whose stream ends at once ever more rarely, and one that was well at once', async () => {
   const clock = new VirtualClock();
   const engine = new FakeEngine({ clock, random: seededRandom(1), images: [] });
   const executor = new DockerExecutor({
+    files: new MemoryFiles(),
     engine,
     networks: new NodeNetworks(engine),
     clock,

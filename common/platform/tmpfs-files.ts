@@ -1,0 +1,157 @@
+import { execFile } from 'node:child_process';
+import * as fs from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+
+import type { TaskFile, TaskFiles } from '../ports/task-files.ts';
+import { ShoalError } from '../pure/errors.ts';
+
+/** `f_type` of a tmpfs; see statfs(2). */
+const tmpfsMagic = 0x01_02_19_94;
+const mountDeadlineMs = 10_000;
+const readableByAll = 0o004;
+
+/**
+ * Task files in `<base>/<node id>/<task id>/files/`. Where that folder is not on a tmpfs, one is mounted on the node's folder.
+ *
+ * Nothing is created until a task needs a file.
+ */
+export class TmpfsFiles implements TaskFiles {
+  readonly #root: string;
+  #lastCall: Promise<unknown> = Promise.resolve();
+
+  constructor(nodeId: string, base: string = defaultBase()) {
+    this.#root = `${base}/${nodeId}`;
+  }
+
+  pathOf(taskId: string, index: number): string {
+    return `${this.#root}/${taskId}/files/${index}`;
+  }
+
+  write(taskId: string, files: readonly TaskFile[]): Promise<void> {
+    return this.#inOrder('cannot be stored', async () => {
+      await this.#ensureTmpfs();
+      const folder = `${this.#root}/${taskId}`;
+      await removeTree(folder);
+      try {
+        await fs.mkdir(`${folder}/new`, { recursive: true, mode: 0o700 });
+        for (const [index, file] of files.entries()) await writeOne(`${folder}/new/${index}`, file);
+        await fs.rename(`${folder}/new`, `${folder}/files`);
+      } catch (error) {
+        await removeTree(folder);
+        throw error;
+      }
+    });
+  }
+
+  has(taskId: string): Promise<boolean> {
+    return this.#inOrder('cannot be read', async () =>
+      (await namesIn(`${this.#root}/${taskId}`)).includes('files'),
+    );
+  }
+
+  remove(taskId: string): Promise<void> {
+    return this.#inOrder('cannot be removed', () => removeTree(`${this.#root}/${taskId}`));
+  }
+
+  list(): Promise<readonly string[]> {
+    return this.#inOrder('cannot be read', () => namesIn(this.#root));
+  }
+
+  /** Removes the node's folder, and the tmpfs that was mounted on it. For a node that leaves. */
+  removeAll(): Promise<void> {
+    return this.#inOrder('cannot be removed', async () => {
+      for (const name of await namesIn(this.#root)) await removeTree(`${this.#root}/${name}`);
+      if (await isMountPoint(this.#root)) await run('umount', '--lazy', this.#root);
+      await removeTree(this.#root);
+    });
+  }
+
+  async #ensureTmpfs(): Promise<void> {
+    const base = dirname(this.#root);
+    await fs.mkdir(base, { recursive: true, mode: 0o700 });
+    // In /dev/shm any user could have created the folder first.
+    const stats = await fs.lstat(base);
+    if (!stats.isDirectory() || stats.uid !== process.geteuid?.())
+      throw new Error(`${base} is not a folder of the daemon's user`);
+    await fs.mkdir(this.#root, { recursive: true, mode: 0o700 });
+    if (await isTmpfs(this.#root)) return;
+    try {
+      await run('mount', '-t', 'tmpfs', '-o', 'nodev,nosuid,noexec,mode=0700', 'shoal', this.#root);
+    } catch (cause) {
+      throw new Error(`it is not on a tmpfs, and mounting one failed: ${textOf(cause)}`, { cause });
+    }
+    if (!(await isTmpfs(this.#root))) throw new Error('it is not on a tmpfs');
+  }
+
+  #inOrder<Result>(failure: string, call: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastCall.then(call).catch((cause: unknown) => {
+      const message = `secrets and configs ${failure} in ${this.#root}: ${textOf(cause)}`;
+      throw new ShoalError('storageFailed', message, { cause });
+    });
+    this.#lastCall = result.catch(() => undefined);
+    return result;
+  }
+}
+
+function isRoot(): boolean {
+  return process.geteuid?.() === 0;
+}
+
+/** Only root may write to /run. */
+function defaultBase(): string {
+  return isRoot() ? '/run/shoal-secrets' : `/dev/shm/shoal-secrets-${process.geteuid?.() ?? ''}`;
+}
+
+async function writeOne(path: string, { data, uid, gid, mode }: TaskFile): Promise<void> {
+  await using file = await fs.open(path, 'wx', 0o600);
+  await file.writeFile(data);
+  await file.chmod(mode);
+  // Without root a file cannot be given away. With the defaults (0:0, readable by all) the owner makes no difference to a reader.
+  if (!isRoot() && uid === 0 && gid === 0 && (mode & readableByAll) !== 0) return;
+  await file.chown(uid, gid).catch((cause: unknown) => {
+    const hint = isRoot() ? textOf(cause) : 'the daemon does not run as root';
+    throw new Error(`a file cannot be given to ${uid}:${gid}: ${hint}`, { cause });
+  });
+}
+
+async function isTmpfs(path: string): Promise<boolean> {
+  return (await fs.statfs(path)).type === tmpfsMagic;
+}
+
+async function isMountPoint(path: string): Promise<boolean> {
+  try {
+    return (await fs.stat(path)).dev !== (await fs.stat(dirname(path))).dev;
+  } catch (error) {
+    if (isMissing(error)) return false;
+    throw error;
+  }
+}
+
+async function namesIn(path: string): Promise<string[]> {
+  try {
+    return await fs.readdir(path);
+  } catch (error) {
+    if (isMissing(error)) return [];
+    throw error;
+  }
+}
+
+async function removeTree(path: string): Promise<void> {
+  await fs.rm(path, { recursive: true, force: true });
+}
+
+async function run(program: string, ...args: readonly string[]): Promise<void> {
+  await promisify(execFile)(program, args, { timeout: mountDeadlineMs });
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+}
+
+/** For a command, the first line that it wrote to stderr. */
+function textOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const stderr = 'stderr' in error && typeof error.stderr === 'string' ? error.stderr : '';
+  return stderr.split('\n', 1)[0] || error.message;
+}

@@ -1,0 +1,90 @@
+import type { Log } from '../../common/ports/log.ts';
+import type { TaskFile, TaskFiles } from '../../common/ports/task-files.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { fileReferences } from '../../common/pure/file-references.ts';
+import type { Assignment, AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
+
+const permissionBits = 0o777;
+
+/** The secrets and configs of this node: their data in memory, as the manager sent it, and each task's files on tmpfs. */
+export class TaskSecrets {
+  readonly #files: TaskFiles;
+  readonly #log: Log;
+  readonly #data = new Map<string, Uint8Array>();
+
+  constructor(files: TaskFiles, log: Log) {
+    this.#files = files;
+    this.#log = log;
+  }
+
+  /** Ids of the secrets and configs whose data is in memory. */
+  get heldIds(): readonly string[] {
+    return [...this.#data.keys()];
+  }
+
+  /**
+   * Takes the data that a message brings, and forgets what the message drops.
+   * @param named the ids that the complete messages of this stream have named; the last of them drops all others.
+   */
+  receive(message: AssignmentsMessage, named: ReadonlySet<string>): void {
+    for (const { id, data } of message.files) this.#data.set(id, data);
+    const isAll = message.complete && message.last;
+    const dropped = isAll ? this.heldIds.filter((id) => !named.has(id)) : message.dropFiles;
+    for (const id of dropped) this.#data.delete(id);
+  }
+
+  /**
+   * Makes sure that the task's files are on tmpfs. Idempotent.
+   * @throws ShoalError `unavailable` while the data has yet to come from a manager; `notFound` when it will not come; `engineRefused`
+   * when this node cannot store it.
+   */
+  async provide(assignment: Assignment): Promise<void> {
+    if (!hasFiles(assignment)) return;
+    try {
+      if (await this.#files.has(assignment.taskId)) return;
+      await this.#files.write(assignment.taskId, this.#filesOf(assignment));
+    } catch (error) {
+      if (!isShoalError(error, 'storageFailed')) throw error;
+      throw new ShoalError('engineRefused', error.message, { cause: error });
+    }
+  }
+
+  /** Removes the files of a task whose container will not run again. A failure is logged: the next session removes what is left. */
+  async release(assignment: Assignment): Promise<void> {
+    if (hasFiles(assignment)) await this.#logFailure(this.#files.remove(assignment.taskId));
+  }
+
+  /** Removes the files of every task that is not known. A failure is logged. */
+  async releaseOthers(isKnown: (taskId: string) => boolean): Promise<void> {
+    const removeUnknown = async (): Promise<void> => {
+      for (const taskId of await this.#files.list())
+        if (!isKnown(taskId)) await this.#files.remove(taskId);
+    };
+    await this.#logFailure(removeUnknown());
+  }
+
+  #filesOf(assignment: Assignment): TaskFile[] {
+    return fileReferences(assignment.spec?.container).map(({ kind, id, name, uid, gid, mode }) => {
+      const data = this.#data.get(id);
+      if (data !== undefined)
+        return { data, uid: Number(uid), gid: Number(gid), mode: mode & permissionBits };
+      if (assignment.incomplete)
+        throw new ShoalError('unavailable', `the task waits for a manager to send ${kind} ${name}`);
+      // The manager sends the data before the assignment, unless it was removed.
+      throw new ShoalError('notFound', `${kind} not found: ${name}`);
+    });
+  }
+
+  async #logFailure(removal: Promise<void>): Promise<void> {
+    try {
+      await removal;
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      this.#log.at('warn', 'the secrets and configs of a task could not be removed', { error });
+    }
+  }
+}
+
+function hasFiles({ spec }: Assignment): boolean {
+  return fileReferences(spec?.container).length > 0;
+}
