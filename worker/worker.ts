@@ -4,6 +4,7 @@ import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { RpcChannel } from '../common/ports/rpc.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
+import { Capability } from '../common/pure/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
@@ -17,6 +18,9 @@ import { LogServer } from './logs/log-server.ts';
 import { NodeNetworks } from './network/node-networks.ts';
 import type { PublishedPorts } from './proxy/port.ts';
 import { nearest } from './routing/nearest.ts';
+
+/** What every worker of this release implements, whatever its host has. */
+const capabilities = [Capability.secrets, Capability.networks, Capability.labels];
 
 export interface WorkerParts {
   readonly nodeId: NodeId;
@@ -76,7 +80,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       log,
     }),
     connect: parts.connect,
-    describe: parts.describe,
+    describe: (description) => parts.describe({ ...description, capabilities }),
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
   });

@@ -241,6 +241,10 @@ export const limits = {
   joinWaitMs: 20_000,
   /** How often a node looks at which address it is, and how long it waits to hear what the cluster says of it before it tells, in milliseconds. */
   addressLookMs: 2000,
+  /** How often a node polls its host's routes, addresses and resolvers. */
+  hostNetworksPollMs: 10_000,
+  /** Routes, addresses and resolvers that a node reports. It checks its own bridges against all of them. */
+  hostNetworks: 256,
   addressHearMs: 5000,
   /** Addresses that a node may be given to join at, or to find its managers at. */
   joinRemotes: 64,

@@ -27,7 +27,7 @@ const dataPathPortMax = 49_151;
 const subnetPrefixMax = 29;
 
 /** Interfaces made by container engines and by Shoal: never the ones to advertise. */
-const ownInterfaces = /^(?:docker|br-|veth|shoal|virbr|cni|flannel)/;
+const ownInterfaces = /^(?:docker|br-|veth|shoal|shb-|shvx|virbr|cni|flannel)/;
 
 /** A host and port as a manager listens or is found under. */
 export interface HostPort {
@@ -236,7 +236,7 @@ function hostOn(addresses: Interfaces[string], before: string): string | undefin
 }
 
 /**
- * Traffic between nodes has a place of its own one day; what could not be one is refused already.
+ * Checks `--data-path-addr` and `--data-path-port`.
  * @throws ShoalError `invalidArgument {field}`
  */
 export function checkDataPath(address: string, port: number, interfaces: Interfaces): void {
@@ -267,7 +267,7 @@ function candidates(interfaces: Interfaces): { readonly name: string; readonly a
 }
 
 /** An IP address as it is, or the first IPv4 address of the interface of that name. */
-function addressOf(host: string, interfaces: Interfaces): string | undefined {
+export function addressOf(host: string, interfaces: Interfaces): string | undefined {
   if (isIP(host) !== 0) return host;
   return interfaces[host]?.find(({ family }) => family === 'IPv4')?.address;
 }

@@ -67,6 +67,7 @@ export async function planFounding(
       trustRootPem: foundation.trustRootPem,
       dataKey: parts.entropy.bytes(dataKeyBytes),
       advertiseAddress: managerAddress,
+      dataPath: request.dataPathAddress,
       listenAddress: hostPortText(listen),
       managers: [{ nodeId, address: managerAddress, raftId }],
     },

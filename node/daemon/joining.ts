@@ -36,6 +36,8 @@ export interface JoinPlan {
   readonly listen: HostPort;
   /** Undefined: where its connection comes from, as the manager sees it. */
   readonly advertise: HostPort | undefined;
+  /** `--data-path-addr`, or empty. */
+  readonly dataPath: string;
   readonly remotes: readonly HostPort[];
   readonly token: string;
   /** What the root's digest has to be. */
@@ -68,6 +70,7 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
   return {
     listen,
     advertise,
+    dataPath: request.dataPathAddress,
     remotes: request.remoteAddresses.map(parseRemoteAddress),
     token: request.token,
     rootDigest: token.rootDigest,
@@ -187,6 +190,7 @@ function identityOf(
     trustRootPem,
     dataKey,
     advertiseAddress: hostPortText(advertise),
+    dataPath: plan.dataPath,
     listenAddress: hostPortText(plan.listen),
   };
 }

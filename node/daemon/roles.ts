@@ -22,6 +22,7 @@ import type { KeptIdentity } from '../identity/kept-identity.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import { interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
+import { HostWatch } from './host-watch.ts';
 import { ManagerRole } from './manager-role.ts';
 import { Membership } from './membership.ts';
 import { OwnAddress } from './own-address.ts';
@@ -377,7 +378,8 @@ export class Roles implements AsyncDisposable {
     const { identity, engine, disk, paths, clock, random, log } = this.#parts;
     const { nodeId, trustRootPem } = identity.current;
     const tls = { trustRootPem, ...issuerFacts(trustRootPem) };
-    this.#agent = await startWorker({
+    const host = new HostWatch(this.#parts);
+    const agent = await startWorker({
       nodeId,
       hostname: this.#parts.hostname,
       engine,
@@ -393,6 +395,7 @@ export class Roles implements AsyncDisposable {
       describe: (description) => ({
         ...description,
         ...tls,
+        ...host.describe(),
         levelMin: oldestLevel,
         levelMax: newestLevel,
       }),
@@ -403,7 +406,13 @@ export class Roles implements AsyncDisposable {
         if (isShoalError(error, 'notFound')) this.#membership.doubt();
       },
     });
-    this.#agent.settled().catch(failed);
+    this.#agent = agent;
+    agent.settled().catch(failed);
+    if (this.#group.signal.aborted) return;
+    const changed = (): void => {
+      agent.describeAgain();
+    };
+    this.#group.spawn('host networks', (signal) => host.run(changed, signal));
   }
 
   #hear(message: SessionMessage): void {

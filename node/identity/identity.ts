@@ -40,6 +40,8 @@ export interface Identity {
   readonly advertiseAddress: string;
   /** Interface of the machine that had this address last: it is followed to the next one. Empty or absent: none had it. */
   readonly advertiseInterface?: string;
+  /** `--data-path-addr`: an address or an interface. Empty or absent: the advertise address. */
+  readonly dataPath?: string;
   /** host:port on which its manager listens, while it is one. */
   readonly listenAddress: string;
   /** The address book: all managers, this node too if it is one. */
@@ -128,6 +130,7 @@ function parseIdentity(bytes: Uint8Array, path: string): Identity {
   const dataKey = new Uint8Array(Buffer.from(text('dataKey'), 'base64'));
   if (dataKey.length !== dataKeyBytes) throw damaged(path, undefined);
   const advertiseInterface = fields.get('advertiseInterface');
+  const dataPath = fields.get('dataPath');
   const member = parseMember(fields, asId(text('nodeId')), text('advertiseAddress'));
   if (member === undefined) throw damaged(path, undefined);
   return {
@@ -140,6 +143,7 @@ function parseIdentity(bytes: Uint8Array, path: string): Identity {
     dataKey,
     advertiseAddress: text('advertiseAddress'),
     ...(typeof advertiseInterface === 'string' ? { advertiseInterface } : {}),
+    ...(typeof dataPath === 'string' ? { dataPath } : {}),
     listenAddress: text('listenAddress'),
   };
 }

@@ -137,6 +137,11 @@ export class Agent implements AsyncDisposable {
     return this.#parts.secrets.heldIds;
   }
 
+  /** Sends the managers a fresh description of the node. */
+  describeAgain(): void {
+    this.#engineChanged.notify();
+  }
+
   /** True while a manager knows this node as ready. */
   get hasSession(): boolean {
     return this.#session !== undefined;

@@ -1,0 +1,86 @@
+import { readFileSync } from 'node:fs';
+
+import { formatIpv4, parseIpv4 } from '../../common/pure/ipv4.ts';
+import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
+import type { Interfaces } from './addresses.ts';
+
+/** Shoal's own bridges and VXLAN device. */
+const ownDevices = /^(?:shoal|shb-|shvx)/;
+
+/** The second file names the servers behind systemd-resolved's loopback stub. */
+const resolverFiles = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
+
+/** Where the host's networks are read from. */
+export interface HostSources {
+  readonly interfaces: Interfaces;
+  /** The content of /proc/net/route. */
+  readonly routes: string;
+  /** The content of resolv.conf. */
+  readonly resolvers: string;
+}
+
+/** The routes, addresses and resolvers of this host now. */
+export function readHostNetworks(interfaces: Interfaces): readonly HostNetwork[] {
+  const resolvers = resolverFiles.map(readIfPresent).join('\n');
+  return hostNetworksOf({ interfaces, routes: readIfPresent('/proc/net/route'), resolvers });
+}
+
+/** What no overlay subnet may shadow, each range once. Default routes, loopback and Shoal's own devices are left out. */
+export function hostNetworksOf({
+  interfaces,
+  routes,
+  resolvers,
+}: HostSources): readonly HostNetwork[] {
+  const all = [...routesOf(routes), ...addressesOf(interfaces), ...resolversOf(resolvers)];
+  const bySubnet = new Map<string, HostNetwork>();
+  for (const network of all) {
+    const { subnet } = network;
+    if (!subnet.startsWith('127.') && !bySubnet.has(subnet)) bySubnet.set(subnet, network);
+  }
+  return [...bySubnet.values()];
+}
+
+function routesOf(table: string): HostNetwork[] {
+  return table.split('\n').flatMap((line) => {
+    const [device = '', destination = '', , , , , , mask = ''] = line.split('\t');
+    if (ownDevices.test(device) || !/^[\dA-F]{16}$/.test(destination + mask)) return [];
+    const prefix = Math.clz32(~kernelAddress(mask));
+    const subnet = `${formatIpv4(kernelAddress(destination))}/${String(prefix)}`;
+    return prefix === 0
+      ? []
+      : newHostNetwork({ subnet, description: `route ${subnet} dev ${device}` });
+  });
+}
+
+/** The kernel prints an address as one number in host byte order, which is little-endian on x64 and arm64. */
+function kernelAddress(hex: string): number {
+  return Buffer.from(hex, 'hex').readUInt32LE();
+}
+
+function addressesOf(interfaces: Interfaces): HostNetwork[] {
+  return Object.entries(interfaces)
+    .filter(([device]) => !ownDevices.test(device))
+    .flatMap(([device, addresses = []]) =>
+      addresses.flatMap(({ address }) => single(address, `address ${address} of ${device}`)),
+    );
+}
+
+function resolversOf(text: string): HostNetwork[] {
+  return [...text.matchAll(/^\s*nameserver\s+([\d.]+)/gm)].flatMap(([, address = '']) =>
+    single(address, `resolver ${address}`),
+  );
+}
+
+/** Nothing for an address that is not IPv4. */
+function single(address: string, description: string): HostNetwork[] {
+  if (parseIpv4(address) === undefined) return [];
+  return [newHostNetwork({ subnet: `${address}/32`, description })];
+}
+
+function readIfPresent(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,54 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import type { Clock } from '../../common/ports/clock.ts';
+import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { limits } from '../../common/pure/limits.ts';
+import type { NodeDescription } from '../../proto/gen/objects.ts';
+import type { KeptIdentity } from '../identity/kept-identity.ts';
+import { addressOf, readHostPort, type Interfaces } from './addresses.ts';
+import { readHostNetworks } from './host-networks.ts';
+
+/** What a node tells the managers about its host's networks. */
+export type HostDescription = Pick<NodeDescription, 'dataPathAddress' | 'hostNetworks'>;
+
+export interface HostWatchParts {
+  readonly identity: KeptIdentity;
+  readonly interfaces: () => Interfaces;
+  readonly clock: Clock;
+}
+
+/** Describes the host's networks, and polls them for changes. */
+export class HostWatch {
+  readonly #parts: HostWatchParts;
+  #described: HostDescription | undefined;
+
+  constructor(parts: HostWatchParts) {
+    this.#parts = parts;
+  }
+
+  describe(): HostDescription {
+    this.#described = this.#read();
+    return this.#described;
+  }
+
+  /**
+   * Calls `changed` when the host differs from its last description.
+   * @throws the reason of `signal` once it aborts
+   */
+  async run(changed: () => void, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#parts.clock.sleep(limits.hostNetworksPollMs, signal);
+      if (!isDeepStrictEqual(this.#read(), this.#described)) changed();
+    }
+  }
+
+  #read(): HostDescription {
+    const interfaces = this.#parts.interfaces();
+    const { dataPath = '', advertiseAddress } = this.#parts.identity.current;
+    const address = addressOf(dataPath || readHostPort(advertiseAddress).host, interfaces) ?? '';
+    return {
+      dataPathAddress: parseIpv4(address) === undefined ? '' : address,
+      hostNetworks: readHostNetworks(interfaces).slice(0, limits.hostNetworks),
+    };
+  }
+}
