@@ -211,8 +211,13 @@ export interface ClusterApi {
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>>;
   getTask(context: RequestContext, ref: string): Promise<TaskView>;
 
+  /** Includes the predefined networks `host` and `bridge`. */
   listNetworks(context: RequestContext): Promise<readonly NetworkView[]>;
   getNetwork(context: RequestContext, ref: string): Promise<NetworkView>;
+  /** Resolves to the id. An overlay network has its subnet by then; `invalidSpec` says why it cannot have one. */
+  createNetwork(context: RequestContext, spec: NetworkSpec): Promise<string>;
+  /** `failedPrecondition {network, ingress, userKind, userId}` while the network is in use. */
+  removeNetwork(context: RequestContext, ref: string): Promise<void>;
 
   /**
    * What tasks wrote, as many messages at a time as came together: lines of one task in order, those of several as they come. Tasks that have not started have written nothing. A node that is

@@ -24,6 +24,8 @@ export class AddressSource {
   readonly #view: StoreView;
   readonly #space: string;
   readonly #subnet: Ipv4Cidr;
+  /** The addresses to give out: `--ip-range`, or the whole subnet. */
+  readonly #range: Ipv4Cidr;
   readonly #gateway: number | undefined;
   readonly #taken = new Set<number>();
   #cursor: number;
@@ -40,15 +42,16 @@ export class AddressSource {
     this.#space = addressSpace(network.id);
     this.#subnet = subnet;
     this.#gateway = parseIpv4(network.allocation?.gateway ?? '');
-    const first = firstAddress(subnet);
-    this.#cursor = lastGiven !== undefined && subnetContains(subnet, lastGiven) ? lastGiven : first;
+    this.#range = parseCidr(network.spec.ipRange) ?? subnet;
+    const isInRange = lastGiven !== undefined && subnetContains(this.#range, lastGiven);
+    this.#cursor = isInRange ? lastGiven : lastAddress(this.#range);
   }
 
   /** An address in CIDR form that nobody holds; undefined when none is left. */
   next(): string | undefined {
     const size = subnetSize(this.#subnet);
     if (this.#isExhausted || this.#view.claimCount(this.#space) >= size - 2) return undefined;
-    for (let step = 0; step < size; step += 1) {
+    for (let step = 0; step < subnetSize(this.#range); step += 1) {
       this.#cursor = this.#following(this.#cursor);
       if (this.#isFree(this.#cursor)) return this.#give(this.#cursor);
     }
@@ -68,13 +71,12 @@ export class AddressSource {
   }
 
   #following(address: number): number {
-    const next = address + 1;
-    return next >= lastAddress(this.#subnet) ? firstAddress(this.#subnet) + 1 : next;
+    return address >= lastAddress(this.#range) ? firstAddress(this.#range) : address + 1;
   }
 
   #isFree(address: number): boolean {
     if (address === this.#gateway || this.#taken.has(address)) return false;
-    if (address >= lastAddress(this.#subnet)) return false;
+    if (address <= firstAddress(this.#subnet) || address >= lastAddress(this.#subnet)) return false;
     return this.#view.claimOwner(this.#space, formatIpv4(address)) === undefined;
   }
 

@@ -1,5 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { isOverlay } from '../../common/pure/network-kinds.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { PortConfig } from '../../proto/gen/specs.ts';
 import {
@@ -109,7 +110,8 @@ function namesOf({ current: { spec }, endpoint }: ServiceRow): readonly string[]
 
 function decideNetwork(view: StoreView, id: string): Decision {
   const network = view.network(asId<'network'>(id));
-  if (network === undefined || (network.allocation?.subnet ?? '') !== '') return noDecision;
+  if (network === undefined || !isOverlay(network.spec)) return noDecision;
+  if ((network.allocation?.subnet ?? '') !== '') return noDecision;
   const allocation = planSubnet(view, network);
   if (allocation.error !== '' && allocation.error === network.allocation?.error) return noDecision;
   return { ...noDecision, sets: [subnetDraft(network, allocation)] };

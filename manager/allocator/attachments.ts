@@ -1,7 +1,11 @@
-import { asId } from '../../common/pure/ids.ts';
+import { isOverlay } from '../../common/pure/network-kinds.ts';
 import { PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { networkWithId } from './predefined-networks.ts';
+
+/** Swarm mode's text. */
+export const noIngress = 'service needs ingress network, but no ingress network is present';
 
 /** The cluster networks that a service's tasks stand in, or why that cannot be said. */
 export type Attachments =
@@ -9,25 +13,26 @@ export type Attachments =
   | { readonly kind: 'missing'; readonly error: string };
 
 /** True when a port of the service is published on every node. */
-function publishesIngress(spec: ServiceSpec): boolean {
+export function publishesIngress(spec: ServiceSpec): boolean {
   return spec.endpoint?.ports.some((port) => port.publishMode === PublishMode.ingress) ?? false;
 }
 
-/** Networks in which each task needs an address: those that the spec names, and `ingress` for published ports. */
+export function ingressNetwork(view: StoreView): NetworkRow | undefined {
+  return view.networks().find((network) => network.spec.ingress);
+}
+
+/** Networks in which each task needs an address: the overlays that the spec names, and `ingress` for published ports. */
 export function attachmentsOf(view: StoreView, spec: ServiceSpec): Attachments {
   const networks = new Map<string, NetworkRow>();
   if (publishesIngress(spec)) {
-    const ingress = view.networks().find((network) => network.spec.ingress);
-    if (ingress === undefined) {
-      const error = 'service needs ingress network, but no ingress network is present';
-      return { kind: 'missing', error };
-    }
+    const ingress = ingressNetwork(view);
+    if (ingress === undefined) return { kind: 'missing', error: noIngress };
     networks.set(ingress.id, ingress);
   }
   for (const { target } of spec.task?.networks ?? []) {
-    const network = view.network(asId<'network'>(target));
+    const network = networkWithId(view, target);
     if (network === undefined) return { kind: 'missing', error: `network ${target} not found` };
-    networks.set(network.id, network);
+    if (isOverlay(network.spec)) networks.set(network.id, network);
   }
   return { kind: 'networks', networks: [...networks.values()] };
 }

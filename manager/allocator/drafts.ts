@@ -8,13 +8,13 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import type { Draft } from '../store/decider.ts';
-import { giveBack, putOp, readOf, take, withUnknown } from '../store/ops.ts';
+import { giveBack, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { heldAddresses } from './allocation-index.ts';
 import type { EndpointPlan } from './plan-endpoint.ts';
-import { subnetSpace, vniSpace } from './spaces.ts';
+import { subnetClaims } from './plan-subnet.ts';
 
 /** Replaces what a task has of networks. */
 export function putTaskNetwork(task: TaskRow, network: TaskNetwork): Op {
@@ -56,13 +56,6 @@ export function endpointDraft(service: ServiceRow, plan: EndpointPlan): Draft {
 /** Writes a network's subnet and takes it, or writes why there is none. */
 export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation): Draft {
   const value = withUnknown(allocation, network.allocation?.unknown);
-  const claims =
-    allocation.subnet === ''
-      ? []
-      : [
-          take(subnetSpace, allocation.subnet, network.id),
-          take(vniSpace, String(allocation.vni), network.id),
-        ];
   return {
     reason: allocation.error === '' ? 'network allocated' : 'network cannot be allocated',
     reads: [
@@ -72,7 +65,7 @@ export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation):
         network.networkVersion,
       ),
     ],
-    claims,
+    claims: subnetClaims(network.id, allocation),
     ops: [
       putOp(
         { table: Table.networks, key: network.id, facet: Facet.network },

@@ -1,83 +1,93 @@
+import { shadowedBy } from '../../common/pure/host-networks.ts';
 import {
   firstAddress,
   formatCidr,
   formatIpv4,
-  lastAddress,
   parseCidr,
   subnetsOverlap,
-  subnetSize,
   type Ipv4Cidr,
 } from '../../common/pure/ipv4.ts';
+import {
+  defaultPool,
+  defaultSubnetPrefix,
+  firstFreeSubnet,
+  spansOf,
+} from '../../common/pure/subnet-search.ts';
+import type { Claim } from '../../proto/gen/changeset.ts';
 import { newNetworkAllocation, type NetworkAllocation } from '../../proto/gen/objects.ts';
+import { take } from '../store/ops.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { vniSpace } from './spaces.ts';
+import {
+  hostNetworksOf,
+  hostRanges,
+  lingeringSubnets,
+  usedSubnets,
+  type UsedSubnet,
+} from './obstacles.ts';
+import { subnetSpace, vniSpace } from './spaces.ts';
 
-const defaultPools: readonly string[] = ['10.0.0.0/8'];
-const defaultSubnetPrefix = 24;
 /** As swarm mode's. */
 const firstVni = 4096;
 
 /**
- * Gives a network a subnet (the one that it asks for, or the lowest free one of the address pools), the first address
- * of it as gateway, and a number for its virtual network. When there is none, the error says why.
+ * Gives an overlay network a subnet (the one that it asks for, or the first free one of the address pools), a gateway and a VXLAN id.
+ * When there is no subnet, the error says why.
  */
-export function planSubnet(view: StoreView, network: NetworkRow): NetworkAllocation {
-  const used = usedSubnets(view, network);
-  const subnet = network.spec.subnet === '' ? freeSubnet(view, used) : askedSubnet(network, used);
+export function planSubnet(
+  view: StoreView,
+  { id, spec }: Pick<NetworkRow, 'id' | 'spec'>,
+): NetworkAllocation {
+  const used = usedSubnets(view, id);
+  const subnet = spec.subnet === '' ? freeSubnet(view, used) : askedSubnet(spec.subnet, used);
   if (typeof subnet === 'string') return newNetworkAllocation({ error: subnet });
-  const gateway = network.spec.gateway || formatIpv4(firstAddress(subnet) + 1);
+  const gateway = spec.gateway || formatIpv4(firstAddress(subnet) + 1);
   return newNetworkAllocation({ subnet: formatCidr(subnet), gateway, vni: freeVni(view) });
 }
 
-interface UsedSubnet {
-  readonly name: string;
-  readonly subnet: Ipv4Cidr;
+/** The claims that a network takes with its allocation. */
+export function subnetClaims(networkId: string, { subnet, vni }: NetworkAllocation): Claim[] {
+  if (subnet === '') return [];
+  return [take(subnetSpace, subnet, networkId), take(vniSpace, String(vni), networkId)];
 }
 
-function usedSubnets(view: StoreView, except: NetworkRow): UsedSubnet[] {
-  const used: UsedSubnet[] = [];
-  for (const other of view.networks()) {
-    const subnet = parseCidr(other.allocation?.subnet ?? '');
-    if (other.id !== except.id && subnet !== undefined)
-      used.push({ name: other.spec.name, subnet });
+/** Names the node and the route that `subnet` would shadow; undefined when it shadows nothing. */
+export function shadowError(view: StoreView, subnet: string): string | undefined {
+  for (const node of view.nodes()) {
+    const shadowed = shadowedBy(subnet, hostNetworksOf(node));
+    if (shadowed === undefined) continue;
+    const name = node.status.description?.hostname || node.id;
+    return `subnet ${subnet} would shadow ${shadowed.description} on node ${name}: choose another subnet`;
   }
-  return used;
+  return undefined;
 }
 
-function askedSubnet(network: NetworkRow, used: readonly UsedSubnet[]): Ipv4Cidr | string {
-  const asked = parseCidr(network.spec.subnet);
-  if (asked === undefined) return `subnet ${network.spec.subnet} is not an IPv4 subnet`;
+/** The cluster's address pools. */
+export function addressPools(view: StoreView): readonly Ipv4Cidr[] {
+  const configured = view.cluster()?.lifecycle.addressPools ?? [];
+  return configured.length > 0
+    ? configured.flatMap((text) => parseCidr(text) ?? [])
+    : [defaultPool];
+}
+
+function askedSubnet(text: string, used: readonly UsedSubnet[]): Ipv4Cidr | string {
+  const asked = parseCidr(text);
+  if (asked === undefined) return `subnet ${text} is not an IPv4 subnet`;
   const subnet = { address: firstAddress(asked), prefix: asked.prefix };
   const other = used.find((candidate) => subnetsOverlap(candidate.subnet, subnet));
   if (other === undefined) return subnet;
-  return `subnet ${network.spec.subnet} overlaps with that of network ${other.name}`;
+  return `subnet ${text} overlaps with ${formatCidr(other.subnet)} of ${other.user}`;
 }
 
 function freeSubnet(view: StoreView, used: readonly UsedSubnet[]): Ipv4Cidr | string {
-  const lifecycle = view.cluster()?.lifecycle;
-  const configured = lifecycle?.addressPools ?? [];
-  const prefix = lifecycle?.subnetSize || defaultSubnetPrefix;
-  for (const text of configured.length > 0 ? configured : defaultPools) {
-    const pool = parseCidr(text);
-    const subnet = pool === undefined ? undefined : freeIn(pool, prefix, used);
-    if (subnet !== undefined) return subnet;
-  }
-  return 'no free subnet is left in the address pools';
-}
-
-/** The lowest free subnet of the pool; each step jumps behind what is in the way. */
-function freeIn(pool: Ipv4Cidr, prefix: number, used: readonly UsedSubnet[]): Ipv4Cidr | undefined {
-  const size = subnetSize({ address: 0, prefix });
-  const end = lastAddress(pool);
-  let address = firstAddress(pool);
-  while (address + size - 1 <= end) {
-    const candidate = { address, prefix };
-    const obstacle = used.find(({ subnet }) => subnetsOverlap(subnet, candidate));
-    if (obstacle === undefined) return candidate;
-    address = Math.ceil((lastAddress(obstacle.subnet) + 1) / size) * size;
-  }
-  return undefined;
+  const spans = spansOf(addressPools(view));
+  const prefix = view.cluster()?.lifecycle.subnetSize || defaultSubnetPrefix;
+  const obstacles = [...used.map(({ subnet }) => subnet), ...hostRanges(view)];
+  return (
+    firstFreeSubnet(spans, prefix, [...obstacles, ...lingeringSubnets(view)]) ??
+    firstFreeSubnet(spans, prefix, obstacles) ??
+    'no free subnet is left in the address pools'
+  );
 }
 
 function freeVni(view: StoreView): number {

@@ -1,4 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
+import { asId } from '../../common/pure/ids.ts';
 import type { ServiceId, SetId } from '../../common/pure/ids.ts';
 import type {
   ClusterApi,
@@ -19,6 +20,7 @@ import type {
 import {
   NodeRole,
   type ClusterSpec,
+  type NetworkSpec,
   type NodeSpec,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
@@ -29,7 +31,7 @@ import type { ClusterRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitDemotion, type StoreChanges } from './await-demotion.ts';
 import { updateClusterChange } from './cluster.ts';
-import { findNetwork } from './network.ts';
+import { allNetworks, createNetworkChange, findNetwork, removeNetworkChange } from './network.ts';
 import {
   filterNodes,
   findNode,
@@ -193,11 +195,20 @@ export class ControlApi implements ClusterApi {
   // The engine's networks are shown beside these, and have to be there without a leader too: so neither waits for one.
 
   async listNetworks(): Promise<readonly NetworkView[]> {
-    return this.#parts.proposer.view.networks().map(networkView);
+    return allNetworks(this.#parts.proposer.view).map(networkView);
   }
 
   async getNetwork(_: RequestContext, ref: string): Promise<NetworkView> {
     return networkView(findNetwork(this.#parts.proposer.view, ref));
+  }
+
+  createNetwork(context: RequestContext, spec: NetworkSpec): Promise<string> {
+    const id = asId<'network'>(this.#parts.newServiceId());
+    return submitChange(this.#parts, context, (view) => createNetworkChange(view, id, spec));
+  }
+
+  removeNetwork(context: RequestContext, ref: string): Promise<void> {
+    return submitAnyway(this.#parts, context, (view) => removeNetworkChange(view, ref));
   }
 
   async *logs(

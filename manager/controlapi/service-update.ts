@@ -10,6 +10,7 @@ import { deleteFacetOp, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { findService } from './service.ts';
+import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
@@ -35,16 +36,23 @@ export function updateServiceChange(
   const row = findService(view, ref);
   if (row.current.version !== version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
-  const wanted = update.kind === 'rollback' ? previousSpec(row) : newSpec(row, update.spec);
+  const given = update.kind === 'rollback' ? previousSpec(row) : newSpec(row, update.spec);
+  const networks = resolveNetworks(view, given, row.current.spec);
+  const wanted = networks.spec;
   checkPortsFree(view, wanted, row.id);
   const facet = { table: Table.services, key: row.id, facet: Facet.spec };
   return {
     reason: update.kind === 'rollback' ? 'service rollback' : 'service update',
-    reads: [readOf(facet, version), readOf(lifecycleOf(row), row.lifecycleVersion)],
+    reads: [
+      readOf(facet, version),
+      readOf(lifecycleOf(row), row.lifecycleVersion),
+      ...networks.reads,
+    ],
     claims: portClaims(view, { id: row.id, before: row.current.spec, after: wanted }),
     ops: [
       putOp(facet, { kind: 'serviceSpec', value: wanted }),
       ...(update.kind === 'rollback' ? [rollbackOp(row)] : statusOps(row, wanted)),
+      ...networks.ops,
     ],
     result: undefined,
     needsFreshView: publishesPorts(wanted),

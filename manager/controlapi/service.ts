@@ -9,6 +9,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { lookUp } from './lookup.ts';
+import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
@@ -41,9 +42,10 @@ export function findService(view: StoreView, ref: string): ServiceRow {
 export function createServiceChange(
   view: StoreView,
   id: ServiceId,
-  spec: ServiceSpec,
+  given: ServiceSpec,
 ): Change<string> {
-  checkServiceSpec(spec);
+  checkServiceSpec(given);
+  const { spec, reads: networkReads } = resolveNetworks(view, given);
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {
     throw new ShoalError('nameConflict', 'service name is taken', {
@@ -53,7 +55,7 @@ export function createServiceChange(
   checkPortsFree(view, spec, id);
   return {
     reason: 'service create',
-    reads: [],
+    reads: networkReads,
     claims: [
       take(nameSpace, spec.name.toLowerCase(), id),
       ...portClaims(view, { id, before: undefined, after: spec }),

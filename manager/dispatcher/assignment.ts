@@ -1,8 +1,9 @@
 import { newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
-import { asId } from '../../common/pure/ids.ts';
-import type { TaskRow } from '../store/rows.ts';
+import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
+import { networkWithId } from '../allocator/predefined-networks.ts';
+import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -30,23 +31,33 @@ function withLogDriver(spec: TaskSpec, byDefault: LogDriver | undefined): TaskSp
   return { ...spec, logDriver: byDefault };
 }
 
+/** The overlay networks of the task's addresses, then its node-local networks. A network that was removed while the task stops is left out. */
 function networksOf(view: StoreView, task: TaskRow): NodeNetwork[] {
-  const networks: NodeNetwork[] = [];
-  for (const { networkId } of task.addresses) {
-    const row = view.network(asId<'network'>(networkId));
-    if (row?.allocation === undefined) continue;
-    networks.push(
-      newNodeNetwork({
-        id: row.id,
-        name: row.spec.name,
-        subnet: row.allocation.subnet,
-        gateway: row.allocation.gateway,
-        vni: row.allocation.vni,
-        ingress: row.spec.ingress,
-      }),
-    );
-  }
-  return networks;
+  const overlays = task.addresses.flatMap(({ networkId }) => networkWithId(view, networkId) ?? []);
+  const locals = (task.revision.spec.task?.networks ?? [])
+    .flatMap(({ target }) => networkWithId(view, target) ?? [])
+    .filter(({ spec }) => !isOverlay(spec));
+  return [...overlays.filter(({ allocation }) => allocation !== undefined), ...locals].map(
+    nodeNetworkOf,
+  );
+}
+
+/** A network as nodes need it. */
+export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork {
+  return newNodeNetwork({
+    id,
+    name: spec.name,
+    subnet: allocation?.subnet ?? spec.subnet,
+    gateway: allocation?.gateway ?? spec.gateway,
+    vni: allocation?.vni ?? 0,
+    ingress: spec.ingress,
+    internal: spec.internal,
+    attachable: spec.attachable,
+    localDriver: isOverlay(spec) ? '' : spec.driver,
+    driverOptions: spec.driverOptions,
+    labels: spec.labels,
+    predefined: isPredefinedNetwork(id),
+  });
 }
 
 /** True when a change from `before` to `after` is news to the task's node, which wrote the status itself. */

@@ -4,15 +4,14 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Identity } from '../identity/identity.ts';
-import {
-  firstAddress,
-  formatCidr,
-  lastAddress,
-  parseCidr,
-  parseIpv4,
-  subnetsOverlap,
-} from '../../common/pure/ipv4.ts';
+import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { Ipv4Cidr } from '../../common/pure/ipv4.ts';
+import {
+  defaultPool,
+  defaultSubnetPrefix,
+  firstFreeSubnet,
+  spansOf,
+} from '../../common/pure/subnet-search.ts';
 
 /** What the machine's interfaces are, as `os.networkInterfaces` tells it. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
@@ -288,8 +287,7 @@ function splitHostPort(
 }
 
 /** Pools from which networks get their subnets unless others are given, as swarm mode's. */
-export const defaultPools: readonly string[] = ['10.0.0.0/8'];
-const defaultSubnetPrefix = 24;
+export const defaultPools: readonly string[] = [formatCidr(defaultPool)];
 
 /**
  * The first subnet of the pools that overlaps with no network that this machine is on: what the ingress network gets.
@@ -307,22 +305,13 @@ export function chooseIngressSubnet(
       'DefaultAddrPool',
       `more than ${String(limits.addressPools)} default address pools: give fewer and larger ones`,
     );
-  const size = 2 ** (32 - (prefix === 0 ? defaultSubnetPrefix : prefix));
   const mine = machineSubnets(interfaces).map(({ subnet }) => subnet);
   // Also those behind the one that is chosen: the cluster keeps them all.
   const parsed = (pools.length > 0 ? pools : defaultPools).map((text) =>
     parsePool(text, prefix === 0 ? defaultSubnetPrefix : prefix),
   );
-  for (const pool of parsed) {
-    for (
-      let address = firstAddress(pool);
-      address + size - 1 <= lastAddress(pool);
-      address += size
-    ) {
-      const subnet = { address, prefix: prefix === 0 ? defaultSubnetPrefix : prefix };
-      if (!mine.some((other) => subnetsOverlap(other, subnet))) return formatCidr(subnet);
-    }
-  }
+  const subnet = firstFreeSubnet(spansOf(parsed), prefix || defaultSubnetPrefix, mine);
+  if (subnet !== undefined) return formatCidr(subnet);
   throw invalid(
     'DefaultAddrPool',
     'every subnet of the address pools overlaps with a network of this machine: give another --default-addr-pool',

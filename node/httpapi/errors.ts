@@ -57,10 +57,7 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
   invalidSpec: (error) => ({ status: 400, message: rpc('InvalidArgument', error.message) }),
   notFound: (error) => ({ status: 404, message: notFoundText(error) }),
   ambiguous: (error) => ({ status: 400, message: ambiguousText(error.fields) }),
-  nameConflict: (error) => ({
-    status: 409,
-    message: rpc('AlreadyExists', takenText(error.fields)),
-  }),
+  nameConflict: (error) => ({ status: 409, message: takenText(error.fields) }),
   portConflict: (error) => ({
     status: 400,
     message: rpc('InvalidArgument', portText(error.fields)),
@@ -149,9 +146,13 @@ function ambiguousText({ kind, ref, matches }: ErrorFields): string {
   return `${kind} ${ref} is ambiguous (${matches} matches found)`;
 }
 
-function takenText({ kind, name }: ErrorFields): string {
+function takenText({ kind, name, id }: ErrorFields): string {
   if (kind === 'network') return `network with name ${name} already exists`;
-  return `name conflicts with an existing object: ${kind} ${name} already exists`;
+  if (kind === 'ingress') return rpc('AlreadyExists', `ingress network (${id}) is already present`);
+  return rpc(
+    'AlreadyExists',
+    `name conflicts with an existing object: ${kind} ${name} already exists`,
+  );
 }
 
 function portText({ port, service, id, mode }: ErrorFields): string {
@@ -162,7 +163,14 @@ function portText({ port, service, id, mode }: ErrorFields): string {
 function preconditionReply({ message, fields }: ShoalError): ErrorReply {
   if (fields['managers'] !== undefined)
     return { status: 503, message: leaveManager + leaveText(fields) };
+  if (fields['network'] !== undefined && fields['userKind'] !== undefined)
+    return { status: 400, message: rpc('FailedPrecondition', networkInUseText(fields)) };
   return { status: 400, message: rpc('FailedPrecondition', preconditionText(message, fields)) };
+}
+
+function networkInUseText({ network, ingress, userKind, userId }: ErrorFields): string {
+  if (ingress !== true) return `network ${network} is in use by ${userKind} ${userId}`;
+  return `ingress network cannot be removed because ${userKind} ${userId} depends on it`;
 }
 
 function preconditionText(message: string, { service, node, state }: ErrorFields): string {

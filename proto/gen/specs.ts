@@ -403,6 +403,8 @@ export interface NetworkSpec {
   /** CIDR, or empty for one from the address pool. */
   readonly subnet: string;
   readonly gateway: string;
+  /** CIDR within `subnet` from which addresses are assigned; empty = the whole subnet. */
+  readonly ipRange: string;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -420,6 +422,7 @@ export function newNetworkSpec(fields: Partial<NetworkSpec> = {}): NetworkSpec {
     ipv6Enabled: fields.ipv6Enabled ?? false,
     subnet: fields.subnet ?? '',
     gateway: fields.gateway ?? '',
+    ipRange: fields.ipRange ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -447,10 +450,11 @@ export function writeNetworkSpec(writer: Writer, value: NetworkSpec): void {
   if (value.ipv6Enabled) writer.bool(64, value.ipv6Enabled);
   if (value.subnet !== '') writer.string(74, value.subnet);
   if (value.gateway !== '') writer.string(82, value.gateway);
+  if (value.ipRange !== '') writer.string(90, value.ipRange);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const networkSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 
 export function readNetworkSpec(reader: Reader): NetworkSpec {
   const value: Draft<NetworkSpec> = {
@@ -464,6 +468,7 @@ export function readNetworkSpec(reader: Reader): NetworkSpec {
     ipv6Enabled: false,
     subnet: '',
     gateway: '',
+    ipRange: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -498,6 +503,9 @@ export function readNetworkSpec(reader: Reader): NetworkSpec {
         break;
       case 82:
         value.gateway = reader.string('gateway');
+        break;
+      case 90:
+        value.ipRange = reader.string('ipRange');
         break;
       default:
         unknown = reader.skip(tag, networkSpecFields, unknown);

@@ -82,6 +82,15 @@ export class ControlRig {
     return (await this.api.createService(context, wanted)).id;
   }
 
+  /** The network that services need to publish ports. */
+  addIngress(): void {
+    const network = newNetwork({
+      id: 'net1',
+      spec: newNetworkSpec({ name: 'ingress', ingress: true }),
+    });
+    this.proposer.fixture.change({ ops: [createOp({ kind: 'network', value: network })] });
+  }
+
   /** Two nodes, a network, and a service that was scaled, with a task of each revision. */
   async populate(): Promise<void> {
     const { fixture } = this.proposer;
@@ -102,11 +111,7 @@ export class ControlRig {
     fixture.node('n2', {
       status: newNodeStatus({ description: newNodeDescription({ hostname: 'host2' }) }),
     });
-    const network = newNetwork({
-      id: 'net1',
-      spec: newNetworkSpec({ name: 'ingress', ingress: true }),
-    });
-    fixture.change({ ops: [createOp({ kind: 'network', value: network })] });
+    this.addIngress();
     await this.create(spec('web', { labels: new Map([['tier', 'front']]) }, 2));
     fixture.task('old', {
       serviceId: 's1',

@@ -36,6 +36,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import {
   type ClusterSpec,
+  type NetworkSpec,
   newClusterSpec,
   newNetworkSpec,
   newNodeSpec,
@@ -219,6 +220,14 @@ export class FakeCluster implements ClusterApi {
       if (ref !== 'ingress' && !fakeNetworkId.startsWith(ref)) throw notFound('network', ref);
       return this.#network();
     });
+  }
+
+  createNetwork(_: RequestContext, spec: NetworkSpec): Promise<string> {
+    return this.#do(`createNetwork ${spec.name}`, () => fakeNetworkId);
+  }
+
+  removeNetwork(_: RequestContext, ref: string): Promise<void> {
+    return this.#do(`removeNetwork ${ref}`, () => undefined);
   }
 
   /** What `logs` gives, after which it ends; unless it follows. */

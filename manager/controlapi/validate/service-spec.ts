@@ -1,3 +1,4 @@
+import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {
@@ -55,7 +56,8 @@ function notYet(field: string): never {
   throw new ShoalError('notImplemented', `${field} is not supported yet`, { fields: { field } });
 }
 
-function checkName(name: string): void {
+/** Validates the name of a service or a network. @throws ShoalError `invalidSpec {field}` */
+export function checkName(name: string): void {
   if (name === '') refuse('Name', 'meta: name must be provided');
   if (name.length > nameLengthMax) refuse('Name', 'name must be 63 characters or fewer');
   if (!/^[a-zA-Z0-9](?:[-_]*[A-Za-z0-9])*$/.test(name))
@@ -88,7 +90,6 @@ function checkTask(task: TaskSpec | undefined): void {
   if (task?.container === undefined)
     throw new ShoalError('invalidArgument', 'mismatched Runtime and *Spec fields');
   if (task.runtime !== '' && task.runtime !== 'container') notYet('TaskTemplate.Runtime');
-  if (task.networks.length > 0) notYet('TaskTemplate.Networks');
   checkContainer(task.container);
   checkLimits(task.limits);
   checkLimits(task.reservations === undefined ? undefined : { ...task.reservations, pids: 0 });
@@ -223,6 +224,11 @@ function checkPort(port: PortConfig, mode: EndpointMode): void {
     refuse('EndpointSpec.Ports', `EndpointSpec: invalid target port ${targetPort}`);
   if (publishedPort > portMax)
     refuse('EndpointSpec.Ports', `EndpointSpec: invalid published port ${publishedPort}`);
+  if (publishedPort === dnsPort)
+    refuse(
+      'EndpointSpec.Ports',
+      `EndpointSpec: port ${dnsPort} is reserved for the DNS server of each node`,
+    );
   if (publishMode !== PublishMode.ingress) return;
   if (mode === EndpointMode.dnsrr) {
     refuse(
@@ -230,6 +236,5 @@ function checkPort(port: PortConfig, mode: EndpointMode): void {
       "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
     );
   }
-  // Ingress ports are carried by the userland proxy, which speaks TCP.
-  if (protocol !== PortProtocol.tcp) notYet('EndpointSpec.Ports.Protocol');
+  if (protocol === PortProtocol.sctp) notYet('EndpointSpec.Ports.Protocol');
 }

@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 
 export interface SpecSize {
-  readonly kind: 'service' | 'node' | 'swarm';
+  readonly kind: 'service' | 'node' | 'network' | 'swarm';
   /** Of the encoded spec. */
   readonly bytes: number;
   /** What of it users can make as long as they like, by the Docker API's names. */

@@ -1,18 +1,19 @@
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { Filters, NetworkView } from '../../../common/ports/cluster-api.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { JsonValue } from '../../../proto/http/json.ts';
 import { writeNetworkResource } from '../shapes/network.ts';
-import { notSupportedYet } from '../../../proto/http/unsupported.ts';
+import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter } from '../query.ts';
-import { jsonReply } from '../reply.ts';
+import { emptyReply, jsonReply } from '../reply.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'dangling',
@@ -34,12 +35,13 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
   });
   return [
     route('GET', '/networks', async (call) => await listNetworks(parts, engine, call)),
-    route('POST', '/networks/create', async (call) => await createNetwork(engine, call)),
+    route('POST', '/networks/create', async (call) => await createNetwork(parts, engine, call)),
     route('GET', '/networks/:id', async (call) => await showNetwork(parts, engine, call)),
     route('DELETE', '/networks/:id', async (call) => {
       const network = await findNetwork(parts, engine, call);
-      if (network !== undefined) throw notSupportedYet('removing a network of the swarm');
-      return undefined;
+      if (network === undefined) return undefined;
+      await parts.control.cluster().removeNetwork(call.context, network.meta.id);
+      return emptyReply(204);
     }),
   ];
 }
@@ -52,7 +54,9 @@ async function listNetworks(
   if (!control.facts().controlAvailable) return undefined;
   const filters = filtersParameter(call.request.query, filterKeys);
   const networks = await control.cluster().listNetworks(call.context);
-  const shown = networks.filter((network) => passes(network, filters)).map(writeNetworkResource);
+  const shown = networks
+    .filter((network) => !isPredefinedNetwork(network.meta.id) && passes(network, filters))
+    .map(writeNetworkResource);
   const scopes = filters.get('scope') ?? [];
   if (scopes.length > 0 && scopes.every((scope) => scope === 'swarm')) return jsonReply(200, shown);
   const answer = await engine.ask(call, limits.apiEngineAnswerMs);
@@ -88,13 +92,17 @@ function hasLabel(labels: ReadonlyMap<string, string>, wanted: string): boolean 
 }
 
 /** The body was read to see whose network it is, so it is handed on from here. */
-async function createNetwork(engine: EngineCalls, call: Call): Promise<Response> {
+async function createNetwork(
+  { control }: ApiParts,
+  engine: EngineCalls,
+  call: Call,
+): Promise<Response> {
   const body = await readJsonBody(call);
   const fields = new JsonFields(body);
-  const driver = fields.text('Driver');
-  if (driver === 'overlay') throw notSupportedYet('Driver', ' "overlay"');
-  if (fields.text('Scope') === 'swarm') throw notSupportedYet('Scope', ' "swarm"');
-  if (fields.flag('Ingress')) throw notSupportedYet('Ingress');
+  if (isSwarmScoped(fields)) {
+    const id = await control.cluster().createNetwork(call.context, readNetworkSpec(fields));
+    return jsonReply(201, { Id: id, Warning: '' });
+  }
   const bytes = encodeUtf8(JSON.stringify(body));
   return relayAnswer(await engine.ask(call, limits.apiEngineAnswerMs, bytes));
 }
@@ -133,6 +141,8 @@ async function findNetwork(
     engine !== undefined && (await hasNamed(engine, call, ref));
   try {
     const network = await control.cluster().getNetwork(call.context, ref);
+    if (engine !== undefined && isPredefinedNetwork(network.meta.id) && ref !== network.meta.id)
+      return undefined;
     const isWhole = network.meta.id === ref || network.spec.name === ref;
     return isWhole || !(await isNameOfEngines()) ? network : undefined;
   } catch (error) {

@@ -33,6 +33,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { readContainerSpec } from './container-spec-reader.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readLogDriver } from './log-driver.ts';
+import { readServiceNetworks } from './network-reader.ts';
 import {
   endpointModeWords,
   failureActionWords,
@@ -57,7 +58,10 @@ export function readServiceSpec(spec: JsonFields): ServiceSpec {
   return newServiceSpec({
     name: spec.text('Name'),
     labels: spec.textMap('Labels'),
-    task: task === undefined ? newTaskSpec() : readTaskSpec(task),
+    task:
+      task === undefined
+        ? newTaskSpec()
+        : { ...readTaskSpec(task), networks: readServiceNetworks(spec) },
     mode: readMode(spec.child('Mode')),
     update: readUpdateConfig(spec.child('UpdateConfig')),
     rollback: readUpdateConfig(spec.child('RollbackConfig')),

@@ -102,6 +102,7 @@ describe('on a manager that is behind', () => {
   test.each(['create', 'update'] as const)(
     'ports of other services are looked at behind a barrier (%s)',
     async (verb) => {
+      rig.addIngress();
       await create(publishing('other', { publishMode: PublishMode.host }));
       await create(spec('web'));
       const { meta } = await api.getService(context, 'web');
@@ -154,6 +155,7 @@ describe('creating a service', () => {
   ] as const)(
     'is refused when its port, taken in %s mode, is wanted in %s mode',
     async (first, second, mode) => {
+      rig.addIngress();
       await create(publishing('web', { publishMode: PublishMode[first] }));
       await expect(
         create(publishing('other', { publishMode: PublishMode[second] })),
@@ -170,6 +172,7 @@ describe('creating a service', () => {
   });
 
   test('gives a port back when the service goes', async () => {
+    rig.addIngress();
     await create(publishing('web', {}));
     await api.removeService(context, 'web');
     expect(proposer.view.claimsOf('s1')).toEqual([]);
@@ -418,7 +421,8 @@ describe('lists', () => {
 
   test('of networks hold them, and one is found, whether somebody leads or not', async () => {
     const { barriers } = proposer;
-    expect(await api.listNetworks()).toHaveLength(1);
+    const names = (await api.listNetworks()).map((network) => network.spec.name);
+    expect(names).toEqual(['ingress', 'host', 'bridge']);
     expect((await api.getNetwork(context, 'ingress')).meta.id).toBe('net1');
     expect((await api.getNetwork(context, 'net')).meta.id).toBe('net1');
     await expect(api.getNetwork(context, 'nope')).rejects.toMatchObject({ code: 'notFound' });

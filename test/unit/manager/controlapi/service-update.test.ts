@@ -59,6 +59,7 @@ describe('an update', () => {
   }
 
   test('takes the ports that it names, and gives back those that it names no more', async () => {
+    rig.addIngress();
     await create(spec('web', { endpoint: ports(80, 81) }));
     await create(spec('db', { endpoint: ports(90) }));
     await update({ endpoint: ports(81, 82) });

@@ -63,15 +63,15 @@ describe('networks', () => {
     expect((await api.ask('GET', '/networks/none?scope=swarm')).json).toEqual(
       message('network none not found'),
     );
-    expect((await api.ask('DELETE', '/networks/ingress')).status).toBe(501);
+    expect((await api.ask('DELETE', '/networks/ingress')).status).toBe(204);
   });
 
   test("the beginning of an id means the cluster's, unless the engine has a network of that name", async () => {
     const ref = fakeNetworkId.slice(0, 3);
     expect((await api.ask('GET', `/networks/${ref}`)).json).toMatchObject({ Id: fakeNetworkId });
-    expect((await api.ask('DELETE', `/networks/${ref}`)).status).toBe(501);
+    expect((await api.ask('DELETE', `/networks/${ref}`)).status).toBe(204);
     api.engine.json(`/networks/${ref}`, { Name: 'other', Id: `${ref}1` });
-    expect((await api.ask('DELETE', `/networks/${ref}`)).status).toBe(501);
+    expect((await api.ask('DELETE', `/networks/${ref}`)).status).toBe(204);
     api.engine.json(`/networks/${ref}`, { Name: ref, Id: 'b' });
     expect(await api.passesThrough('GET', `/networks/${ref}`)).toBe(true);
     expect(await api.passesThrough('DELETE', `/networks/${ref}`)).toBe(true);
@@ -86,17 +86,14 @@ describe('networks', () => {
     api.engine.isDown = true;
     const ref = fakeNetworkId.slice(0, 3);
     expect((await api.ask('DELETE', `/networks/${ref}`)).status).toBe(503);
-    expect((await api.ask('DELETE', `/networks/${fakeNetworkId}`)).status).toBe(501);
+    expect((await api.ask('DELETE', `/networks/${fakeNetworkId}`)).status).toBe(204);
   });
 
-  test('creating an overlay is refused by name, a bridge goes to the engine', async () => {
+  test('creating an overlay goes to the cluster, a bridge goes to the engine', async () => {
     const overlay = await api.ask('POST', '/networks/create', {
       body: { Name: 'n', Driver: 'overlay' },
     });
-    expect([overlay.status, overlay.json]).toEqual([
-      501,
-      message('Driver "overlay" is not supported yet'),
-    ]);
+    expect([overlay.status, overlay.json]).toEqual([201, { Id: fakeNetworkId, Warning: '' }]);
     api.engine.json('/networks/create', { Id: 'n1' }, 201);
     const body = { Name: 'n', Driver: 'bridge' };
     const bridge = await api.ask('POST', '/networks/create', { body });

@@ -62,7 +62,7 @@ const rows: readonly Row[] = [
     code: 'nameConflict',
     fields: { kind: 'network', name: 'n', id: 'i' },
     status: 409,
-    text: 'rpc error: code = AlreadyExists desc = network with name n already exists',
+    text: 'network with name n already exists',
   },
   {
     code: 'portConflict',

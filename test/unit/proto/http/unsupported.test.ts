@@ -33,9 +33,8 @@ describe('a service', () => {
     ['mode.globaljob', {}, 'Mode.GlobalJob'],
     ['Mode.ReplicatedJob', {}, 'Mode.ReplicatedJob'],
     ['Mode.GlobalJob', {}, 'Mode.GlobalJob'],
-    ['Networks', [{ Target: 'n' }], 'Networks'],
-    ['EndpointSpec.Mode', 'dnsrr', 'EndpointSpec.Mode "dnsrr"'],
-    ['TaskTemplate.Networks', [{ Target: 'n' }], 'TaskTemplate.Networks'],
+    ['Networks', [{ DriverOpts: { a: 'b' } }], 'Networks.DriverOpts'],
+    ['TaskTemplate.Networks', [{ DriverOpts: { a: 'b' } }], 'TaskTemplate.Networks.DriverOpts'],
     ['TaskTemplate.PluginSpec', { Name: 'p' }, 'TaskTemplate.PluginSpec'],
     ['TaskTemplate.Runtime', 'plugin', 'TaskTemplate.Runtime "plugin"'],
     [

@@ -13,7 +13,6 @@ import {
   newGlobalJobMode,
   newGlobalMode,
   newMount,
-  newNetworkAttachmentConfig,
   newPlacement,
   newPortConfig,
   newReplicatedJobMode,
@@ -116,10 +115,6 @@ describe('a service spec is refused', () => {
       'notImplemented TaskTemplate.Runtime: TaskTemplate.Runtime is not supported yet',
     ],
     [
-      withTask({ networks: [newNetworkAttachmentConfig({ target: 'n' })] }),
-      'notImplemented TaskTemplate.Networks: TaskTemplate.Networks is not supported yet',
-    ],
-    [
       withContainer({ image: '' }),
       `invalidSpec ${image}: ContainerSpec: image reference must be provided`,
     ],
@@ -208,8 +203,8 @@ describe('a service spec is refused', () => {
       "invalidSpec EndpointSpec.Mode: EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
     ],
     [
-      withPorts({ protocol: PortProtocol.udp }),
-      'notImplemented EndpointSpec.Ports.Protocol: EndpointSpec.Ports.Protocol is not supported yet',
+      withPorts({ publishedPort: 4753 }),
+      'invalidSpec EndpointSpec.Ports: EndpointSpec: port 4753 is reserved for the DNS server of each node',
     ],
     [
       withPorts({ protocol: PortProtocol.sctp, publishedPort: 99 }),

@@ -1,0 +1,66 @@
+import { protectedRange } from '../../common/pure/host-networks.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { firstAddress, formatCidr, parseCidr, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
+import type { HostNetwork } from '../../proto/gen/objects.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { subnetSpace } from './spaces.ts';
+
+/** A subnet that the cluster has given out. */
+export interface UsedSubnet {
+  /** For messages: `network web`. */
+  readonly user: string;
+  readonly subnet: Ipv4Cidr;
+}
+
+/** The pool of the nodes' tunnel addresses: the one subnet that the cluster itself holds. */
+export function tunnelPool(view: StoreView): Ipv4Cidr | undefined {
+  const claim = view.claimsOf(view.clusterId() ?? '').find(({ space }) => space === subnetSpace);
+  return parseCidr(claim?.key ?? '');
+}
+
+/** The subnets of all networks but `exceptId`, and the tunnel pool. */
+export function usedSubnets(view: StoreView, exceptId = ''): readonly UsedSubnet[] {
+  const used: UsedSubnet[] = [];
+  for (const { id, spec, allocation } of view.networks()) {
+    // The founder chooses the ingress subnet before the allocator runs.
+    const subnet = parseCidr(allocation?.subnet ?? (spec.ingress ? spec.subnet : ''));
+    if (id !== exceptId && subnet !== undefined)
+      used.push({ user: `network ${spec.name}`, subnet });
+  }
+  const pool = tunnelPool(view);
+  if (pool !== undefined) used.push({ user: "the nodes' tunnel addresses", subnet: pool });
+  return used;
+}
+
+/** What the node reports, and its own addresses: a node of an older version reports nothing. */
+export function hostNetworksOf({ status }: NodeRow): readonly HostNetwork[] {
+  const addresses = [status.address, status.description?.dataPathAddress ?? ''];
+  return [
+    ...(status.description?.hostNetworks ?? []),
+    ...addresses.map((address) => ({ subnet: `${address}/32`, description: `address ${address}` })),
+  ];
+}
+
+/** Every range that some node uses. */
+export function hostRanges(view: StoreView): readonly Ipv4Cidr[] {
+  return view
+    .nodes()
+    .flatMap(hostNetworksOf)
+    .flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
+}
+
+/** Subnets of removed networks whose tasks are still there: the bridge stays on a node until their containers are removed. */
+export function lingeringSubnets(view: StoreView): readonly Ipv4Cidr[] {
+  const subnets = new Map<string, Ipv4Cidr>();
+  for (const task of view.tasks()) {
+    for (const { networkId, address } of task.addresses) {
+      if (view.network(asId<'network'>(networkId)) !== undefined) continue;
+      const cidr = parseCidr(address);
+      if (cidr === undefined) continue;
+      const subnet = { address: firstAddress(cidr), prefix: cidr.prefix };
+      subnets.set(formatCidr(subnet), subnet);
+    }
+  }
+  return [...subnets.values()];
+}

@@ -1,0 +1,29 @@
+import { asId } from '../../common/pure/ids.ts';
+import { predefinedNetworkIds } from '../../common/pure/network-kinds.ts';
+import { newNetworkSpec } from '../../proto/gen/specs.ts';
+import type { NetworkRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** `host` and `bridge` in the form of rows. They are not stored, so clusters of every age have them. */
+export const predefinedNetworks: readonly NetworkRow[] = Object.entries(predefinedNetworkIds).map(
+  ([name, id]) => ({
+    id: asId<'network'>(id),
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    spec: newNetworkSpec({
+      name,
+      driver: name,
+      labels: new Map([['com.docker.swarm.predefined', 'true']]),
+    }),
+    allocation: undefined,
+    specVersion: 0,
+    networkVersion: 0,
+    rowVersion: 0,
+    unknown: undefined,
+  }),
+);
+
+/** The stored or predefined network of that id. */
+export function networkWithId(view: StoreView, id: string): NetworkRow | undefined {
+  return view.network(asId<'network'>(id)) ?? predefinedNetworks.find((row) => row.id === id);
+}

@@ -1,0 +1,98 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  firstAddress,
+  formatCidr,
+  lastAddress,
+  parseCidr,
+  parseIpv4,
+  subnetContains,
+  subnetsOverlap,
+  type Ipv4Cidr,
+} from '../../../common/pure/ipv4.ts';
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { encodeNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
+import { checkName } from './service-spec.ts';
+import { checkSpecSize } from './spec-size.ts';
+
+/** Names that mean a network mode to the engine. */
+const reservedNames: ReadonlySet<string> = new Set(['bridge', 'default', 'host', 'none']);
+/** A /30 holds the gateway and one more address. */
+const subnetPrefixMax = 30;
+/** "This network", loopback, link-local, and multicast with the reserved range above it. */
+const unusableRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'] as const;
+
+/**
+ * Validates the spec of a new network.
+ * @throws ShoalError `invalidSpec {field}`, `permissionDenied` for a reserved name, `notImplemented {field}`
+ */
+export function checkNetworkSpec(spec: NetworkSpec): void {
+  if (reservedNames.has(spec.name)) {
+    const message = `${spec.name} is a pre-defined network and cannot be created`;
+    throw new ShoalError('permissionDenied', message);
+  }
+  checkName(spec.name);
+  if (spec.ipv6Enabled || spec.subnet.includes(':')) notYet('EnableIPv6', 'IPv6');
+  if (isOverlay(spec)) checkOverlay(spec);
+  else checkNodeLocal(spec);
+  checkAddresses(spec);
+  const bytes = encodeNetworkSpec(spec).length;
+  checkSpecSize({ kind: 'network', bytes, fields: 'Labels or Options' });
+}
+
+function checkOverlay({ driverOptions, ingress, attachable, internal }: NetworkSpec): void {
+  if (driverOptions.has('encrypted')) notYet('Options.encrypted', 'the option "encrypted"');
+  if (ingress && attachable) refuse('Attachable', 'ingress network cannot be attachable');
+  if (ingress && internal) refuse('Internal', 'ingress network cannot be internal');
+}
+
+function checkNodeLocal({ driver, ingress, ipRange }: NetworkSpec): void {
+  if (ingress) refuse('Driver', 'only overlay driver is currently supported for ingress network');
+  if (driver === 'host' || driver === 'null')
+    throw new ShoalError('permissionDenied', `only one instance of "${driver}" network is allowed`);
+  if (ipRange !== '') notYet('IPAM.Config.IPRange', `an IP range with the driver ${driver}`);
+}
+
+function checkAddresses({ subnet: text, gateway, ipRange }: NetworkSpec): void {
+  if (text === '' && gateway === '' && ipRange === '') return;
+  const subnet = checkSubnet(text);
+  if (ipRange !== '') {
+    const range = parseCidr(ipRange) ?? refuseIpam(`invalid range ${ipRange}`);
+    if (range.prefix < subnet.prefix || !subnetContains(subnet, range.address))
+      refuseIpam(`subnet ${text} does not contain range ${ipRange}`);
+  }
+  if (gateway === '') return;
+  const address = parseIpv4(gateway) ?? refuseIpam(`invalid gateway ${gateway}`);
+  if (address <= firstAddress(subnet) || address >= lastAddress(subnet))
+    refuseIpam(`subnet ${text} does not contain gateway ${gateway}`);
+}
+
+function checkSubnet(text: string): Ipv4Cidr {
+  const subnet = parseCidr(text) ?? refuseIpam(`invalid subnet ${text}`);
+  if (subnet.address !== firstAddress(subnet)) {
+    const meant = formatCidr({ ...subnet, address: firstAddress(subnet) });
+    refuseIpam(`invalid subnet ${text}: it should be ${meant}`);
+  }
+  if (subnet.prefix > subnetPrefixMax)
+    refuseIpam(`subnet ${text} is too small: use a /${subnetPrefixMax} or a larger one`);
+  const unusable = unusableRanges.find((reserved) => {
+    const range = parseCidr(reserved);
+    return range !== undefined && subnetsOverlap(range, subnet);
+  });
+  if (unusable !== undefined)
+    refuseIpam(`subnet ${text} overlaps with the reserved range ${unusable}`);
+  return subnet;
+}
+
+function refuseIpam(message: string): never {
+  return refuse('IPAM.Config', `ipam configuration: ${message}`);
+}
+
+function refuse(field: string, message: string): never {
+  throw new ShoalError('invalidSpec', message, { fields: { field } });
+}
+
+function notYet(field: string, what: string): never {
+  throw new ShoalError('notImplemented', `${what} is not supported yet on a swarm network`, {
+    fields: { field },
+  });
+}

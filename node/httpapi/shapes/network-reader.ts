@@ -1,0 +1,67 @@
+import {
+  type NetworkAttachmentConfig,
+  type NetworkSpec,
+  newNetworkAttachmentConfig,
+  newNetworkSpec,
+} from '../../../proto/gen/specs.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import { notSupportedYet } from '../../../proto/http/unsupported.ts';
+
+/** True when a create request is for a network of the cluster, false when it is for the local engine. */
+export function isSwarmScoped(request: JsonFields): boolean {
+  if (request.flag('ConfigOnly')) return false;
+  return (
+    request.text('Driver') === 'overlay' ||
+    request.text('Scope') === 'swarm' ||
+    request.flag('Ingress')
+  );
+}
+
+/**
+ * Reads the body of `POST /networks/create`.
+ * @throws ShoalError `invalidArgument {field}`; `notImplemented {field}` for a field that would have to be dropped
+ */
+export function readNetworkSpec(request: JsonFields): NetworkSpec {
+  const config = readIpamConfig(request.child('IPAM'));
+  if ((request.child('ConfigFrom')?.text('Network') ?? '') !== '') refuse('ConfigFrom');
+  if (request.optionalFlag('EnableIPv4') === false) refuse('EnableIPv4', ' false');
+  return newNetworkSpec({
+    name: request.text('Name'),
+    labels: request.textMap('Labels'),
+    driver: request.text('Driver') || 'overlay',
+    driverOptions: request.textMap('Options'),
+    internal: request.flag('Internal'),
+    attachable: request.flag('Attachable'),
+    ingress: request.flag('Ingress'),
+    ipv6Enabled: request.flag('EnableIPv6'),
+    subnet: config?.text('Subnet') ?? '',
+    gateway: config?.text('Gateway') ?? '',
+    ipRange: config?.text('IPRange') ?? '',
+  });
+}
+
+function readIpamConfig(ipam: JsonFields | undefined): JsonFields | undefined {
+  if (ipam === undefined) return undefined;
+  if (!['', 'default'].includes(ipam.text('Driver'))) refuse('IPAM.Driver');
+  if (ipam.textMap('Options').size > 0) refuse('IPAM.Options');
+  const [config, ...others] = ipam.children('Config');
+  if (others.length > 0) refuse('IPAM.Config', ' with more than one subnet');
+  if ((config?.textMap('AuxiliaryAddresses').size ?? 0) > 0)
+    refuse('IPAM.Config.AuxiliaryAddresses');
+  return config;
+}
+
+function refuse(field: string, detail = ''): never {
+  throw notSupportedYet(field, `${detail} on a swarm network`);
+}
+
+/** The networks of a ServiceSpec: those of its `TaskTemplate`, or else those that older clients send at the top level. */
+export function readServiceNetworks(spec: JsonFields): readonly NetworkAttachmentConfig[] {
+  const ofTask = spec.child('TaskTemplate')?.children('Networks') ?? [];
+  return (ofTask.length > 0 ? ofTask : spec.children('Networks')).map((network) =>
+    newNetworkAttachmentConfig({
+      target: network.text('Target'),
+      aliases: network.texts('Aliases'),
+    }),
+  );
+}
