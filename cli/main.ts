@@ -5,6 +5,7 @@ import {
   exitCodes,
   type ProgressScreen,
 } from './commands/context.ts';
+import { readFile, readLine } from './input.ts';
 import { Output } from './output.ts';
 import { buildProgram } from './program.ts';
 import { TerminalScreen } from './terminal-screen.ts';
@@ -44,6 +45,8 @@ function contextOver(api: UnixApiClient): CommandContext {
     sinks: { out: stdout, err: stderr },
     openScreen,
     variable: (name) => process.env[name],
+    readFile,
+    readLine,
   };
 }
 

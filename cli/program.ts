@@ -3,6 +3,8 @@ import { Command, CommanderError, Option } from 'commander';
 import { packageVersion } from '../common/platform/package-version.ts';
 import { readCommand } from './command-facts.ts';
 import { exitCodes } from './commands/context.ts';
+import { addDataVerbs } from './data-verbs.ts';
+import { addNetworkVerbs } from './network-verbs.ts';
 import type { CommandFacts } from './render/command-facts.ts';
 import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addNodeVerbs, addSwarmVerbs } from './swarm-verbs.ts';
@@ -71,6 +73,8 @@ export function buildProgram(ports: ProgramPorts): Program {
   const lazy = new LazyCommands();
   addServiceVerbs(program, { run, lazy });
   addNodeVerbs(program, { run, lazy });
+  addNetworkVerbs(program, { run, lazy });
+  addDataVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
   const describe = (): CommandFacts => {
     lazy.fillAll();

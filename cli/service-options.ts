@@ -2,6 +2,9 @@ import type { Command } from 'commander';
 
 import { choiceOption, collect, jsonOption } from './verbs.ts';
 
+const fileSyntax = 'NAME or source=NAME[,target=…][,uid=…][,gid=…][,mode=0400]';
+const networkSyntax = 'NAME or name=NAME[,alias=…][,driver-opt=KEY=VALUE]';
+
 /** Adds the options of every verb that may wait until a service has converged. */
 export function addWaitOptions(command: Command): void {
   command
@@ -34,7 +37,10 @@ export function addCreateOptions(create: Command): void {
       '--mount <mount>',
       'type=bind|volume|tmpfs,source=…,target=…[,readonly] (repeatable)',
       collect,
-    );
+    )
+    .option('--secret <secret>', `${fileSyntax} (repeatable)`, collect)
+    .option('--config <config>', `${fileSyntax} (repeatable)`, collect)
+    .option('--network <network>', `${networkSyntax} (repeatable)`, collect);
   addTemplateOptions(create);
 }
 
@@ -52,7 +58,16 @@ export function addUpdateOptions(update: Command): void {
   addPairOptions(update, 'constraint', ['<expression>', '<expression>'], 'constraint');
   addPairOptions(update, 'mount', ['<mount>', '<target>'], 'mount');
   addPairOptions(update, 'publish', ['<port>', '<target-port>'], 'published port');
+  addReferenceOptions(update, 'secret', fileSyntax);
+  addReferenceOptions(update, 'config', fileSyntax);
+  addReferenceOptions(update, 'network', networkSyntax);
   addTemplateOptions(update);
+}
+
+function addReferenceOptions(update: Command, name: string, syntax: string): void {
+  update
+    .option(`--${name}-add <${name}>`, `add: ${syntax} (repeatable)`, collect)
+    .option(`--${name}-rm <${name}>`, `remove: ${name} by name or id (repeatable)`, collect);
 }
 
 function addPairOptions(
@@ -68,6 +83,15 @@ function addPairOptions(
 
 /** The options that mean the same whether a service is created or updated. */
 function addTemplateOptions(command: Command): void {
+  command
+    .option('--env-file <file>', 'set the environment variables in a file (repeatable)', collect)
+    .addOption(
+      choiceOption(
+        '--endpoint-mode <mode>',
+        'resolve the name to a virtual IP or to the tasks (default vip)',
+        ['vip', 'dnsrr'],
+      ),
+    );
   addContainerOptions(command);
   addHealthOptions(command);
   addPlacementOptions(command);

@@ -8,7 +8,7 @@ import type { ServicePsFlags } from './commands/service-ps.ts';
 import type { ServiceUpdateFlags } from './commands/service-update.ts';
 import type { WaitFlags } from './commands/wait.ts';
 import { addCreateOptions, addUpdateOptions, addWaitOptions } from './service-options.ts';
-import { collect, jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+import { addRemoveVerb, collect, jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
 
 /** Adds the verbs about services. */
 export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -21,7 +21,7 @@ export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): voi
     addUpdate(service, { run, lazy });
     addRollback(service, run);
     addScale(service, run);
-    addRemove(service, run);
+    addRemoveVerb(service, '/services', run);
   });
 }
 
@@ -139,16 +139,4 @@ function addScale(service: Command, run: RunBody): void {
     const { runServiceScale } = await import('./commands/service-scale.ts');
     await run((context, signal) => runServiceScale(context, { targets, flags }, signal));
   });
-}
-
-function addRemove(service: Command, run: RunBody): void {
-  service
-    .command('rm')
-    .alias('remove')
-    .description('remove services')
-    .argument('<service...>', 'names or ids')
-    .action(async (services: string[]) => {
-      const { runServiceRm } = await import('./commands/service-rm.ts');
-      await run((context, signal) => runServiceRm(context, services, signal));
-    });
 }

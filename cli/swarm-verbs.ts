@@ -52,6 +52,8 @@ function addInit(program: Command, run: RunBody): void {
     .description('start a swarm with this node as its first manager')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
     .option('--listen-addr <address>', listenHelp, '0.0.0.0:2377')
+    .option('--data-path-addr <address>', dataPathHelp)
+    .option('--data-path-port <port>', 'UDP port for overlay traffic on all nodes (default 4789)')
     .option('--default-addr-pool <cidr>', 'addresses for networks (repeatable)', collect)
     .option('--task-history-limit <count>', 'ended tasks to keep of each slot (default 5)')
     .option('--force-new-cluster', 'go on as the only manager, when most of them are lost')
@@ -63,6 +65,7 @@ function addInit(program: Command, run: RunBody): void {
 }
 
 const listenHelp = 'address that the manager listens on; the port after it is used too';
+const dataPathHelp = 'address or interface for overlay traffic (default: the advertised address)';
 
 function availabilityOption(): Option {
   const states = ['active', 'pause', 'drain'];
@@ -79,6 +82,7 @@ function addJoin(program: Command, run: RunBody): void {
     .requiredOption('--token <token>', 'what "shoal join-token" prints on a manager')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
     .option('--listen-addr <address>', listenHelp, '0.0.0.0:2377')
+    .option('--data-path-addr <address>', dataPathHelp)
     .addOption(availabilityOption())
     .action(async (managers: string[], flags: JoinFlags) => {
       const { runJoin } = await import('./commands/join.ts');

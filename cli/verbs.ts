@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 
 import type { CommandContext } from './commands/context.ts';
+import type { ListPath } from './commands/resources.ts';
 
 /** What a command does once its words are read. */
 export type CommandBody = (context: CommandContext, signal: AbortSignal) => Promise<void>;
@@ -31,6 +32,19 @@ export function choiceOption(
 /** The option of every command that prints JSON for programs. */
 export function jsonOption(description = 'print JSON, as the API gives it'): Option {
   return new Option('--json', description);
+}
+
+/** Adds `rm` to the verbs of the objects at `path`. */
+export function addRemoveVerb(group: Command, path: ListPath, run: RunBody): void {
+  group
+    .command('rm')
+    .alias('remove')
+    .description(`remove ${group.name()}s`)
+    .argument(`<${group.name()}...>`, 'names or ids')
+    .action(async (refs: string[]) => {
+      const { runRemove } = await import('./commands/remove.ts');
+      await run((context, signal) => runRemove(context, { path, refs }, signal));
+    });
 }
 
 /**

@@ -7,10 +7,12 @@ import {
   nameCandidates,
   type WantedNames,
 } from '../render/complete.ts';
+import { dataKinds } from '../render/data-kinds.ts';
+import { textAt } from '../render/reading.ts';
 import { replicasText } from '../render/service-list.ts';
 import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
-import { listNodes, listServices } from './resources.ts';
+import { askList, listNodes, listServices } from './resources.ts';
 
 /** What completion needs of its process. */
 export interface CompletionPorts {
@@ -82,6 +84,17 @@ async function askNames(
   if (kind === 'node') {
     const nodes = await listNodes(context, signal);
     return nodes.map((node) => ({ value: node.hostname, description: printable(node.state) }));
+  }
+  if (kind === 'network') {
+    const networks = await askList(context, '/networks', {}, signal);
+    return networks.map((network) => ({
+      value: textAt(network, 'Name'),
+      description: printable(textAt(network, 'Driver')),
+    }));
+  }
+  if (kind !== 'service') {
+    const objects = await askList(context, dataKinds[kind].path, {}, signal);
+    return objects.map((object) => ({ value: textAt(object, 'Spec', 'Name'), description: '' }));
   }
   const services = await listServices(context, {}, signal);
   return services.map((service) => ({

@@ -58,6 +58,13 @@ export interface CommandContext {
   readonly openScreen: () => ProgressScreen | undefined;
   /** The variable `name` of the shell that called, for `--env NAME`. */
   readonly variable: (name: string) => string | undefined;
+  /**
+   * Reads a whole file, or standard input if `path` is `-`.
+   * @throws CliError whose message is only the reason, without the path; also for more than `bytesMax` bytes.
+   */
+  readonly readFile: (path: string, bytesMax: number, signal: AbortSignal) => Promise<Uint8Array>;
+  /** Reads the user's answer to a question from standard input; empty at the end of the input. */
+  readonly readLine: (signal: AbortSignal) => Promise<string>;
 }
 
 /** What the process tells its caller. */

@@ -1,9 +1,12 @@
 import type { CommandContext } from './context.ts';
 import { parseCount } from './spec/quantities.ts';
+import { given } from './spec/template.ts';
 
 export interface InitFlags {
   readonly advertiseAddr?: string;
   readonly listenAddr: string;
+  readonly dataPathAddr?: string;
+  readonly dataPathPort?: string;
   readonly defaultAddrPool?: readonly string[];
   readonly taskHistoryLimit?: string;
   readonly availability: string;
@@ -34,6 +37,8 @@ function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {
   return {
     ListenAddr: flags.listenAddr,
     AdvertiseAddr: flags.advertiseAddr ?? '',
+    DataPathAddr: flags.dataPathAddr,
+    DataPathPort: given(flags.dataPathPort, (text) => parseCount('--data-path-port', text, 65_535)),
     Availability: flags.availability,
     DefaultAddrPool: flags.defaultAddrPool ?? [],
     SubnetSize: subnetMaskBits,

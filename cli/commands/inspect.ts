@@ -16,7 +16,8 @@ export interface Inspection {
   readonly refs: readonly string[];
   readonly flags: InspectFlags;
   readonly get: (ref: string) => Promise<Json>;
-  readonly render: (value: Json) => string;
+  /** The text for `--pretty`; absent for objects that have none. */
+  readonly render?: (value: Json) => string;
 }
 
 /**
@@ -34,7 +35,8 @@ export async function inspect(context: CommandContext, inspection: Inspection): 
       missing.push(ref);
     }
   }
-  if (inspection.flags.pretty === true) context.out(found.map(inspection.render).join('\n'));
+  const { flags, render } = inspection;
+  if (flags.pretty === true && render !== undefined) context.out(found.map(render).join('\n'));
   else printJson(context, found);
   if (missing.length > 0) {
     throw new CliError(missing.map((ref) => `no such ${inspection.kind}: ${ref}`).join('\n'));

@@ -5,6 +5,7 @@ export interface JoinFlags {
   readonly token: string;
   readonly advertiseAddr?: string;
   readonly listenAddr: string;
+  readonly dataPathAddr?: string;
   readonly availability: string;
 }
 
@@ -17,6 +18,7 @@ export async function runJoin(
   const body = {
     ListenAddr: flags.listenAddr,
     AdvertiseAddr: flags.advertiseAddr ?? '',
+    DataPathAddr: flags.dataPathAddr,
     RemoteAddrs: managers,
     JoinToken: flags.token,
     Availability: flags.availability,

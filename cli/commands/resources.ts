@@ -36,7 +36,7 @@ export function parseFilters(words: readonly string[]): Filters {
 }
 
 /** The query that carries filters; empty without any. */
-function filterQuery(filters: Filters): Readonly<Record<string, string>> {
+export function filterQuery(filters: Filters): Readonly<Record<string, string>> {
   const entries = Object.entries(filters);
   if (entries.length === 0) return {};
   const encoded = entries.map(([key, values]) => [
@@ -52,7 +52,7 @@ export async function getInfo(context: CommandContext, signal: AbortSignal): Pro
 }
 
 /** A list of the API that commands print. */
-export type ListPath = '/nodes' | '/services' | '/tasks';
+export type ListPath = '/nodes' | '/services' | '/tasks' | '/networks' | '/secrets' | '/configs';
 
 /** Asks for a list as the daemon gives it; services come with their counts of tasks. */
 export async function askList(
@@ -123,6 +123,21 @@ export async function getNode(
   const ref = node === 'self' ? (await getInfo(context, signal)).nodeId : node;
   // A node of no swarm has no id: the daemon says so itself.
   return context.api.call({ method: 'GET', path: apiPath('nodes', ref || 'self') }, signal);
+}
+
+/** Inspects a swarm-scoped network by name or id; `undefined` if there is none. */
+export async function findSwarmNetwork(
+  context: CommandContext,
+  network: string,
+  signal: AbortSignal,
+): Promise<Json> {
+  const path = apiPath('networks', network);
+  try {
+    return await context.api.call({ method: 'GET', path, query: { scope: 'swarm' } }, signal);
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
 }
 
 /** Prints what the daemon warns of, one line each. */

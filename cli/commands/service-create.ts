@@ -1,9 +1,11 @@
 import type { CommandContext } from './context.ts';
 import { idOf, printWarnings } from './resources.ts';
+import { readEnvFiles } from './spec/env-file.ts';
+import { applyReferences, type ReferenceFlags, resolveReferences } from './spec/references.ts';
 import { buildServiceSpec, type ServiceFlags } from './spec/service-spec.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
 
-export interface ServiceCreateFlags extends ServiceFlags, WaitFlags {}
+export interface ServiceCreateFlags extends ServiceFlags, ReferenceFlags, WaitFlags {}
 
 export interface ServiceCreateArgs {
   readonly image: string;
@@ -20,7 +22,9 @@ export async function runServiceCreate(
   { image, args, flags }: ServiceCreateArgs,
   signal: AbortSignal,
 ): Promise<void> {
-  const body = buildServiceSpec({ flags, image, args, variable: context.variable });
+  const fileEnv = await readEnvFiles(context, flags.envFile, signal);
+  const spec = buildServiceSpec({ flags, image, args, fileEnv, variable: context.variable });
+  const body = applyReferences(spec, await resolveReferences(context, flags, signal));
   const answer = await context.api.call({ method: 'POST', path: '/services/create', body }, signal);
   printWarnings(context, answer);
   if (flags.json !== true) context.out(`${idOf(answer)}\n`);

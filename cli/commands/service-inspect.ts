@@ -1,7 +1,8 @@
+import { type Json, listAt, textAt } from '../render/reading.ts';
 import { renderService } from '../render/service-text.ts';
 import type { CommandContext } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
-import { apiPath } from './resources.ts';
+import { apiPath, findSwarmNetwork } from './resources.ts';
 
 export interface ServiceInspectArgs {
   readonly services: readonly string[];
@@ -15,15 +16,24 @@ export function runServiceInspect(
   signal: AbortSignal,
 ): Promise<void> {
   const nowMs = context.clock.wallMs();
+  const networkNames = new Map<string, string>();
+  const get = async (ref: string): Promise<Json> => {
+    const path = apiPath('services', ref);
+    const query = { insertDefaults: 'true' };
+    const service = await context.api.call({ method: 'GET', path, query }, signal);
+    if (flags.pretty !== true) return service;
+    for (const network of listAt(service, 'Spec', 'TaskTemplate', 'Networks')) {
+      const id = textAt(network, 'Target');
+      if (networkNames.has(id)) continue;
+      networkNames.set(id, textAt(await findSwarmNetwork(context, id, signal), 'Name') || id);
+    }
+    return service;
+  };
   return inspect(context, {
     kind: 'service',
     refs: services,
     flags,
-    get: (ref) =>
-      context.api.call(
-        { method: 'GET', path: apiPath('services', ref), query: { insertDefaults: 'true' } },
-        signal,
-      ),
-    render: (value) => renderService(value, nowMs),
+    get,
+    render: (value) => renderService(value, nowMs, networkNames),
   });
 }

@@ -1,10 +1,12 @@
 import { at, type Json, numberAt, textAt } from '../render/reading.ts';
 import { type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, getService, printWarnings } from './resources.ts';
+import { readEnvFiles } from './spec/env-file.ts';
+import { applyReferences, type ReferenceFlags, resolveReferences } from './spec/references.ts';
 import { type EditFlags, editServiceSpec } from './spec/service-edit.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
 
-export interface ServiceUpdateFlags extends EditFlags, WaitFlags {
+export interface ServiceUpdateFlags extends EditFlags, ReferenceFlags, WaitFlags {
   /** Go back to the spec before instead of editing. */
   readonly rollback?: boolean;
 }
@@ -31,8 +33,11 @@ export async function runServiceUpdate(
     await runServiceRollback(context, { service, flags }, signal);
     return;
   }
+  const fileEnv = await readEnvFiles(context, flags.envFile, signal);
+  const references = await resolveReferences(context, flags, signal);
+  const line = { flags, fileEnv, variable: context.variable };
   const edit = (current: Json): Json =>
-    editServiceSpec(at(current, 'Spec'), { flags, variable: context.variable });
+    applyReferences(editServiceSpec(at(current, 'Spec'), line), references);
   const id = await changeService(context, { service, query: {}, edit }, signal);
   if (flags.json !== true) context.out(`${service}\n`);
   await waitForService(context, id, { flags }, signal);

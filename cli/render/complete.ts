@@ -6,9 +6,12 @@ export interface Candidate {
   readonly description: string;
 }
 
+/** An argument or option value with one of these placeholders is completed with names from the daemon. */
+const nameKinds = ['service', 'node', 'network', 'secret', 'config'] as const;
+
 /** Objects of the cluster whose names may stand where the cursor is. */
 export interface WantedNames {
-  readonly kind: 'service' | 'node';
+  readonly kind: (typeof nameKinds)[number];
   /** What follows the name at once, such as `=`. */
   readonly suffix: string;
 }
@@ -83,7 +86,10 @@ const nothing: Last = { candidates: [], names: undefined };
 
 function completeLast(position: Position, partial: string): Last {
   const { command, option, argumentsGiven } = position;
-  if (option !== undefined) return { candidates: choiceCandidates(option, ''), names: undefined };
+  if (option !== undefined) {
+    const placeholder = /<(\w+)>/.exec(option.flags)?.[1] ?? '';
+    return { candidates: choiceCandidates(option, ''), names: wantedNames(placeholder) };
+  }
   if (!position.isPastOptions && partial.startsWith('-')) {
     return { candidates: optionCandidates(command, partial), names: undefined };
   }
@@ -118,9 +124,13 @@ function completeArgument(command: CommandFacts, given: readonly string[]): Last
   const argument = argumentAt(command, given.length);
   if (argument === undefined) return nothing;
   const candidates = argument.choices.map((value) => ({ value, description: '' }));
-  const [kind = ''] = argument.name.split(/[|=]/);
-  if (kind !== 'service' && kind !== 'node') return { candidates, names: undefined };
-  return { candidates, names: { kind, suffix: argument.name.includes('=') ? '=' : '' } };
+  return { candidates, names: wantedNames(argument.name) };
+}
+
+function wantedNames(placeholder: string): WantedNames | undefined {
+  const [first] = placeholder.split(/[|=]/);
+  const kind = nameKinds.find((each) => each === first);
+  return kind === undefined ? undefined : { kind, suffix: placeholder.includes('=') ? '=' : '' };
 }
 
 function argumentAt(command: CommandFacts, index: number): ArgumentFacts | undefined {

@@ -36,3 +36,14 @@ export function listAt(value: Json, ...path: readonly string[]): readonly Json[]
   const found = at(value, ...path);
   return Array.isArray(found) ? found : [];
 }
+
+/** The entries of the object at the end of `path`, sorted by key, such as labels. */
+export function pairsAt(
+  value: Json,
+  ...path: readonly string[]
+): readonly (readonly [key: string, value: string])[] {
+  const found = at(value, ...path);
+  if (typeof found !== 'object' || found === null) return [];
+  const pairs = Object.entries(found).map(([key, each]) => [key, String(each)] as const);
+  return pairs.toSorted(([left], [right]) => (left < right ? -1 : 1));
+}

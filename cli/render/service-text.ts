@@ -1,12 +1,16 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { humanDuration } from './age.ts';
 import { goDuration, humanBytes } from './quantities.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './reading.ts';
+import { at, isTrueAt, type Json, listAt, numberAt, pairsAt, textAt } from './reading.ts';
 import { printable } from './text.ts';
 import { readService } from './views.ts';
 
 /** The text of `service inspect --pretty`: what there is of one service, in the words and order of Docker's client. */
-export function renderService(service: Json, nowMs: number): string {
+export function renderService(
+  service: Json,
+  nowMs: number,
+  networkNames: ReadonlyMap<string, string> = new Map(),
+): string {
   const spec = at(service, 'Spec');
   const template = at(spec, 'TaskTemplate');
   const container = at(template, 'ContainerSpec');
@@ -21,7 +25,10 @@ export function renderService(service: Json, nowMs: number): string {
     ...policyLines('RollbackConfig', ' Rollback order:    ', at(spec, 'RollbackConfig')),
     ...containerLines(container),
     ...mountLines(listAt(container, 'Mounts')),
+    ...fileLines('Configs', 'ConfigName', container),
+    ...fileLines('Secrets', 'SecretName', container),
     ...resourceLines(at(template, 'Resources')),
+    ...networkLines(listAt(template, 'Networks'), networkNames),
     `Endpoint Mode:\t${textAt(service, 'Endpoint', 'Spec', 'Mode') || 'vip'}`,
     ...portLines(listAt(service, 'Endpoint', 'Ports')),
     ...healthLines(at(container, 'Healthcheck')),
@@ -36,14 +43,8 @@ function printableLine(line: string): string {
 }
 
 function labelLines(labels: Json): readonly string[] {
-  const lines = pairsOf(labels).map(([key, value]) => ` ${key}${value === '' ? '' : `=${value}`}`);
+  const lines = pairsAt(labels).map(([key, value]) => ` ${key}${value === '' ? '' : `=${value}`}`);
   return lines.length === 0 ? [] : ['Labels:', ...lines];
-}
-
-function pairsOf(labels: Json): readonly (readonly [key: string, value: string])[] {
-  if (typeof labels !== 'object' || labels === null) return [];
-  const pairs = Object.entries(labels).map(([key, value]) => [key, String(value)] as const);
-  return pairs.toSorted(([left], [right]) => (left < right ? -1 : 1));
 }
 
 function modeLines(service: Json): readonly string[] {
@@ -125,6 +126,22 @@ function mountLines(mounts: readonly Json[]): readonly string[] {
     `  Type:\t\t${textAt(mount, 'Type')}`,
   ]);
   return ['Mounts:', ...lines];
+}
+
+function fileLines(field: string, nameField: string, container: Json): readonly string[] {
+  const lines = listAt(container, field).flatMap((reference) => [
+    ` Target:\t${textAt(reference, 'File', 'Name')}`,
+    `  Source:\t${textAt(reference, nameField)}`,
+  ]);
+  return lines.length === 0 ? [] : [`${field}:`, ...lines];
+}
+
+function networkLines(
+  networks: readonly Json[],
+  names: ReadonlyMap<string, string>,
+): readonly string[] {
+  const shown = networks.map((each) => textAt(each, 'Target')).map((id) => names.get(id) ?? id);
+  return shown.length === 0 ? [] : [`Networks: ${shown.join(' ')}`];
 }
 
 function resourceLines(resources: Json): readonly string[] {

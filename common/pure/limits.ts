@@ -10,6 +10,10 @@ export const limits = {
   setBytes: 262_144,
   /** Encoded bytes of a set that only creates one secret or config. */
   blobSetBytes: 1_126_400,
+  /** A secret's data must be smaller than this many bytes; Docker's limit. */
+  secretBytes: 512_000,
+  /** A config's data must be smaller than this many bytes; Docker's limit. */
+  configBytes: 1_024_000,
   /** Encoded bytes of one entry (a batch of sets) in the log. */
   entryBytes: 2_097_152,
   /** Operations in one entry, unless a single set has more: so that one entry leaves no watcher behind. */
@@ -356,6 +360,8 @@ export const limits = {
   clientAnswerMs: 60_000,
   /** Bytes of one line of logs that the command line puts together. */
   clientLogFrameBytes: 4_194_304,
+  /** Bytes of one `--env-file`. */
+  clientEnvFileBytes: 1_048_576,
   /** How long completion on the command line waits for names, in milliseconds. */
   clientCompletionMs: 300,
   /** Sets of the control loop that wait for their outcome; beyond it nothing is decided. */

@@ -1,6 +1,20 @@
 import { exitCodeHelp } from '../../cli/program.ts';
 import type { ArgumentFacts, CommandFacts, OptionFacts } from '../../cli/render/command-facts.ts';
 
+const envFileSection = [
+  '## Env files',
+  '',
+  '`--env-file` reads the format of `docker run --env-file`; `-` reads standard input. `--env` and `--env-add` override it.',
+  'On `service update` it adds or changes variables and removes none.',
+  '',
+  '- Each line is `NAME=VALUE`. Blank lines and lines that start with `#` are ignored.',
+  '- The value is everything after the first `=`, including quotes, `#` and spaces. Trailing spaces cause a warning.',
+  "- A bare `NAME` takes its value from the caller's environment, and is skipped if it is not set there.",
+  '- The file is UTF-8, or UTF-16 with a byte order mark. Lines end with LF, CRLF or CR.',
+  '- An error names the file and the line, and never prints the line.',
+  '',
+];
+
 /** The page about the command line, made of its tree of commands. */
 export function renderReference(tree: CommandFacts): string {
   const commands = leaves(tree, 'shoal');
@@ -20,10 +34,11 @@ export function renderReference(tree: CommandFacts): string {
     ...optionTable(tree.options),
     '',
     ...commands.flatMap(({ path, command }) => [...section(path, command), '']),
+    ...envFileSection,
     '## Completion',
     '',
-    'Each script asks `shoal` for what may stand at the cursor: verbs, options, their values, and the names of services and',
-    'nodes if the daemon answers at once. None of them evaluates what was typed.',
+    'Each script asks `shoal` for what may stand at the cursor: verbs, options, their values, and the names of services,',
+    'nodes, networks, secrets and configs if the daemon answers at once. None of them evaluates what was typed.',
     '',
     '    source <(shoal completion bash)',
     '    source <(shoal completion zsh)     # after compinit',

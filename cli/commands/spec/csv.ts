@@ -7,14 +7,24 @@ import { usageError } from '../context.ts';
  */
 export function parseFields(flag: string, text: string): ReadonlyMap<string, string | undefined> {
   const fields = new Map<string, string | undefined>();
-  for (const part of splitFields(flag, text)) {
+  for (const [key, value] of listFields(flag, text)) {
+    if (fields.has(key)) throw usageError(`${flag} "${text}" gives "${key}" twice`);
+    fields.set(key, value);
+  }
+  return fields;
+}
+
+/** Like `parseFields`, for long forms in which a key may repeat. */
+export function listFields(
+  flag: string,
+  text: string,
+): readonly (readonly [key: string, value: string | undefined])[] {
+  return splitFields(flag, text).map((part) => {
     const equals = part.indexOf('=');
     const key = (equals === -1 ? part : part.slice(0, equals)).trim().toLowerCase();
     if (key === '') throw usageError(`${flag} "${text}" has an empty field`);
-    if (fields.has(key)) throw usageError(`${flag} "${text}" gives "${key}" twice`);
-    fields.set(key, equals === -1 ? undefined : part.slice(equals + 1).trim());
-  }
-  return fields;
+    return [key, equals === -1 ? undefined : part.slice(equals + 1).trim()];
+  });
 }
 
 function splitFields(flag: string, text: string): readonly string[] {

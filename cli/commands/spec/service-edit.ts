@@ -7,11 +7,12 @@ import { parseCount } from './quantities.ts';
 import {
   containerFields,
   type Draft,
-  draft,
+  draftIfAny,
   given,
   healthFields,
   limitFields,
   maxPerNode,
+  merge,
   reservationFields,
   restartFields,
   rollbackFields,
@@ -45,6 +46,8 @@ export interface EditFlags extends TemplateFlags {
 /** What an edit needs besides flags. */
 export interface EditCommandLine {
   readonly flags: EditFlags;
+  /** The variables of `--env-file`; `--env-add` overrides them. */
+  readonly fileEnv?: readonly string[] | undefined;
   readonly variable: (name: string) => string | undefined;
 }
 
@@ -63,11 +66,6 @@ export function editServiceSpec(spec: Json, line: EditCommandLine): Json {
     RollbackConfig: editPolicy(at(spec, 'RollbackConfig'), rollbackFields(flags)),
     EndpointSpec: editEndpoint(at(spec, 'EndpointSpec'), flags),
   });
-}
-
-/** `object` with `fields` that are not `undefined` in place of its own. */
-function merge(object: Json, fields: Draft): Draft {
-  return { ...(object as object | undefined), ...draft(fields) };
 }
 
 function editTemplate(template: Json, line: EditCommandLine): Draft | undefined {
@@ -92,13 +90,14 @@ function editTemplate(template: Json, line: EditCommandLine): Draft | undefined 
   });
 }
 
-function editContainer(container: Json, { flags, variable }: EditCommandLine): Draft {
+function editContainer(container: Json, line: EditCommandLine): Draft {
+  const { flags } = line;
   const labels = at(container, 'Labels');
   return merge(container, {
     Image: flags.image,
     Args: given(flags.args, (text) => splitWords('--args', text)),
     Labels: editPairs('container-label', labels, flags.containerLabelAdd, flags.containerLabelRm),
-    Env: editEnv(listAt(container, 'Env'), flags, variable),
+    Env: editEnv(listAt(container, 'Env'), line),
     Mounts: editMounts(listAt(container, 'Mounts'), flags),
     Healthcheck: editHealth(at(container, 'Healthcheck'), flags),
     ...containerFields(flags),
@@ -118,12 +117,12 @@ function editPairs(
 
 function editEnv(
   env: readonly Json[],
-  flags: EditFlags,
-  variable: (name: string) => string | undefined,
+  { flags, fileEnv, variable }: EditCommandLine,
 ): readonly Json[] | undefined {
-  if (flags.envAdd === undefined && flags.envRm === undefined) return undefined;
+  const added = [...(fileEnv ?? []), ...(flags.envAdd ?? [])];
+  if (added.length === 0 && flags.envRm === undefined) return undefined;
   const values = new Map<string, Json>();
-  for (const word of [...env, ...parseEnv(flags.envAdd ?? [], variable)]) {
+  for (const word of [...env, ...parseEnv(added, variable)]) {
     values.set(String(word).split('=', 1)[0] ?? '', word);
   }
   for (const name of flags.envRm ?? []) values.delete(name);
@@ -171,14 +170,19 @@ function editPolicy(policy: Json, fields: Draft | undefined): Draft | undefined 
 }
 
 function editEndpoint(endpoint: Json, flags: EditFlags): Draft | undefined {
+  const Ports = editPorts(listAt(endpoint, 'Ports'), flags);
+  return given(draftIfAny({ Mode: flags.endpointMode, Ports }), (fields) =>
+    merge(endpoint, fields),
+  );
+}
+
+function editPorts(before: readonly Json[], flags: EditFlags): readonly Json[] | undefined {
   if (flags.publishAdd === undefined && flags.publishRm === undefined) return undefined;
   const removed = (flags.publishRm ?? []).map(parseRemovedPort);
-  const ports = listAt(endpoint, 'Ports').filter(
-    (port) => !removed.some((each) => isSamePort(each, port)),
-  );
+  const ports = before.filter((port) => !removed.some((each) => isSamePort(each, port)));
   const added = (flags.publishAdd ?? []).flatMap(parsePublish);
   const kept = ports.filter((port) => !added.some((each) => isReplacedBy(port, each)));
-  return merge(endpoint, { Ports: [...kept, ...added] });
+  return [...kept, ...added];
 }
 
 interface RemovedPort {

@@ -41,6 +41,8 @@ export interface ServiceCommandLine {
   readonly image: string;
   /** What follows the image: handed to the container's entry point. */
   readonly args: readonly string[];
+  /** The variables of `--env-file`; `--env` overrides them. */
+  readonly fileEnv?: readonly string[] | undefined;
   readonly variable: (name: string) => string | undefined;
 }
 
@@ -66,7 +68,10 @@ export function buildServiceSpec(line: ServiceCommandLine): Draft {
     Mode: buildMode(flags),
     UpdateConfig: given(updateFields(flags), (fields) => ({ ...updateDefaults, ...fields })),
     RollbackConfig: given(rollbackFields(flags), (fields) => ({ ...updateDefaults, ...fields })),
-    EndpointSpec: { Mode: 'vip', Ports: (flags.publish ?? []).flatMap(parsePublish) },
+    EndpointSpec: {
+      Mode: flags.endpointMode ?? 'vip',
+      Ports: (flags.publish ?? []).flatMap(parsePublish),
+    },
   });
 }
 
@@ -79,13 +84,14 @@ function buildMode(flags: ServiceFlags): Draft {
   throw usageError('--replicas conflicts with --mode global, which runs one task on each node');
 }
 
-function buildContainer({ flags, image, args, variable }: ServiceCommandLine): Draft {
+function buildContainer({ flags, image, args, fileEnv, variable }: ServiceCommandLine): Draft {
+  const env = [...(fileEnv ?? []), ...(flags.env ?? [])];
   const health = healthFields(flags);
   return draft({
     Image: image,
     Labels: given(flags.containerLabel, (words) => parsePairs('--container-label', words)),
     Args: args.length === 0 ? undefined : args,
-    Env: given(flags.env, (words) => parseEnv(words, variable)),
+    Env: env.length === 0 ? undefined : parseEnv(env, variable),
     Mounts: given(flags.mount, (words) => words.map(parseMount)),
     Healthcheck: health === 'none' ? { Test: ['NONE'] } : health,
     ...containerFields(flags),

@@ -10,6 +10,9 @@ import { splitWords } from './words.ts';
 
 /** Flags that mean the same when a service is created and when it is updated: each sets one field. */
 export interface TemplateFlags extends PolicyFlags {
+  /** Paths; the caller reads the files. */
+  readonly envFile?: readonly string[];
+  readonly endpointMode?: string;
   readonly entrypoint?: string;
   readonly workdir?: string;
   readonly user?: string;
@@ -66,6 +69,11 @@ export function draft(fields: Draft): Draft {
 export function draftIfAny(fields: Draft): Draft | undefined {
   const left = draft(fields);
   return Object.keys(left).length === 0 ? undefined : left;
+}
+
+/** `object` with `fields` that are not `undefined` in place of its own. */
+export function merge(object: unknown, fields: Draft): Draft {
+  return { ...(object as object | undefined), ...draft(fields) };
 }
 
 /** What `read` makes of a flag that was given. */

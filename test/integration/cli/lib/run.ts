@@ -10,12 +10,18 @@ export interface Outcome {
   readonly err: string;
 }
 
-/** Runs the real command against the daemon at `host`. */
-export function runShoal(host: string, args: readonly string[]): Promise<Outcome> {
+/** Runs the real command against the daemon at `host`, with `input` on its standard input. */
+export function runShoal(
+  host: string,
+  args: readonly string[],
+  input: Uint8Array | string = '',
+): Promise<Outcome> {
   const env = { PATH: '/usr/bin:/bin', SHOAL_HOST: host, GREETING: 'hello' };
   return new Promise((resolve) => {
     const child = execFile(launcher, [...args], { env }, (_, out, err) => {
       resolve({ code: child.exitCode ?? -1, out, err });
     });
+    // The command may exit without reading its input.
+    child.stdin?.on('error', () => undefined).end(input);
   });
 }

@@ -72,6 +72,8 @@ async function wait({ looks, options, hasTerminal, abortAt }: WaitCase): Promise
         ? { columns: () => 80, draw: (lines) => printed.drawn.push(lines), done: () => undefined }
         : undefined,
     variable: () => undefined,
+    readFile: () => Promise.resolve(new Uint8Array(0)),
+    readLine: () => Promise.resolve(''),
   };
   try {
     await waitForService(context, 's1', options ?? { flags: {} }, controller.signal);

@@ -14,12 +14,25 @@ function offered(line: string): readonly string[] {
 test.each([
   [
     '',
-    ['daemon', 'init', 'join', 'join-token', 'leave', 'status', 'service', 'node', 'completion'],
+    [
+      'daemon',
+      'init',
+      'join',
+      'join-token',
+      'leave',
+      'status',
+      'service',
+      'node',
+      'network',
+      'secret',
+      'config',
+      'completion',
+    ],
   ],
-  ['se', ['service']],
+  ['se', ['service', 'secret']],
   ['service r', ['rollback', 'rm']],
   ['service list --j', ['--json']],
-  ['service update --env', ['--env-add', '--env-rm']],
+  ['service update --env', ['--env-add', '--env-rm', '--env-file']],
   ['service update --update-order ', ['stop-first', 'start-first']],
   ['service update --update-order=st', ['--update-order=stop-first', '--update-order=start-first']],
   ['service update --env-add --update-order --upd', undefined],
@@ -48,6 +61,8 @@ test.each([
   ['service scale ', { kind: 'service', suffix: '=' }],
   ['node inspect ', { kind: 'node', suffix: '' }],
   ['service create ', undefined],
+  ['service update --config-rm ', { kind: 'config', suffix: '' }],
+  ['secret create ', undefined],
 ])('"%s" wants the names that the daemon knows', (line, names) => {
   expect(completeWords(tree, line.split(' ')).names).toEqual(names);
 });

@@ -1,0 +1,154 @@
+import { type DataKind, dataKinds } from '../../render/data-kinds.ts';
+import { at, type Json, listAt, textAt } from '../../render/reading.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { askList, findSwarmNetwork } from '../resources.ts';
+import { type FileReference, parseFileReference } from './file-reference.ts';
+import { type NetworkReference, parseNetworkReference } from './network-reference.ts';
+import { type Draft, given, merge } from './template.ts';
+
+/** The flags that name secrets, configs and networks: the plain ones of `create`, the pairs of `update`. */
+export interface ReferenceFlags {
+  readonly secret?: readonly string[];
+  readonly secretAdd?: readonly string[];
+  readonly secretRm?: readonly string[];
+  readonly config?: readonly string[];
+  readonly configAdd?: readonly string[];
+  readonly configRm?: readonly string[];
+  readonly network?: readonly string[];
+  readonly networkAdd?: readonly string[];
+  readonly networkRm?: readonly string[];
+}
+
+/** The changes to a service's secrets, configs and networks, with the ids that the API needs. */
+export interface ReferenceChanges {
+  readonly secrets: ListChange;
+  readonly configs: ListChange;
+  readonly networks: ListChange;
+}
+
+interface ListChange {
+  readonly added: readonly Draft[];
+  /** Names or ids. */
+  readonly removed: readonly string[];
+}
+
+/**
+ * Parses the flags, then asks the daemon for the ids of the objects that they name.
+ * @throws CliError if a flag is malformed or an object does not exist.
+ */
+export async function resolveReferences(
+  context: CommandContext,
+  flags: ReferenceFlags,
+  signal: AbortSignal,
+): Promise<ReferenceChanges> {
+  const secrets = parseAdded('--secret', [flags.secret, flags.secretAdd], parseFileReference);
+  const configs = parseAdded('--config', [flags.config, flags.configAdd], parseFileReference);
+  const networks = parseAdded(
+    '--network',
+    [flags.network, flags.networkAdd],
+    parseNetworkReference,
+  );
+  return {
+    secrets: {
+      added: await resolveFiles(context, dataKinds.secret, secrets, signal),
+      removed: flags.secretRm ?? [],
+    },
+    configs: {
+      added: await resolveFiles(context, dataKinds.config, configs, signal),
+      removed: flags.configRm ?? [],
+    },
+    networks: await resolveNetworks(context, networks, flags.networkRm ?? [], signal),
+  };
+}
+
+type Words = readonly string[] | undefined;
+
+function parseAdded<Reference>(
+  flag: string,
+  [plain, added]: readonly [plain: Words, added: Words],
+  parse: (flag: string, text: string) => Reference,
+): readonly Reference[] {
+  return [
+    ...(plain ?? []).map((text) => parse(flag, text)),
+    ...(added ?? []).map((text) => parse(`${flag}-add`, text)),
+  ];
+}
+
+/** Matches whole names only: inspecting by name would also accept the prefix of another secret's id. */
+async function resolveFiles(
+  context: CommandContext,
+  kind: DataKind,
+  references: readonly FileReference[],
+  signal: AbortSignal,
+): Promise<readonly Draft[]> {
+  if (references.length === 0) return [];
+  const name = references.map(({ source }) => source);
+  const found = await askList(context, kind.path, { name }, signal);
+  const ids = new Map(found.map((each) => [textAt(each, 'Spec', 'Name'), textAt(each, 'ID')]));
+  return references.map(({ source, file }) => {
+    const id = ids.get(source);
+    if (id === undefined) throw new CliError(`${kind.noun} not found: ${printable(source)}`);
+    return { File: file, [kind.idField]: id, [kind.nameField]: source };
+  });
+}
+
+async function resolveNetworks(
+  context: CommandContext,
+  references: readonly NetworkReference[],
+  removedNames: readonly string[],
+  signal: AbortSignal,
+): Promise<ListChange> {
+  const added: Draft[] = [];
+  for (const reference of references) {
+    const network = await findSwarmNetwork(context, reference.Target, signal);
+    // Given the name, the daemon says whether the network is missing or has the wrong scope.
+    added.push({ ...reference, Target: textAt(network, 'Id') || reference.Target });
+  }
+  const removed: string[] = [];
+  for (const name of removedNames) {
+    const network = await findSwarmNetwork(context, name, signal);
+    if (network === undefined) throw new CliError(`network ${printable(name)} not found`);
+    removed.push(textAt(network, 'Id'));
+  }
+  return { added, removed };
+}
+
+/**
+ * Applies the changes to a service spec. Removals come first, so one update can replace a secret under the same target.
+ * @throws CliError if the service would be attached to a network twice.
+ */
+export function applyReferences(spec: Json, changes: ReferenceChanges): Draft {
+  const template = at(spec, 'TaskTemplate');
+  const container = at(template, 'ContainerSpec');
+  const files = (field: string, kind: DataKind, change: ListChange): Json =>
+    editList(listAt(container, field), change, [kind.nameField, kind.idField]);
+  const networks = editList(listAt(template, 'Networks'), changes.networks, ['Target']);
+  return merge(spec, {
+    TaskTemplate: merge(template, {
+      ContainerSpec: merge(container, {
+        Secrets: files('Secrets', dataKinds.secret, changes.secrets),
+        Configs: files('Configs', dataKinds.config, changes.configs),
+      }),
+      Networks: given(networks, requireDistinct),
+    }),
+  });
+}
+
+/** @returns `undefined` if the change is empty. */
+function editList(
+  list: readonly Json[],
+  { added, removed }: ListChange,
+  keyFields: readonly string[],
+): readonly Json[] | undefined {
+  if (added.length === 0 && removed.length === 0) return undefined;
+  const kept = list.filter((each) => !keyFields.some((key) => removed.includes(textAt(each, key))));
+  return [...kept, ...added];
+}
+
+function requireDistinct(networks: readonly Json[]): readonly Json[] {
+  const targets = networks.map((network) => textAt(network, 'Target'));
+  const twice = targets.find((target, index) => targets.indexOf(target) !== index);
+  if (twice === undefined) return networks;
+  throw new CliError(`service is already attached to network ${printable(twice)}`);
+}

@@ -1,0 +1,46 @@
+import { CliError } from './commands/context.ts';
+import { at } from './render/reading.ts';
+
+/** Node's own messages contain the path, which the caller may have to keep out of its error. */
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file',
+  ENOTDIR: 'no such file',
+  ENAMETOOLONG: 'no such file',
+  EACCES: 'permission denied',
+  EISDIR: 'it is a directory',
+};
+
+/** Implements `CommandContext.readFile`. */
+export async function readFile(
+  path: string,
+  bytesMax: number,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of open(path, signal)) {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (bytes > bytesMax) break;
+    }
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    const code = String(at(error, 'code'));
+    throw new CliError(reasons[code] ?? code, undefined, error);
+  }
+  if (bytes > bytesMax) throw new CliError(`it is larger than ${String(bytesMax)} bytes`);
+  return Buffer.concat(chunks);
+}
+
+/** Implements `CommandContext.readLine`. */
+export async function readLine(signal: AbortSignal): Promise<string> {
+  for await (const chunk of open('-', signal)) return chunk.toString().split('\n', 1)[0] ?? '';
+  return '';
+}
+
+function open(path: string, signal: AbortSignal): AsyncIterable<Buffer> {
+  const stream =
+    path === '-' ? process.stdin : process.getBuiltinModule('node:fs').createReadStream(path);
+  return process.getBuiltinModule('node:stream').addAbortSignal(signal, stream);
+}

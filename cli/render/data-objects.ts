@@ -1,0 +1,58 @@
+/** Tables and texts for data objects, which are secrets and configs. */
+import { decodeBase64 } from '../../common/pure/base64.ts';
+import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { readUtf8 } from '../../common/pure/utf8.ts';
+import { humanDuration } from './age.ts';
+import type { DataKind } from './data-kinds.ts';
+import { type Json, pairsAt, textAt } from './reading.ts';
+import { renderTable } from './table.ts';
+import { compareNatural, printable, printableLog } from './text.ts';
+
+/** Sorts secrets or configs by name. */
+export function sortDataObjects(objects: readonly Json[]): readonly Json[] {
+  return objects.toSorted((left, right) =>
+    compareNatural(textAt(left, 'Spec', 'Name'), textAt(right, 'Spec', 'Name')),
+  );
+}
+
+/** The table of `secret ls` or `config ls`. Only secrets have the column DRIVER. */
+export function renderDataList(kind: DataKind, objects: readonly Json[], nowMs: number): string {
+  const ifSecret = (cell: string): readonly string[] => (kind.noun === 'secret' ? [cell] : []);
+  const age = (time: string): string =>
+    `${humanDuration(nowMs - (parseRfc3339(time) ?? nowMs))} ago`;
+  const rows = sortDataObjects(objects).map((object) => [
+    textAt(object, 'ID'),
+    textAt(object, 'Spec', 'Name'),
+    ...ifSecret(textAt(object, 'Spec', 'Driver', 'Name')),
+    age(textAt(object, 'CreatedAt')),
+    age(textAt(object, 'UpdatedAt')),
+  ]);
+  return renderTable(['ID', 'NAME', ...ifSecret('DRIVER'), 'CREATED', 'UPDATED'], rows);
+}
+
+/** The text of `secret inspect --pretty` or `config inspect --pretty`. Only a config shows its data. */
+export function renderDataObject(kind: DataKind, object: Json): string {
+  const labels = pairsAt(object, 'Spec', 'Labels').map(([key, value]) =>
+    printable(` - ${key}${value === '' ? '' : `=${value}`}`),
+  );
+  const time = (field: string): string => {
+    const atMs = parseRfc3339(textAt(object, field));
+    return atMs === undefined ? '' : formatRfc3339(atMs);
+  };
+  const lines = [
+    `ID:\t\t${printable(textAt(object, 'ID'))}`,
+    `Name:\t\t${printable(textAt(object, 'Spec', 'Name'))}`,
+    ...(labels.length === 0 ? [] : ['Labels:', ...labels]),
+    `Created at:\t${time('CreatedAt')}`,
+    `Updated at:\t${time('UpdatedAt')}`,
+    ...(kind.noun === 'config' ? ['Data:', dataText(textAt(object, 'Spec', 'Data'))] : []),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function dataText(base64: string): string {
+  const bytes = decodeBase64(base64);
+  const text = bytes === undefined ? undefined : readUtf8(bytes, 0, bytes.length);
+  if (text === undefined) return '(not UTF-8 text; without --pretty the data is printed as base64)';
+  return printableLog(text).replace(/\n$/, '');
+}

@@ -1,0 +1,41 @@
+/** Shows that `--env-file` reads files as editors save them, and that its errors name the line without quoting it. */
+import { expect, test } from 'vitest';
+
+import { parseEnvFile } from '../../../../../cli/commands/spec/env-file.ts';
+
+const clean = '# database\nHOST=db\n\n  GREETING=grüß dich # too\nQUOTED="a=b"\nEMPTY=\nBARE\n';
+const words = ['HOST=db', 'GREETING=grüß dich # too', 'QUOTED="a=b"', 'EMPTY=', 'BARE'];
+const windows = `\uFEFF${clean.replaceAll('\n', '\r\n')}`;
+
+test.each([
+  ['LF', Buffer.from(clean)],
+  ['no final line feed', Buffer.from(clean.trimEnd())],
+  ['CR', Buffer.from(clean.replaceAll('\n', '\r'))],
+  ['a BOM and CRLF', Buffer.from(windows)],
+  ['a BOM in the middle', Buffer.from(clean.replace('EMPTY', '\uFEFFEMPTY'))],
+  ['spaces on empty lines and after a bare name', Buffer.from(`${clean.trimEnd()} \n \t\n`)],
+  ['UTF-16 LE', Buffer.from(windows, 'utf16le')],
+  ['UTF-16 BE', Buffer.from(windows, 'utf16le').swap16()],
+])('a file with %s gives the same variables', (_, bytes) => {
+  expect(parseEnvFile('app.env', bytes)).toEqual({ words, warnings: [] });
+});
+
+test('white space after a value is kept, with a warning', () => {
+  expect(parseEnvFile('app.env', Buffer.from('A=1\nB=2 \n'))).toEqual({
+    words: ['A=1', 'B=2 '],
+    warnings: ['--env-file app.env, line 2: the value ends with white space, which is kept'],
+  });
+});
+
+test.each([
+  ['=hunter2', 'there is no name before "="; write NAME=VALUE'],
+  ['KEY = hunter2', 'the name contains white space; write NAME=VALUE'],
+  ['KEY: hunter2', 'the name contains white space; write NAME=VALUE'],
+  ['export KEY=hunter2', 'remove "export"; write NAME=VALUE'],
+  ['KEY=hunter2\u00E4', 'the text is not UTF-8; save the file as UTF-8'],
+  ['K\0E\0Y\0=\0', 'the text is not UTF-8; save the file as UTF-8'],
+])('the line %j is refused', (line, reason) => {
+  expect(() => parseEnvFile('app.env', Buffer.from(`A=1\r\n\r\n${line}`, 'latin1'))).toThrow(
+    expect.objectContaining({ message: `--env-file app.env, line 3: ${reason}`, exitCode: 2 }),
+  );
+});
