@@ -12,5 +12,9 @@ import { serviceSteps } from './smoke/service-steps.ts';
 
 const cluster = sharedCluster();
 
-describe('four hosts', () => joinSteps(cluster));
-describe('a replicated service', () => serviceSteps(cluster));
+describe('four hosts', () => {
+  joinSteps(cluster);
+});
+describe('a replicated service', () => {
+  serviceSteps(cluster);
+});
