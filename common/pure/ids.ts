@@ -9,6 +9,9 @@ export type NodeId = Id<'node'>;
 export type ServiceId = Id<'service'>;
 export type TaskId = Id<'task'>;
 export type NetworkId = Id<'network'>;
+/** The id of a secret or a config. */
+export type SecretId = Id<'secret'>;
+export type AttachmentId = Id<'attachment'>;
 /** Names one change set; a retry after an unknown outcome carries the same one. */
 export type SetId = Id<'set'>;
 

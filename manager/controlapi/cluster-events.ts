@@ -52,7 +52,9 @@ function describe(
       return 'task';
     case Table.clusters:
     case Table.authorities:
-    case Table.tableUnspecified:
+    case Table.secrets:
+    case Table.configs:
+    case Table.attachments:
       return undefined;
   }
 }

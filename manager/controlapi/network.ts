@@ -7,7 +7,7 @@ import type { NetworkSpec } from '../../proto/gen/specs.ts';
 import { ingressNetwork, publishesIngress } from '../allocator/attachments.ts';
 import { planSubnet, shadowError, subnetClaims } from '../allocator/plan-subnet.ts';
 import { networkWithId, predefinedNetworks } from '../allocator/predefined-networks.ts';
-import { networkBucket, networksBucket, networksOf, servicesBucket } from '../store/buckets.ts';
+import { networkBucket, networksBucket, servicesBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, readBucket, readOf, take } from '../store/ops.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive } from '../store/task-state.ts';
@@ -123,7 +123,7 @@ function userOf(view: StoreView, { id, spec }: NetworkRow): NetworkUser | undefi
   for (const service of view.eachService()) {
     const isUser = spec.ingress
       ? publishesIngress(service.current.spec)
-      : networksOf(service).some(({ target }) => target === id);
+      : service.current.spec.task?.networks.some(({ target }) => target === id) === true;
     if (isUser) return { userKind: 'service', userId: service.id };
   }
   for (const task of view.tasks()) {

@@ -11,6 +11,7 @@ import type { Decider, Draft } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { PendingView } from '../store/pending-view.ts';
 import type { Watcher } from '../store/watch.ts';
+import type { AnyRow } from '../store/tables.ts';
 import {
   eventsSince,
   holderEvents,
@@ -356,7 +357,7 @@ interface Flight {
   readonly request: SetRequest;
   readonly touched: readonly TouchedRow[];
   /** The rows that it touches, as the pending view had them with it. */
-  readonly pending: readonly (object | undefined)[];
+  readonly pending: readonly (AnyRow | undefined)[];
 }
 
 function nameOf({ decider, key }: WorkItem): string {

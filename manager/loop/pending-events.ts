@@ -1,13 +1,14 @@
 import { asId } from '../../common/pure/ids.ts';
-import { unreachable } from '../../common/pure/invariant.ts';
-import type { Claim, CreateObject, Op } from '../../proto/gen/changeset.ts';
+import type { Claim, Op } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
-import { kindOf, type StoreEvent } from '../store/events.ts';
+import { targetOf } from '../store/change-row.ts';
+import { storeEvent, type StoreEvent } from '../store/events.ts';
+import type { AnyRow, StoredTable } from '../store/tables.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** One row that an operation is about. */
 export interface TouchedRow {
-  readonly table: Table;
+  readonly table: StoredTable;
   readonly key: string;
   readonly facet: Facet;
 }
@@ -17,66 +18,27 @@ export function touchedRows(ops: readonly Op[]): readonly TouchedRow[] {
   return ops.map(touchedBy).filter((row) => row !== undefined);
 }
 
-function touchedBy({ op }: Op): TouchedRow | undefined {
-  if (op === undefined || op.kind === 'put') return op?.value;
-  if (op.kind === 'delete') return { ...op.value, facet: Facet.row };
-  const { object } = op.value;
-  if (object === undefined) return undefined;
-  return { table: tableOf(object), key: object.value.id, facet: Facet.row };
-}
-
-function tableOf(object: CreateObject): Table {
-  switch (object.kind) {
-    case 'cluster':
-      return Table.clusters;
-    case 'node':
-      return Table.nodes;
-    case 'service':
-      return Table.services;
-    case 'task':
-      return Table.tasks;
-    case 'network':
-      return Table.networks;
-    case 'authority':
-      return Table.authorities;
-    default:
-      return unreachable(object);
-  }
+function touchedBy(op: Op): TouchedRow | undefined {
+  const target = targetOf(op);
+  return target && { ...target, facet: op.op?.kind === 'put' ? op.op.value.facet : Facet.row };
 }
 
 /** The rows as the view has them now, undefined for those that are not there. */
-export function rowsIn(view: StoreView, touched: readonly TouchedRow[]): (object | undefined)[] {
-  return touched.map((row) => rowIn(view, row));
+export function rowsIn(view: StoreView, touched: readonly TouchedRow[]): (AnyRow | undefined)[] {
+  return touched.map(({ table, key }) => view.row(table, key));
 }
 
-function rowIn(view: StoreView, { table, key }: TouchedRow): object | undefined {
-  if (table === Table.tasks) return view.task(asId<'task'>(key));
-  if (table === Table.services) return view.service(asId<'service'>(key));
-  if (table === Table.networks) return view.network(asId<'network'>(key));
-  return table === Table.nodes ? view.node(asId<'node'>(key)) : undefined;
-}
-
-/** What changed in the view for `touched` rows that were `before`. Rows that are as they were give no event. */
+/** What changed in the view for `touched` rows that were `rows`. Rows that are as they were give no event. */
 export function eventsSince(
   view: StoreView,
   touched: readonly TouchedRow[],
-  before: readonly (object | undefined)[],
+  rows: readonly (AnyRow | undefined)[],
 ): readonly StoreEvent[] {
+  const { revision } = view;
   return touched.flatMap(({ table, key, facet }, index) => {
-    const old = before[index];
-    const after = rowIn(view, { table, key, facet });
-    if (after === old) return [];
-    return [
-      {
-        revision: view.revision,
-        table,
-        key,
-        kind: kindOf(old, after),
-        facets: [facet],
-        before: old,
-        after,
-      },
-    ];
+    const [before, after] = [rows[index], view.row(table, key)];
+    if (after === before) return [];
+    return [storeEvent({ revision, table, key, facets: [facet], before, after })];
   });
 }
 

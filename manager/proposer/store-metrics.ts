@@ -1,5 +1,7 @@
 import type { HistogramSpec, Metrics, MetricSpec } from '../../common/ports/metrics.ts';
+import { tableName } from '../../proto/gen/objects.ts';
 import type { Store } from '../store/store.ts';
+import { tables } from '../store/tables.ts';
 
 const rows: MetricSpec = {
   name: 'shoal_store_rows',
@@ -37,12 +39,9 @@ export function storeMetrics(metrics: Metrics, store: Store): StoreMetrics {
   const observe = metrics.histogram(applySeconds);
   const add = metrics.counter(appliedEntries);
   const addSnapshots = metrics.counter(snapshots);
-  const ends = [
-    metrics.gauge(rows, () => store.view.nodes().length, 'nodes'),
-    metrics.gauge(rows, () => store.state.serviceCount, 'services'),
-    metrics.gauge(rows, () => store.view.networks().length, 'networks'),
-    metrics.gauge(rows, () => store.state.taskCount, 'tasks'),
-  ];
+  const ends = tables
+    .filter(({ isSingle }) => isSingle !== true)
+    .map(({ table }) => metrics.gauge(rows, () => store.state.count(table), tableName(table)));
   return {
     applied: (entries, tookMs) => {
       observe(tookMs / 1000);

@@ -1,71 +1,56 @@
-import { Table as TableName } from '../../proto/gen/objects.ts';
-import type { NetworkAttachmentConfig } from '../../proto/gen/specs.ts';
-import { asId } from '../../common/pure/ids.ts';
-import type { NetworkId, NodeId, ServiceId } from '../../common/pure/ids.ts';
-import type { ServiceRow } from './rows.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
 
-/** Bucket of all nodes. */
-export const nodesBucket = 'nodes';
+/*
+ * A bucket is a set of rows with a version, so that a decision can rely on "no other row came or went". Its version is the revision of the
+ * last set that added or removed a row, or 0. Whoever deletes an object reads its bucket.
+ *
+ * Each table has a bucket of its rows under the table's name (`nodes`, `secrets`), except clusters, authorities and tasks. Each of those
+ * rows has a bucket `<kind>/<id>` of the rows that refer to it. Its version is forgotten when the object is gone.
+ */
+
 /** Bucket of all services. */
 export const servicesBucket = 'services';
 /** Bucket of all networks. */
 export const networksBucket = 'networks';
 
 /** Bucket of the tasks of a service. */
-export function serviceBucket(id: ServiceId): string {
+export function serviceBucket(id: string): string {
   return `service/${id}`;
 }
 
-/** Bucket of the tasks on a node. */
-export function nodeBucket(id: NodeId): string {
+/** Bucket of the tasks and attachments on a node. */
+export function nodeBucket(id: string): string {
   return `node/${id}`;
 }
 
-/** Bucket of the services on a network. */
-export function networkBucket(id: NetworkId): string {
+/** Bucket of the services and attachments on a network. A new task whose spec names the network changes it too. */
+export function networkBucket(id: string): string {
   return `network/${id}`;
 }
 
-/**
- * The name of an index bucket, taken apart: a set of rows with a version, so that a decision can rely on "no other row came or went".
- *
- * A bucket's version is the revision of the set that last put a row into it or took one out; a change within a row does not count.
- * 0 means never. The list, closed at level 1:
- *
- * - `nodes`, `services`, `networks`: the rows of the table.
- * - `service/<service id>`: tasks of the service.
- * - `node/<node id>`: tasks placed on the node.
- * - `network/<network id>`: services whose current spec attaches to the network.
- *
- * The version of a bucket of one object is forgotten once the object is gone and the bucket empty: ids do not come back.
- */
-export type BucketName =
-  | { readonly kind: 'all'; readonly table: TableName }
-  | { readonly kind: 'service'; readonly id: ServiceId }
-  | { readonly kind: 'node'; readonly id: NodeId }
-  | { readonly kind: 'network'; readonly id: NetworkId };
-
-/** Takes `name` apart; undefined when this version knows no such bucket. */
-export function parseBucket(name: string): BucketName | undefined {
-  if (name === nodesBucket) return { kind: 'all', table: TableName.nodes };
-  if (name === servicesBucket) return { kind: 'all', table: TableName.services };
-  if (name === networksBucket) return { kind: 'all', table: TableName.networks };
-  const slash = name.indexOf('/');
-  const id = name.slice(slash + 1);
-  if (slash < 0 || id === '') return undefined;
-  switch (name.slice(0, slash)) {
-    case 'service':
-      return { kind: 'service', id: asId<'service'>(id) };
-    case 'node':
-      return { kind: 'node', id: asId<'node'>(id) };
-    case 'network':
-      return { kind: 'network', id: asId<'network'>(id) };
-    default:
-      return undefined;
-  }
+/** Bucket of the services that use a secret. A new task whose spec names the secret changes it too. */
+export function secretBucket(id: string): string {
+  return `secret/${id}`;
 }
 
-/** The networks that the service's current spec attaches to. */
-export function networksOf(service: ServiceRow | undefined): readonly NetworkAttachmentConfig[] {
-  return service?.current.spec.task?.networks ?? [];
+/** As `secretBucket`, of a config. */
+export function configBucket(id: string): string {
+  return `config/${id}`;
 }
+
+/** The buckets of the networks, secrets and configs that `spec` names. */
+export function referencesOf({ task }: ServiceSpec): readonly string[] {
+  return [
+    ...(task?.networks ?? []).map(({ target }) => networkBucket(target)),
+    ...(task?.container?.secrets ?? []).map(({ id }) => secretBucket(id)),
+    ...(task?.container?.configs ?? []).map(({ id }) => configBucket(id)),
+  ];
+}
+
+/** Index key of the networks, secrets or configs with a name, in any case. It is not a bucket. */
+export function nameKey(name: string): string {
+  return `name/${name.toLowerCase()}`;
+}
+
+/** Index key of the services that publish ports. It is not a bucket. */
+export const portsKey = 'ports';

@@ -1,31 +1,56 @@
-import { Table } from '../../proto/gen/objects.ts';
-import type { NetworkAttachmentConfig } from '../../proto/gen/specs.ts';
-import {
-  networkBucket,
-  networksBucket,
-  networksOf,
-  nodeBucket,
-  nodesBucket,
-  serviceBucket,
-  servicesBucket,
-} from './buckets.ts';
+import { Table, tableName } from '../../proto/gen/objects.ts';
+import { nodeBucket, referencesOf, serviceBucket } from './buckets.ts';
 import type { RowChange } from './changes.ts';
-import type { ServiceRow, TaskRow } from './rows.ts';
-import { asId } from '../../common/pure/ids.ts';
+import type { TaskRow } from './rows.ts';
+import { describeTable, tables, type DescribedTable } from './tables.ts';
 
-/** Names of the buckets into which `changes` put a row or from which they take one, each once. */
-export function changedBuckets(changes: readonly RowChange[]): ReadonlySet<string> {
+/** A bucket's name, taken apart. */
+export interface BucketName {
+  readonly table: DescribedTable;
+  /** The row that the bucket's members refer to; undefined for the bucket of the table's own rows. */
+  readonly id: string | undefined;
+}
+
+const withBuckets = tables.filter(
+  ({ table, isSingle }) => isSingle !== true && table !== Table.tasks,
+);
+
+/** Takes `name` apart; undefined when this version knows no such bucket. */
+export function parseBucket(name: string): BucketName | undefined {
+  const slash = name.indexOf('/');
+  if (slash < 0) {
+    const table = withBuckets.find((each) => tableName(each.table) === name);
+    return table && { table, id: undefined };
+  }
+  const [prefix, id] = [name.slice(0, slash), name.slice(slash + 1)];
+  const table = withBuckets.find(({ kind }) => kind === prefix);
+  return table === undefined || id === '' ? undefined : { table, id };
+}
+
+/** Names of the buckets that `changes` give a new version in a cluster at `level`. */
+export function changedBuckets(changes: readonly RowChange[], level: number): ReadonlySet<string> {
   const names = new Set<string>();
   for (const change of changes) {
-    const comesOrGoes = change.before === undefined || change.after === undefined;
-    if (change.table === Table.tasks) addTaskBuckets(names, change.before, change.after);
-    else if (change.table === Table.services) {
-      if (comesOrGoes) names.add(servicesBucket);
-      addNetworkBuckets(names, change.before, change.after);
-    } else if (change.table === Table.nodes && comesOrGoes) names.add(nodesBucket);
-    else if (change.table === Table.networks && comesOrGoes) names.add(networksBucket);
+    if (change.table !== Table.tasks) {
+      addRowBuckets(names, change);
+      continue;
+    }
+    const { before, after } = change;
+    addTaskBuckets(names, before, after);
+    // A task that goes changes nothing here: the removal of a network must not conflict with the removal of its last tasks.
+    if (level < 2 || before !== undefined || after === undefined) continue;
+    for (const name of referencesOf(after.revision.spec)) names.add(name);
   }
   return names;
+}
+
+function addRowBuckets(names: Set<string>, { table, kind, before, after }: RowChange): void {
+  const described = describeTable(table);
+  if (described === undefined || described.isSingle === true) return;
+  if (kind !== 'update') names.add(tableName(table));
+  const left = new Set(before && described.references?.(before));
+  const joined = new Set(after && described.references?.(after));
+  for (const name of left.symmetricDifference(joined)) names.add(name);
 }
 
 function addTaskBuckets(
@@ -41,21 +66,4 @@ function addTaskBuckets(
   for (const task of [before, after]) {
     if (task !== undefined && task.nodeId !== '') names.add(nodeBucket(task.nodeId));
   }
-}
-
-function addNetworkBuckets(
-  names: Set<string>,
-  before: ServiceRow | undefined,
-  after: ServiceRow | undefined,
-): void {
-  if (before?.current === after?.current) return;
-  const left = networksOf(before);
-  const joined = networksOf(after);
-  if (left.length + joined.length === 0) return;
-  const changed = targetsOf(left).symmetricDifference(targetsOf(joined));
-  for (const id of changed) names.add(networkBucket(asId<'network'>(id)));
-}
-
-function targetsOf(networks: readonly NetworkAttachmentConfig[]): ReadonlySet<string> {
-  return new Set(networks.map((network) => network.target));
 }

@@ -1,26 +1,7 @@
-import type { Table } from '../../proto/gen/objects.ts';
 import type { StoreEvent } from './events.ts';
-import type { AuthorityRow, ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from './rows.ts';
-
-/** A row of any table. */
-export type AnyRow = ClusterRow | AuthorityRow | NodeRow | ServiceRow | NetworkRow | TaskRow;
-
-interface Change<TableKey extends Table, Row extends object> extends StoreEvent {
-  readonly table: TableKey;
-  /** The row before the set; undefined when the set creates it. */
-  readonly before: Row | undefined;
-  /** The row after the set; undefined when the set deletes it. */
-  readonly after: Row | undefined;
-}
 
 /** What one set does to one row, all of its operations together; watchers get the same object. */
-export type RowChange =
-  | Change<typeof Table.clusters, ClusterRow>
-  | Change<typeof Table.authorities, AuthorityRow>
-  | Change<typeof Table.nodes, NodeRow>
-  | Change<typeof Table.services, ServiceRow>
-  | Change<typeof Table.networks, NetworkRow>
-  | Change<typeof Table.tasks, TaskRow>;
+export type RowChange = StoreEvent;
 
 /** What one set does to one key. */
 export interface ClaimChange {
@@ -35,12 +16,4 @@ export interface ClaimChange {
 export interface Effect {
   readonly rows: readonly RowChange[];
   readonly claims: readonly ClaimChange[];
-}
-
-/** What apply stamps on what a set writes. */
-export interface Stamp {
-  /** Revision of the set: the version of the facets that it writes. */
-  readonly revision: number;
-  /** Cluster time of the set. */
-  readonly clusterMs: number;
 }

@@ -2,15 +2,17 @@ import type { ServiceId } from '../../common/pure/ids.ts';
 import type { ChangeSet, Claim, Create, Op, Put, Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { parseBucket } from './buckets.ts';
-import type { AnyRow, ClaimChange, Effect, RowChange, Stamp } from './changes.ts';
 import { changeRow, targetOf } from './change-row.ts';
-import type { RowLookup } from './change-row.ts';
-import { kindOf } from './events.ts';
+import type { OpLookup } from './change-row.ts';
+import { parseBucket } from './changed-buckets.ts';
+import type { ClaimChange, Effect, RowChange } from './changes.ts';
+import { storeEvent } from './events.ts';
 import { newestLevel } from './levels.ts';
 import type { Refusal } from './refusal.ts';
-import { facetVersion, rowOf } from './row-access.ts';
-import type { SpecRevisionRow } from './rows.ts';
+import type { ServiceRow, SpecRevisionRow } from './rows.ts';
+import type { Stamp } from './table-description.ts';
+import { describeTable, facetVersion } from './tables.ts';
+import type { AnyRow, StoredTable } from './tables.ts';
 import type { StoreView } from './view.ts';
 
 /** The part of a change set that decides what it does. */
@@ -61,7 +63,8 @@ function findTooNewOp({ op, unknown }: Op): string | undefined {
 }
 
 function isKnown(table: number, facet: number): boolean {
-  return table <= Table.authorities && facet <= Facet.row;
+  const isTable = table <= Table.tableUnspecified || describeTable(table) !== undefined;
+  return isTable && facet <= Facet.row;
 }
 
 /** Raising the cluster's level beyond what this version applies is for newer versions only. */
@@ -73,7 +76,7 @@ function tooHigh(item: Create['object'] | Put['value']): string | undefined {
 }
 
 /** Evaluates one set: what its operations did so far is staged, and later ones see it. */
-class SetEvaluator implements RowLookup {
+class SetEvaluator implements OpLookup {
   readonly #view: StoreView;
   readonly #at: Stamp;
   readonly #rows = new Map<string, RowChange>();
@@ -120,7 +123,7 @@ class SetEvaluator implements RowLookup {
 
   #versionOf(read: Read): number | undefined {
     if (read.facet === Facet.facetUnspecified) return this.#view.bucketVersion(read.key);
-    const row = rowOf(this.#view, read.table, read.key);
+    const row = this.#view.row(read.table, read.key);
     return row === undefined ? 0 : facetVersion(row, read.table, read.facet);
   }
 
@@ -156,7 +159,7 @@ class SetEvaluator implements RowLookup {
     if (target === undefined) return this.#invalid('an operation is empty');
     const { table, key } = target;
     const staged = this.#staged(table, key);
-    const original = staged === undefined ? rowOf(this.#view, table, key) : staged.before;
+    const original = staged === undefined ? this.#view.row(table, key) : staged.before;
     const step = changeRow(this, op, staged === undefined ? original : staged.after, this.#at);
     if (step.kind === 'refused') return this.#refuse(step.refusal);
     if (op.op?.kind === 'create' && original !== undefined) {
@@ -168,16 +171,11 @@ class SetEvaluator implements RowLookup {
     }
     const facets =
       staged === undefined ? step.facets : [...new Set([...staged.facets, ...step.facets])];
-    // The table decides the type of its rows: they were read from it or made for it.
-    this.#rows.set(`${table}/${key}`, {
-      revision: this.#at.revision,
-      table,
-      key,
-      kind: kindOf(original, step.row),
-      facets,
-      before: original,
-      after: step.row,
-    } as RowChange);
+    const { revision } = this.#at;
+    this.#rows.set(
+      `${table}/${key}`,
+      storeEvent({ revision, table, key, facets, before: original, after: step.row }),
+    );
   }
 
   /** What the operations so far do to a row; undefined when they leave it alone. */
@@ -188,12 +186,16 @@ class SetEvaluator implements RowLookup {
   /** The row as the operations so far leave it. */
   row(table: Table, key: string): AnyRow | undefined {
     const staged = this.#staged(table, key);
-    return staged === undefined ? rowOf(this.#view, table, key) : staged.after;
+    return staged === undefined ? this.#view.row(table, key) : staged.after;
   }
 
-  /** What the set finds of the cluster: one may be there already. */
-  only(table: Table): AnyRow | undefined {
-    return table === Table.clusters ? this.#view.cluster() : this.#view.authority();
+  service(id: ServiceId): ServiceRow | undefined {
+    const staged = this.#staged(Table.services, id);
+    return staged?.table === Table.services ? staged.after : this.#view.service(id);
+  }
+
+  only(table: StoredTable): AnyRow | undefined {
+    return this.#view.rows(table)[0];
   }
 
   specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined {

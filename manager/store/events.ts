@@ -1,22 +1,30 @@
-import type { Facet, Table } from '../../proto/gen/objects.ts';
+import type { Facet } from '../../proto/gen/objects.ts';
+import type { AnyRow, RowOf, StoredTable } from './tables.ts';
 
-/**
- * One change of one row, in revision order. Several events may share a revision: the set that made them.
- *
- * `before` and `after` are the rows (undefined at creation and deletion); `facets` are those that changed.
- */
-export interface StoreEvent {
+/** One change of one row of `TableKey`. */
+export interface TableEvent<TableKey extends StoredTable> {
   readonly revision: number;
-  readonly table: Table;
+  readonly table: TableKey;
   readonly key: string;
   readonly kind: 'create' | 'update' | 'delete';
+  /** The facets that changed. */
   readonly facets: readonly Facet[];
-  readonly before: object | undefined;
-  readonly after: object | undefined;
+  /** Undefined when the row is created. */
+  readonly before: RowOf[TableKey] | undefined;
+  /** Undefined when the row is deleted. */
+  readonly after: RowOf[TableKey] | undefined;
 }
 
-/** What a change from `before` to `after` is. */
-export function kindOf(before: object | undefined, after: object | undefined): StoreEvent['kind'] {
+/** One change of one row; `table` determines the type of the rows. The events of one set share its revision. */
+export type StoreEvent = { [TableKey in StoredTable]: TableEvent<TableKey> }[StoredTable];
+
+/** The event of a change. Both rows must be of `table`. */
+export function storeEvent(change: Omit<TableEvent<StoredTable>, 'kind'>): StoreEvent {
+  const { revision, table, key, facets, before, after } = change;
+  return { revision, table, key, kind: kindOf(before, after), facets, before, after } as StoreEvent;
+}
+
+function kindOf(before: AnyRow | undefined, after: AnyRow | undefined): StoreEvent['kind'] {
   if (before === undefined) return 'create';
   return after === undefined ? 'delete' : 'update';
 }

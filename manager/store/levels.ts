@@ -14,6 +14,11 @@ const levels: readonly Level[] = [
     story:
       'Clusters, authorities, nodes, services, networks and tasks; reads, claims, terms and buckets.',
   },
+  {
+    level: 2,
+    story:
+      'Secrets, configs, attachments, tunnel addresses and networks other than ingress; a new task changes the buckets of what it uses.',
+  },
 ];
 
 /** The oldest level that this version can apply. */

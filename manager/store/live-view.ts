@@ -1,20 +1,16 @@
-import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
-import type {
-  AuthorityRow,
-  ClusterRow,
-  NetworkRow,
-  NodeRow,
-  ServiceRow,
-  SpecRevisionRow,
-  TaskRow,
-} from './rows.ts';
+import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
+import type { Table } from '../../proto/gen/objects.ts';
+import type { SpecRevisionRow, TaskRow } from './rows.ts';
+import { TableView, type RowIn } from './table-view.ts';
+import type { RowOf, StoredTable } from './tables.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 
 /** A view that stays the same object while what it shows may be replaced as a whole, as a snapshot does. */
-export class LiveView implements StoreView {
+export class LiveView extends TableView implements StoreView {
   readonly #current: () => StoreView;
 
   constructor(current: () => StoreView) {
+    super();
     this.#current = current;
   }
 
@@ -30,52 +26,20 @@ export class LiveView implements StoreView {
     return this.#current().level;
   }
 
-  cluster(): ClusterRow | undefined {
-    return this.#current().cluster();
+  row<TableKey extends Table>(table: TableKey, key: string): RowIn<TableKey> | undefined {
+    return this.#current().row(table, key);
   }
 
-  clusterId(): ClusterId | undefined {
-    return this.#current().clusterId();
+  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+    return this.#current().rows(table);
   }
 
-  authority(): AuthorityRow | undefined {
-    return this.#current().authority();
+  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
+    return this.#current().eachRow(table);
   }
 
-  node(id: NodeId): NodeRow | undefined {
-    return this.#current().node(id);
-  }
-
-  nodes(): readonly NodeRow[] {
-    return this.#current().nodes();
-  }
-
-  service(id: ServiceId): ServiceRow | undefined {
-    return this.#current().service(id);
-  }
-
-  services(): readonly ServiceRow[] {
-    return this.#current().services();
-  }
-
-  eachService(): Iterable<ServiceRow> {
-    return this.#current().eachService();
-  }
-
-  servicesWithPorts(): readonly ServiceRow[] {
-    return this.#current().servicesWithPorts();
-  }
-
-  network(id: NetworkId): NetworkRow | undefined {
-    return this.#current().network(id);
-  }
-
-  networks(): readonly NetworkRow[] {
-    return this.#current().networks();
-  }
-
-  task(id: TaskId): TaskRow | undefined {
-    return this.#current().task(id);
+  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+    return this.#current().rowsBy(table, key);
   }
 
   tasks(): Iterable<TaskRow> {

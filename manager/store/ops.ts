@@ -12,6 +12,7 @@ import {
   type Read,
 } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
+import { tables } from './tables.ts';
 
 /** Names one facet of one row, as reads and puts do. */
 export interface FacetKey {
@@ -74,21 +75,8 @@ export function withUnknown<Value extends { readonly unknown?: Uint8Array }>(
 }
 
 /** The facet that a value is for. */
-export const homeOf: Readonly<Record<PutValue['kind'], Omit<FacetKey, 'key'>>> = {
-  clusterSpec: { table: Table.clusters, facet: Facet.spec },
-  clusterLifecycle: { table: Table.clusters, facet: Facet.lifecycle },
-  nodeSpec: { table: Table.nodes, facet: Facet.spec },
-  nodeStatus: { table: Table.nodes, facet: Facet.status },
-  nodeLifecycle: { table: Table.nodes, facet: Facet.lifecycle },
-  serviceSpec: { table: Table.services, facet: Facet.spec },
-  serviceEndpoint: { table: Table.services, facet: Facet.network },
-  serviceLifecycle: { table: Table.services, facet: Facet.lifecycle },
-  servicePlacement: { table: Table.services, facet: Facet.placement },
-  taskDesired: { table: Table.tasks, facet: Facet.desired },
-  taskPlacement: { table: Table.tasks, facet: Facet.placement },
-  taskNetwork: { table: Table.tasks, facet: Facet.network },
-  taskStatus: { table: Table.tasks, facet: Facet.status },
-  networkSpec: { table: Table.networks, facet: Facet.spec },
-  networkAllocation: { table: Table.networks, facet: Facet.network },
-  authorityKeys: { table: Table.authorities, facet: Facet.lifecycle },
-};
+export const homeOf = Object.fromEntries(
+  tables.flatMap(({ table, facets }) =>
+    facets.flatMap(({ kind, facet }) => (kind === undefined ? [] : [[kind, { table, facet }]])),
+  ),
+) as Readonly<Record<PutValue['kind'], Omit<FacetKey, 'key'>>>;

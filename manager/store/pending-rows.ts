@@ -1,11 +1,11 @@
 import type { Op } from '../../proto/gen/changeset.ts';
 import type { Table } from '../../proto/gen/objects.ts';
 import { changeRow, targetOf } from './change-row.ts';
-import type { RowLookup } from './change-row.ts';
-import type { AnyRow, RowChange, Stamp } from './changes.ts';
-import { rowOf } from './row-access.ts';
+import type { OpLookup } from './change-row.ts';
 import type { TaskRow } from './rows.ts';
 import type { FacetKey } from './ops.ts';
+import type { Stamp } from './table-description.ts';
+import type { AnyRow, StoredTable } from './tables.ts';
 import type { StoreView } from './view.ts';
 
 /** One operation of a set in flight. */
@@ -17,7 +17,7 @@ interface PendingOp {
 
 /** A row that sets in flight change. */
 export interface PendingRow {
-  readonly table: RowChange['table'];
+  readonly table: StoredTable;
   readonly key: string;
   readonly ops: PendingOp[];
   /** The row as it will be; undefined when it will not be there. */
@@ -29,13 +29,13 @@ export interface PendingRow {
 /** Rows that sets in flight change: each is the store's row with the operations of those sets done to it, in order. */
 export class PendingRows {
   readonly #base: StoreView;
-  readonly #lookup: RowLookup;
+  readonly #lookup: OpLookup;
   readonly #rows = new Map<string, PendingRow>();
   readonly #byTable = new Map<Table, Set<PendingRow>>();
   /** Pending tasks by service, by slot and by node. */
   readonly #byScope = new Map<string, Set<PendingRow>>();
 
-  constructor(base: StoreView, lookup: RowLookup) {
+  constructor(base: StoreView, lookup: OpLookup) {
     this.#base = base;
     this.#lookup = lookup;
   }
@@ -121,7 +121,7 @@ export class PendingRows {
     const name = nameOf(table, key);
     const found = this.#rows.get(name);
     if (found !== undefined) return found;
-    const row = rowOf(this.#base, table, key);
+    const row = this.#base.row(table, key);
     const made: PendingRow = { table, key, ops: [], row, scopes: new Set() };
     this.#rows.set(name, made);
     addTo(this.#byTable, table, made);
@@ -131,7 +131,7 @@ export class PendingRows {
 
   /** Does all operations again, on the store's row as it is now. One that cannot be done any more is passed over. */
   #refresh(pending: PendingRow): void {
-    pending.row = rowOf(this.#base, pending.table, pending.key);
+    pending.row = this.#base.row(pending.table, pending.key);
     this.#addScopes(pending);
     for (const { op, at } of pending.ops) this.#step(pending, op, at);
     this.#addScopes(pending);

@@ -1,10 +1,8 @@
-import { asId } from '../../common/pure/ids.ts';
-import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
+import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
-import type { RowLookup } from './change-row.ts';
+import type { OpLookup } from './change-row.ts';
 import { changedBuckets } from './changed-buckets.ts';
-import type { AnyRow } from './changes.ts';
 import { compareClaims } from './claim-table.ts';
 import { evaluateSet } from './evaluate.ts';
 import type { SetContent } from './evaluate.ts';
@@ -14,17 +12,10 @@ import { firstNotBefore } from './ordered-rows.ts';
 import { PendingClaims } from './pending-claims.ts';
 import { PendingRows } from './pending-rows.ts';
 import type { Refusal } from './refusal.ts';
-import { rowOf, withPorts } from './row-access.ts';
-import type {
-  AuthorityRow,
-  ClusterRow,
-  NetworkRow,
-  NodeRow,
-  ServiceRow,
-  SpecRevisionRow,
-  TaskRow,
-} from './rows.ts';
+import type { SpecRevisionRow, TaskRow } from './rows.ts';
 import type { Store } from './store.ts';
+import { TableView, type RowIn } from './table-view.ts';
+import { indexKeys, type AnyRow, type RowOf, type StoredTable } from './tables.ts';
 import { isRetired } from './task-state.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 import type { Watcher } from './watch.ts';
@@ -41,7 +32,7 @@ export interface PendingSet extends SetContent {
  * becomes of its rows. Versions of pending facets are a guess (the revision that follows if nobody else writes). A wrong guess may be what
  * another write gets, so nothing relies on one: `awaitedBy` names the set whose outcome comes first.
  */
-export class PendingView implements StoreView, RowLookup {
+export class PendingView extends TableView implements StoreView, OpLookup {
   readonly #store: Store;
   readonly #base: StoreView;
   readonly #sets = new Map<string, PendingSet>();
@@ -54,6 +45,7 @@ export class PendingView implements StoreView, RowLookup {
 
   /** @throws ShoalError `limitExceeded` when the store has too many watchers. */
   constructor(store: Store) {
+    super();
     this.#store = store;
     this.#base = store.view;
     this.#rows = new PendingRows(store.view, this);
@@ -78,7 +70,7 @@ export class PendingView implements StoreView, RowLookup {
     this.#sets.set(set.id, set);
     this.#rows.add(set.id, set.ops, at);
     this.#claims.add(set.id, set.claims);
-    for (const name of changedBuckets(evaluation.effect.rows)) {
+    for (const name of changedBuckets(evaluation.effect.rows, this.level)) {
       this.#buckets.set(name, { setId: set.id, version });
     }
     return undefined;
@@ -124,61 +116,29 @@ export class PendingView implements StoreView, RowLookup {
     return this.#base.level;
   }
 
-  cluster(): ClusterRow | undefined {
+  row<TableKey extends Table>(table: TableKey, key: string): RowIn<TableKey> | undefined {
     this.#follow();
-    return this.#rows.present<ClusterRow>(Table.clusters)[0] ?? this.#base.cluster();
+    const pending = this.#rows.get(table, key);
+    return pending === undefined
+      ? this.#base.row(table, key)
+      : (pending.row as RowIn<TableKey> | undefined);
   }
 
-  clusterId(): ClusterId | undefined {
-    return this.cluster()?.id;
+  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+    return this.#merged(table, this.#base.rows(table), () => true);
   }
 
-  authority(): AuthorityRow | undefined {
+  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
     this.#follow();
-    return this.#rows.present<AuthorityRow>(Table.authorities)[0] ?? this.#base.authority();
+    const pending = this.#rows.present<RowOf[TableKey]>(table).toSorted(compareIds);
+    const keys = new Set(this.#rows.keysIn(table));
+    return merge(this.#base.eachRow(table), pending, (row) => keys.has(row.id));
   }
 
-  node(id: NodeId): NodeRow | undefined {
-    return this.#ofTable<NodeRow>(Table.nodes, id);
-  }
-
-  nodes(): readonly NodeRow[] {
-    return this.#merged(Table.nodes, this.#base.nodes());
-  }
-
-  service(id: ServiceId): ServiceRow | undefined {
-    return this.#ofTable<ServiceRow>(Table.services, id);
-  }
-
-  services(): readonly ServiceRow[] {
-    return this.#merged(Table.services, this.#base.services());
-  }
-
-  eachService(): Iterable<ServiceRow> {
-    this.#follow();
-    const pending = this.#rows.present<ServiceRow>(Table.services).toSorted(compareIds);
-    const keys = new Set(this.#rows.keysIn(Table.services));
-    return merge(this.#base.eachService(), pending, (row) => keys.has(row.id));
-  }
-
-  servicesWithPorts(): readonly ServiceRow[] {
-    this.#follow();
-    const keys = this.#rows.keysIn(Table.services).sort(compareText);
-    const rowOfKey = (key: string): ServiceRow | undefined =>
-      withPorts(this.service(asId<'service'>(key)));
-    return replaced(this.#base.servicesWithPorts(), keys, rowOfKey);
-  }
-
-  network(id: NetworkId): NetworkRow | undefined {
-    return this.#ofTable<NetworkRow>(Table.networks, id);
-  }
-
-  networks(): readonly NetworkRow[] {
-    return this.#merged(Table.networks, this.#base.networks());
-  }
-
-  task(id: TaskId): TaskRow | undefined {
-    return this.#ofTable<TaskRow>(Table.tasks, id);
+  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+    return this.#merged(table, this.#base.rowsBy(table, key), (row) =>
+      indexKeys(table, row).includes(key),
+    );
   }
 
   *tasks(): Iterable<TaskRow> {
@@ -255,15 +215,9 @@ export class PendingView implements StoreView, RowLookup {
     return this.#buckets.get(bucket)?.version ?? this.#base.bucketVersion(bucket);
   }
 
-  /** For the evaluation of sets and operations: the row as it will be. */
-  row(table: Table, key: string): AnyRow | undefined {
-    const pending = this.#rows.get(table, key);
-    return pending === undefined ? rowOf(this.#base, table, key) : pending.row;
-  }
-
   /** For the evaluation of operations: the only row of a table that holds at most one, as the store has it. */
-  only(table: Table): AnyRow | undefined {
-    return table === Table.clusters ? this.#base.cluster() : this.#base.authority();
+  only(table: StoredTable): AnyRow | undefined {
+    return this.#base.rows(table)[0];
   }
 
   /** Follows what the store has applied since the last look: drops sets that took effect, and mends rows that others changed. */
@@ -289,20 +243,17 @@ export class PendingView implements StoreView, RowLookup {
     }
   }
 
-  #ofTable<Row extends AnyRow>(table: Table, id: string): Row | undefined {
-    this.#follow();
-    // The table decides the type of its rows.
-    return this.row(table, id) as Row | undefined;
-  }
-
-  #merged<Row extends NodeRow | ServiceRow | NetworkRow>(
-    table: Table,
+  /** `base`, with the pending rows of `table` that `isMember` in place of their stored versions. */
+  #merged<Row extends AnyRow>(
+    table: StoredTable,
     base: readonly Row[],
+    isMember: (row: AnyRow) => boolean,
   ): readonly Row[] {
     this.#follow();
-    const keys = this.#rows.keysIn(table).sort(compareText);
-    // The table decides the type of its rows.
-    return replaced(base, keys, (key) => this.row(table, key) as Row | undefined);
+    return replaced(base, this.#rows.keysIn(table).sort(compareText), (key) => {
+      const row = this.#rows.get(table, key)?.row;
+      return row !== undefined && isMember(row) ? (row as Row) : undefined;
+    });
   }
 
   #mergedTasks(base: Iterable<TaskRow>, pending: TaskRow[]): Iterable<TaskRow> {

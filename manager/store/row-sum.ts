@@ -1,7 +1,8 @@
 import { Table } from '../../proto/gen/objects.ts';
-import type { AnyRow, RowChange } from './changes.ts';
+import type { RowChange } from './changes.ts';
 import { contentSum, mix, numberSum, textSum } from './content-sum.ts';
 import type { SpecRevisionRow } from './rows.ts';
+import type { AnyRow } from './tables.ts';
 import { taskSumChange } from './task-sum.ts';
 
 /**

@@ -4,6 +4,7 @@ import type {
   NetworkAllocation,
   NodeLifecycle,
   NodeStatus,
+  NodeTunnel,
   ServiceEndpoint,
   ServiceLifecycle,
   ServicePlacement,
@@ -54,6 +55,9 @@ export interface NodeRow {
   readonly spec: NodeSpec;
   readonly status: NodeStatus;
   readonly lifecycle: NodeLifecycle;
+  /** The network facet. */
+  readonly tunnel: NodeTunnel | undefined;
+  readonly networkVersion: number;
   readonly specVersion: number;
   readonly statusVersion: number;
   readonly lifecycleVersion: number;

@@ -10,17 +10,14 @@ import type {
   SnapshotRecord,
   SpecRevision,
 } from '../../proto/gen/changeset.ts';
-import { Table } from '../../proto/gen/objects.ts';
-import { internTask } from './change-row.ts';
-import type { RowChange } from './changes.ts';
+import { storeEvent } from './events.ts';
 import { failTooNew, newestLevel } from './levels.ts';
-import { decodeRowRecord } from './row-codec.ts';
-import type { TypedRow } from './row-codec.ts';
 import type { SpecRevisionRow } from './rows.ts';
 import { hashContent, hashedHeader, snapshotFormat } from './snapshot.ts';
 import { State } from './state.ts';
 import { shareTask } from './shared-task.ts';
 import { StateHash } from './state-hash.ts';
+import { tableOfKind } from './tables.ts';
 
 /**
  * Reads a snapshot into a state of its own, little by little; `Store.replace` takes that when it is whole and its hash is right.
@@ -156,22 +153,20 @@ export class SnapshotInstaller {
   }
 
   #takeRow(record: Row): void {
-    const typed = decodeRowRecord(this.#interned(record), (serviceId, version) => {
-      const revision = this.#state.revisions.get(asId<'service'>(serviceId), version);
-      return revision ?? fail('snapshot lacks a spec revision');
-    });
-    if (typed === undefined) {
-      return record.unknown === undefined ? fail('row of a snapshot is empty') : failTooNew('row');
+    const object = record.object ?? record.later?.object;
+    if (object === undefined) {
+      const unknown = record.unknown ?? record.later?.unknown;
+      return unknown === undefined ? fail('row of a snapshot is empty') : failTooNew('row');
     }
-    this.#state.commitRow(creation(typed));
-    if (typed.kind === 'task') this.#state.revisions.retain(typed.row.revision);
-  }
-
-  /** Tasks share the ids of their nodes and networks, whose rows came before them. */
-  #interned(record: Row): Row {
-    if (record.object?.kind !== 'task') return record;
-    const value = internTask(this.#state, record.object.value);
-    return { ...record, object: { kind: 'task', value } };
+    const described = tableOfKind(object.kind);
+    const after = described.restore(object.value, record, this.#state);
+    if (after === undefined) return fail('snapshot lacks a spec revision');
+    const { table } = described;
+    const { rowVersion: revision, id: key } = after;
+    this.#state.commitRow(
+      storeEvent({ revision, table, key, facets: [], before: undefined, after }),
+    );
+    if ('revision' in after) this.#state.revisions.retain(after.revision);
   }
 }
 
@@ -179,30 +174,6 @@ function revisionRow(record: SpecRevision): SpecRevisionRow {
   const { serviceId, version, spec, writtenAtMs } = record;
   if (spec === undefined) return fail('spec revision of a snapshot is empty');
   return { serviceId: asId<'service'>(serviceId), version, spec, writtenAtMs };
-}
-
-function creation(typed: TypedRow): RowChange {
-  const facts = {
-    revision: typed.row.rowVersion,
-    key: typed.row.id,
-    kind: 'create',
-    facets: [],
-    before: undefined,
-  } as const;
-  switch (typed.kind) {
-    case 'cluster':
-      return { ...facts, table: Table.clusters, after: typed.row };
-    case 'authority':
-      return { ...facts, table: Table.authorities, after: typed.row };
-    case 'node':
-      return { ...facts, table: Table.nodes, after: typed.row };
-    case 'network':
-      return { ...facts, table: Table.networks, after: typed.row };
-    case 'service':
-      return { ...facts, table: Table.services, after: typed.row };
-    case 'task':
-      return { ...facts, table: Table.tasks, after: typed.row };
-  }
 }
 
 function fail(message: string): never {

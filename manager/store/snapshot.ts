@@ -8,12 +8,12 @@ import {
 } from '../../proto/gen/changeset.ts';
 import type { SnapshotHeader, SnapshotRecordRecord } from '../../proto/gen/changeset.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { parseBucket } from './buckets.ts';
+import { parseBucket } from './changed-buckets.ts';
 import { encodeRowRecord } from './row-codec.ts';
-import type { TypedRow } from './row-codec.ts';
 import type { AppliedPoint, BucketRow, State } from './state.ts';
 import { StateHash } from './state-hash.ts';
 import type { Store } from './store.ts';
+import { tables } from './tables.ts';
 
 /** Format of the records; a higher one is for newer versions only. */
 export const snapshotFormat = 1;
@@ -128,8 +128,11 @@ interface ContentCut {
 /** Rows never change, lists that were handed out do not either: only tables and the index of tasks need a cut. */
 function cutContent(state: State): ContentCut {
   const revisions = state.revisions.cut();
-  const rows = plainRows(state);
   const tasks = state.cutTasks();
+  const cuts = tables.map((table) => ({
+    table,
+    rows: table.table === Table.tasks ? tasks.rows() : state.eachRow(table.table),
+  }));
   const claims = state.claims.cut();
   const buckets = state.cutBuckets();
   const timeline = state.timeline.lines();
@@ -137,9 +140,9 @@ function cutContent(state: State): ContentCut {
     for (const row of revisions.rows()) {
       yield { kind: 'specRevision', value: newSpecRevision(row) };
     }
-    for (const row of rows) yield { kind: 'row', value: encodeRowRecord(row) };
-    for (const row of tasks.rows())
-      yield { kind: 'row', value: encodeRowRecord({ kind: 'task', row }) };
+    for (const { table, rows } of cuts) {
+      for (const row of rows) yield { kind: 'row', value: encodeRowRecord(table, row) };
+    }
     for (const space of claims) for (const value of space.rows()) yield { kind: 'claim', value };
     for (const bucket of buckets.rows()) yield { kind: 'bucket', value: bucketRecord(bucket) };
     for (const value of timeline) yield { kind: 'timeline', value };
@@ -151,23 +154,10 @@ function cutContent(state: State): ContentCut {
   return { records, close };
 }
 
-/** Everything but tasks, as it is now, to be read later. */
-function plainRows(state: State): Iterable<TypedRow> {
-  const cluster = state.cluster();
-  const authority = state.authority();
-  const [nodes, networks, services] = [state.nodes(), state.networks(), state.eachService()];
-  return (function* rows(): Generator<TypedRow> {
-    if (cluster !== undefined) yield { kind: 'cluster', row: cluster };
-    if (authority !== undefined) yield { kind: 'authority', row: authority };
-    for (const row of nodes) yield { kind: 'node', row };
-    for (const row of networks) yield { kind: 'network', row };
-    for (const row of services) yield { kind: 'service', row };
-  })();
-}
-
 function bucketRecord(bucket: BucketRow): { table: Table; name: string; version: number } {
   const parsed = parseBucket(bucket.name);
-  return { ...bucket, table: parsed?.kind === 'all' ? parsed.table : Table.tableUnspecified };
+  const isOfTable = parsed !== undefined && parsed.id === undefined;
+  return { ...bucket, table: isOfTable ? parsed.table.table : Table.tableUnspecified };
 }
 
 function varint(value: number): Uint8Array {

@@ -1,27 +1,20 @@
-import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
+import { asId, type NodeId, type ServiceId } from '../../common/pure/ids.ts';
 import { Table as TableName } from '../../proto/gen/objects.ts';
-import { parseBucket } from './buckets.ts';
-import type { BucketName } from './buckets.ts';
-import { changedBuckets } from './changed-buckets.ts';
-import type { AnyRow, ClaimChange, Effect, RowChange, Stamp } from './changes.ts';
+import { changedBuckets, parseBucket } from './changed-buckets.ts';
+import type { BucketName } from './changed-buckets.ts';
+import type { ClaimChange, Effect, RowChange } from './changes.ts';
 import { ClaimTable } from './claim-table.ts';
 import type { ClaimRow } from './claim-table.ts';
+import { IndexedRows } from './indexed-rows.ts';
 import { oldestLevel } from './levels.ts';
-import { rowOf, withPorts } from './row-access.ts';
 import { rowSumChange } from './row-sum.ts';
-import type {
-  AuthorityRow,
-  ClusterRow,
-  NetworkRow,
-  NodeRow,
-  ServiceRow,
-  SpecRevisionRow,
-  TaskRow,
-} from './rows.ts';
-import { SortedRows } from './sorted-rows.ts';
+import type { SpecRevisionRow, TaskRow } from './rows.ts';
 import { SpecRevisions } from './spec-revisions.ts';
 import { Table } from './table.ts';
 import type { TableCut } from './table.ts';
+import type { Stamp } from './table-description.ts';
+import { TableView, type RowIn } from './table-view.ts';
+import { describeTable, tables, type RowOf, type StoredTable } from './tables.ts';
 import type { TaskCut } from './task-cut.ts';
 import { TaskIndex } from './task-index.ts';
 import { Timeline } from './timeline.ts';
@@ -40,7 +33,7 @@ export interface BucketRow {
 }
 
 /** Everything that is replicated, with its indexes. Changed by `commit` only, one set at a time. */
-export class State implements StoreView {
+export class State extends TableView implements StoreView {
   revision = 0;
   clusterMs = 0;
   applied: AppliedPoint = { index: 0, term: 0 };
@@ -48,22 +41,20 @@ export class State implements StoreView {
   outcomeSum = 0;
   readonly timeline: Timeline = new Timeline();
   readonly claims: ClaimTable = new ClaimTable();
-  readonly revisions: SpecRevisions = new SpecRevisions(
-    (id) => this.#services.get(id) !== undefined,
+  readonly revisions: SpecRevisions = new SpecRevisions((id) => this.service(id) !== undefined);
+  /** Every table but that of tasks. */
+  readonly #tables = new Map<TableName, IndexedRows>(
+    tables
+      .filter(({ table }) => table !== TableName.tasks)
+      .map(({ table }) => [table, new IndexedRows(table)]),
   );
-  #cluster: ClusterRow | undefined;
-  #authority: AuthorityRow | undefined;
-  readonly #nodes = new SortedRows<NodeRow>();
-  readonly #services = new SortedRows<ServiceRow>();
-  readonly #withPorts = new SortedRows<ServiceRow>();
-  readonly #networks = new SortedRows<NetworkRow>();
   readonly #tasks = new Table<TaskRow>();
   readonly #taskIndex = new TaskIndex((id) => this.#tasks.get(id));
   readonly #buckets = new Table<BucketRow>();
   #rowSum = 0;
 
   get level(): number {
-    return Math.max(this.#cluster?.lifecycle.level ?? 0, oldestLevel);
+    return Math.max(this.cluster()?.lifecycle.level ?? 0, oldestLevel);
   }
 
   /**
@@ -74,64 +65,31 @@ export class State implements StoreView {
     return (this.#rowSum + this.revisions.sum + this.claims.sum) >>> 0;
   }
 
-  cluster(): ClusterRow | undefined {
-    return this.#cluster;
+  row<TableKey extends TableName>(table: TableKey, key: string): RowIn<TableKey> | undefined {
+    const row =
+      table === TableName.tasks ? this.#tasks.get(key) : this.#tables.get(table)?.all.get(key);
+    return row as RowIn<TableKey> | undefined;
   }
 
-  clusterId(): ClusterId | undefined {
-    return this.#cluster?.id;
+  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+    return (this.#tables.get(table)?.all.list() ?? []) as readonly RowOf[TableKey][];
   }
 
-  authority(): AuthorityRow | undefined {
-    return this.#authority;
+  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
+    return (this.#tables.get(table)?.all.rows() ?? []) as Iterable<RowOf[TableKey]>;
   }
 
-  node(id: NodeId): NodeRow | undefined {
-    return this.#nodes.get(id);
+  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+    return (this.#tables.get(table)?.by(key) ?? []) as readonly RowOf[TableKey][];
   }
 
-  nodes(): readonly NodeRow[] {
-    return this.#nodes.list();
-  }
-
-  service(id: ServiceId): ServiceRow | undefined {
-    return this.#services.get(id);
-  }
-
-  services(): readonly ServiceRow[] {
-    return this.#services.list();
-  }
-
-  eachService(): Iterable<ServiceRow> {
-    return this.#services.rows();
-  }
-
-  get serviceCount(): number {
-    return this.#services.size;
-  }
-
-  servicesWithPorts(): readonly ServiceRow[] {
-    return this.#withPorts.list();
-  }
-
-  network(id: NetworkId): NetworkRow | undefined {
-    return this.#networks.get(id);
-  }
-
-  networks(): readonly NetworkRow[] {
-    return this.#networks.list();
-  }
-
-  task(id: TaskId): TaskRow | undefined {
-    return this.#tasks.get(id);
+  /** The number of rows in `table`. */
+  count(table: StoredTable): number {
+    return this.#tables.get(table)?.all.size ?? this.#tasks.size;
   }
 
   tasks(): Iterable<TaskRow> {
     return this.#taskIndex.all();
-  }
-
-  get taskCount(): number {
-    return this.#tasks.size;
   }
 
   tasksOfService(id: ServiceId): readonly TaskRow[] {
@@ -178,11 +136,6 @@ export class State implements StoreView {
     return this.#buckets.get(bucket)?.version ?? 0;
   }
 
-  /** The row of `table` with `key`. */
-  row(table: TableName, key: string): AnyRow | undefined {
-    return rowOf(this, table, key);
-  }
-
   /** All tasks as they are now, in the order of `tasks`: whoever reads them back inserts at the end. */
   cutTasks(): TaskCut {
     return this.#taskIndex.cut();
@@ -205,27 +158,8 @@ export class State implements StoreView {
   /** Puts one row into its table and indexes; spec revisions and buckets stay as they are. */
   commitRow(change: RowChange): void {
     this.#rowSum = (this.#rowSum + rowSumChange(change)) | 0;
-    switch (change.table) {
-      case TableName.clusters:
-        this.#cluster = change.after;
-        break;
-      case TableName.authorities:
-        this.#authority = change.after;
-        break;
-      case TableName.nodes:
-        this.#nodes.commit(change.before, change.after);
-        break;
-      case TableName.services:
-        this.#services.commit(change.before, change.after);
-        this.#withPorts.commit(withPorts(change.before), withPorts(change.after));
-        break;
-      case TableName.networks:
-        this.#networks.commit(change.before, change.after);
-        break;
-      case TableName.tasks:
-        this.#commitTask(change.before, change.after);
-        break;
-    }
+    if (change.table === TableName.tasks) this.#commitTask(change.before, change.after);
+    else this.#tables.get(change.table)?.commit(change.before, change.after);
   }
 
   /** Sets a bucket's version; 0 forgets it. */
@@ -237,7 +171,7 @@ export class State implements StoreView {
   /** Takes `claim`, whose key is free. Its owner's id is shared with the owner's row, as most owners have one. */
   takeClaim(claim: ClaimRow): void {
     const task = this.#tasks.get(claim.owner);
-    const owner = task?.id ?? this.#services.get(claim.owner)?.id ?? claim.owner;
+    const owner = task?.id ?? this.row(TableName.services, claim.owner)?.id ?? claim.owner;
     this.claims.take(claim.space, claim.key, owner);
   }
 
@@ -274,14 +208,12 @@ export class State implements StoreView {
 
   /** Buckets that changed get the version; those that are empty then, and whose object is gone, are forgotten. */
   #commitBuckets(rows: readonly RowChange[], version: number): void {
-    const changed = changedBuckets(rows);
+    const changed = changedBuckets(rows, this.level);
     for (const name of changed) this.setBucket({ name, version });
     for (const name of changed) this.#forgetUnused(name);
     for (const { table, key, after } of rows) {
-      if (after !== undefined) continue;
-      if (table === TableName.services) this.#forgetUnused(`service/${key}`);
-      if (table === TableName.nodes) this.#forgetUnused(`node/${key}`);
-      if (table === TableName.networks) this.#forgetUnused(`network/${key}`);
+      if (after !== undefined || table === TableName.tasks) continue;
+      this.#forgetUnused(`${describeTable(table)?.kind ?? ''}/${key}`);
     }
   }
 
@@ -290,17 +222,9 @@ export class State implements StoreView {
     if (bucket !== undefined && !this.#isUsed(bucket)) this.#buckets.delete(name);
   }
 
-  #isUsed(bucket: BucketName): boolean {
-    switch (bucket.kind) {
-      case 'all':
-        return true;
-      case 'service':
-        return this.#services.get(bucket.id) !== undefined || this.#taskIndex.hasService(bucket.id);
-      case 'node':
-        return this.#nodes.get(bucket.id) !== undefined || this.#taskIndex.hasNode(bucket.id);
-      case 'network':
-        // Whoever still names a network that is gone cannot attach to it.
-        return this.#networks.get(bucket.id) !== undefined;
-    }
+  #isUsed({ table: { table }, id }: BucketName): boolean {
+    if (id === undefined || this.row(table, id) !== undefined) return true;
+    if (table === TableName.services) return this.#taskIndex.hasService(asId<'service'>(id));
+    return table === TableName.nodes && this.#taskIndex.hasNode(asId<'node'>(id));
   }
 }

@@ -9,7 +9,7 @@ import {
 import { newServiceSpec } from '../../proto/gen/specs.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import type { Stamp } from './changes.ts';
+import type { Stamp } from './table-description.ts';
 import type { SpecRevisionRow, TaskRow, TaskUnknown } from './rows.ts';
 
 /** A task row before others see it. */

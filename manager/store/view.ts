@@ -1,14 +1,7 @@
-import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
+import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
 import type { FacetKey } from './ops.ts';
-import type {
-  AuthorityRow,
-  ClusterRow,
-  NetworkRow,
-  NodeRow,
-  ServiceRow,
-  SpecRevisionRow,
-  TaskRow,
-} from './rows.ts';
+import type { SpecRevisionRow, TaskRow } from './rows.ts';
+import type { TableView } from './table-view.ts';
 
 /** A key that somebody holds; who, the caller knows. */
 export interface ClaimKey {
@@ -21,27 +14,12 @@ export interface ClaimKey {
  *
  * Lists are in ascending order of id unless said otherwise, so that decisions do not depend on history.
  */
-export interface StoreView {
+export interface StoreView extends TableView {
   /** Number of change sets applied so far; the watch's resume point. */
   readonly revision: number;
   /** Cluster time, milliseconds since the Unix epoch; never decreases. */
   readonly clusterMs: number;
   readonly level: number;
-  cluster(): ClusterRow | undefined;
-  authority(): AuthorityRow | undefined;
-  node(id: NodeId): NodeRow | undefined;
-  nodes(): readonly NodeRow[];
-  service(id: ServiceId): ServiceRow | undefined;
-  services(): readonly ServiceRow[];
-  /** All services as they are now, to be read little by little: a list of very many holds up whoever wants it. */
-  eachService(): Iterable<ServiceRow>;
-  /** Services that publish ports or are to, in whatever mode: few, where there are very many services. */
-  servicesWithPorts(): readonly ServiceRow[];
-  network(id: NetworkId): NetworkRow | undefined;
-  networks(): readonly NetworkRow[];
-  task(id: TaskId): TaskRow | undefined;
-  /** All tasks, service by service in ascending order of service id, those of one in ascending order of id. */
-  tasks(): Iterable<TaskRow>;
   tasksOfService(id: ServiceId): readonly TaskRow[];
   /** All tasks of one slot, history included. */
   tasksOfSlot(id: ServiceId, slot: number): readonly TaskRow[];
@@ -61,5 +39,4 @@ export interface StoreView {
   bucketVersion(bucket: string): number;
   /** True while a change of the facet by this very member is on its way: what is seen of it may come to nothing. */
   isInFlight(facet: FacetKey): boolean;
-  clusterId(): ClusterId | undefined;
 }

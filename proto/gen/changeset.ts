@@ -1,5 +1,6 @@
 // Generated from proto/changeset.proto by `npm run generate`: change that, not this.
 import {
+  type Attachment,
   type Authority,
   type AuthorityKeys,
   type Cluster,
@@ -10,6 +11,8 @@ import {
   type Node,
   type NodeLifecycle,
   type NodeStatus,
+  type NodeTunnel,
+  readAttachment,
   readAuthority,
   readAuthorityKeys,
   readCluster,
@@ -19,25 +22,31 @@ import {
   readNode,
   readNodeLifecycle,
   readNodeStatus,
+  readNodeTunnel,
+  readSecret,
   readService,
   readServiceEndpoint,
   readServiceLifecycle,
   readServicePlacement,
   readTask,
+  readTaskAddress,
   readTaskDesired,
   readTaskNetwork,
   readTaskPlacement,
   readTaskStatus,
+  type Secret,
   type Service,
   type ServiceEndpoint,
   type ServiceLifecycle,
   type ServicePlacement,
   Table,
   type Task,
+  type TaskAddress,
   type TaskDesired,
   type TaskNetwork,
   type TaskPlacement,
   type TaskStatus,
+  writeAttachment,
   writeAuthority,
   writeAuthorityKeys,
   writeCluster,
@@ -47,28 +56,37 @@ import {
   writeNode,
   writeNodeLifecycle,
   writeNodeStatus,
+  writeNodeTunnel,
+  writeSecret,
   writeService,
   writeServiceEndpoint,
   writeServiceLifecycle,
   writeServicePlacement,
   writeTask,
+  writeTaskAddress,
   writeTaskDesired,
   writeTaskNetwork,
   writeTaskPlacement,
   writeTaskStatus,
 } from './objects.ts';
 import {
+  type AttachmentSpec,
   type ClusterSpec,
   type NetworkSpec,
   type NodeSpec,
+  readAttachmentSpec,
   readClusterSpec,
   readNetworkSpec,
   readNodeSpec,
+  readSecretSpec,
   readServiceSpec,
+  type SecretSpec,
   type ServiceSpec,
+  writeAttachmentSpec,
   writeClusterSpec,
   writeNetworkSpec,
   writeNodeSpec,
+  writeSecretSpec,
   writeServiceSpec,
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
@@ -465,7 +483,10 @@ export type CreateObject =
   | { readonly kind: 'service'; readonly value: Service }
   | { readonly kind: 'task'; readonly value: Task }
   | { readonly kind: 'network'; readonly value: Network }
-  | { readonly kind: 'authority'; readonly value: Authority };
+  | { readonly kind: 'authority'; readonly value: Authority }
+  | { readonly kind: 'secret'; readonly value: Secret }
+  | { readonly kind: 'config'; readonly value: Secret }
+  | { readonly kind: 'attachment'; readonly value: Attachment };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -531,13 +552,31 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'secret': {
+      const mark = writer.begin(58);
+      writeSecret(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'config': {
+      const mark = writer.begin(66);
+      writeSecret(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'attachment': {
+      const mark = writer.begin(74);
+      writeAttachment(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -580,6 +619,24 @@ export function readCreate(reader: Reader): Create {
       case 50: {
         const outerEnd = reader.enter('authority');
         value.object = { kind: 'authority', value: readAuthority(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('secret');
+        value.object = { kind: 'secret', value: readSecret(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 66: {
+        const outerEnd = reader.enter('config');
+        value.object = { kind: 'config', value: readSecret(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 74: {
+        const outerEnd = reader.enter('attachment');
+        value.object = { kind: 'attachment', value: readAttachment(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -666,7 +723,12 @@ export type PutValue =
   | { readonly kind: 'networkSpec'; readonly value: NetworkSpec }
   | { readonly kind: 'networkAllocation'; readonly value: NetworkAllocation }
   | { readonly kind: 'authorityKeys'; readonly value: AuthorityKeys }
-  | { readonly kind: 'servicePlacement'; readonly value: ServicePlacement };
+  | { readonly kind: 'servicePlacement'; readonly value: ServicePlacement }
+  | { readonly kind: 'nodeTunnel'; readonly value: NodeTunnel }
+  | { readonly kind: 'secretSpec'; readonly value: SecretSpec }
+  | { readonly kind: 'configSpec'; readonly value: SecretSpec }
+  | { readonly kind: 'attachmentSpec'; readonly value: AttachmentSpec }
+  | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -802,13 +864,43 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'nodeTunnel': {
+      const mark = writer.begin(162);
+      writeNodeTunnel(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'secretSpec': {
+      const mark = writer.begin(170);
+      writeSecretSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'configSpec': {
+      const mark = writer.begin(178);
+      writeSecretSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'attachmentSpec': {
+      const mark = writer.begin(186);
+      writeAttachmentSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'attachmentAddress': {
+      const mark = writer.begin(194);
+      writeTaskAddress(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -923,6 +1015,36 @@ export function readPut(reader: Reader): Put {
       case 154: {
         const outerEnd = reader.enter('servicePlacement');
         value.value = { kind: 'servicePlacement', value: readServicePlacement(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 162: {
+        const outerEnd = reader.enter('nodeTunnel');
+        value.value = { kind: 'nodeTunnel', value: readNodeTunnel(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 170: {
+        const outerEnd = reader.enter('secretSpec');
+        value.value = { kind: 'secretSpec', value: readSecretSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 178: {
+        const outerEnd = reader.enter('configSpec');
+        value.value = { kind: 'configSpec', value: readSecretSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 186: {
+        const outerEnd = reader.enter('attachmentSpec');
+        value.value = { kind: 'attachmentSpec', value: readAttachmentSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 194: {
+        const outerEnd = reader.enter('attachmentAddress');
+        value.value = { kind: 'attachmentAddress', value: readTaskAddress(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1445,6 +1567,8 @@ export interface Row {
   /** Cluster time of the last change of any facet. */
   readonly updatedAtMs: number;
   readonly previousSpecVersion: number;
+  /** Replaces `object` for the tables of level 2 and later. */
+  readonly later: Create | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -1456,6 +1580,7 @@ export function newRow(fields: Partial<Row> = {}): Row {
     versions: fields.versions ?? noItems,
     updatedAtMs: fields.updatedAtMs ?? 0,
     previousSpecVersion: fields.previousSpecVersion ?? 0,
+    later: fields.later,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1520,10 +1645,15 @@ export function writeRow(writer: Writer, value: Row): void {
   }
   if (value.updatedAtMs !== 0) writer.uint64(64, value.updatedAtMs, 'Row.updatedAtMs');
   if (value.previousSpecVersion !== 0) writer.uint64(72, value.previousSpecVersion, 'Row.previousSpecVersion');
+  if (value.later !== undefined) {
+    const mark = writer.begin(82);
+    writeCreate(writer, value.later);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const rowFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const rowFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readRow(reader: Reader): Row {
   const value: Draft<Row> = {
@@ -1531,6 +1661,7 @@ export function readRow(reader: Reader): Row {
     versions: noItems,
     updatedAtMs: 0,
     previousSpecVersion: 0,
+    later: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1584,6 +1715,12 @@ export function readRow(reader: Reader): Row {
       case 72:
         value.previousSpecVersion = reader.uint64('previousSpecVersion');
         break;
+      case 82: {
+        const outerEnd = reader.enter('later');
+        value.later = readCreate(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, rowFields, unknown);
     }

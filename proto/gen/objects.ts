@@ -37,6 +37,9 @@ export const Table = {
   tasks: 4,
   networks: 5,
   authorities: 6,
+  secrets: 7,
+  configs: 8,
+  attachments: 9,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -57,6 +60,12 @@ export function tableName(table: number): string {
       return 'networks';
     case 6:
       return 'authorities';
+    case 7:
+      return 'secrets';
+    case 8:
+      return 'configs';
+    case 9:
+      return 'attachments';
     default:
       return String(table);
   }

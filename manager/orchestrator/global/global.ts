@@ -34,7 +34,7 @@ export class GlobalDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [`node/${event.key}`];
     if (event.table === Table.services) {
-      const service = event.after as ServiceRow | undefined;
+      const service = event.after;
       const isChanged = event.kind === 'create' || event.facets.includes(Facet.spec);
       return isChanged && isGlobal(service) ? [serviceKey(event.key)] : [];
     }

@@ -29,7 +29,7 @@ export class ReplicatedDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return isSpecChange(event) ? [serviceKey(event.key)] : [];
     if (event.table !== Table.tasks || !concernsSlots(event)) return [];
-    const task = view.task(event.key as TaskRow['id']) ?? (event.before as TaskRow | undefined);
+    const task = view.task(event.key as TaskRow['id']) ?? event.before;
     return task === undefined ? [] : [serviceKey(task.serviceId)];
   }
 

@@ -39,7 +39,7 @@ export class RestartDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
     if (event.table !== Table.tasks) return [];
-    const task = (event.after ?? event.before) as TaskRow | undefined;
+    const task = event.after ?? event.before;
     return task !== undefined && concernsRestart(event, task) ? [slotKeyOf(task)] : [];
   }
 

@@ -53,7 +53,7 @@ export class ProgressMemo implements Follower {
     if (event.table === Table.services && event.kind === 'delete') this.forget(event.key);
     const task = (event.after ?? event.before) as TaskRow | undefined;
     if (event.table !== Table.tasks || task === undefined) return;
-    for (const row of [event.before as TaskRow | undefined, task]) {
+    for (const row of [event.before, task]) {
       if (row === undefined) continue;
       const slot = slotIdOf(row);
       this.#services.get(row.serviceId)?.changed.set(slotName(slot), slot);

@@ -5,6 +5,7 @@ import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
   newCluster,
+  newClusterLifecycle,
   newNodeDescription,
   newNodeLifecycle,
   newNodeStatus,
@@ -18,7 +19,10 @@ let fixture: StoreFixture;
 
 beforeEach(() => {
   fixture = new StoreFixture();
-  fixture.change({ ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c' }) })] });
+  const lifecycle = newClusterLifecycle({ level: newestLevel });
+  fixture.change({
+    ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c', lifecycle }) })],
+  });
   node('one', NodeRole.manager, next);
   node('old worker', NodeRole.worker, newestLevel);
 });

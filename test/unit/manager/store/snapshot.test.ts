@@ -121,7 +121,7 @@ describe('a snapshot', () => {
     );
   });
 
-  it.each([{ format: 2 }, { format: 1, level: 2 }])(
+  it.each([{ format: 2 }, { format: 1, level: 99 }])(
     'of a newer version ends the node',
     (header) => {
       const value = newSnapshotHeader(header);

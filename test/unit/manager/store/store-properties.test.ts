@@ -8,7 +8,6 @@ import { TaskState } from '../../../../proto/gen/objects.ts';
 import type { Table } from '../../../../proto/gen/objects.ts';
 import type { StoreEvent } from '../../../../manager/store/events.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
-import { rowOf } from '../../../../manager/store/row-access.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
@@ -224,7 +223,7 @@ describe('any sequence of sets', () => {
         }
         for (const [name, row] of rows) {
           const [table, key = ''] = name.split('/');
-          expect(rowOf(fixture.view, Number(table) as Table, key)).toBe(row);
+          expect(fixture.view.row(Number(table) as Table, key)).toBe(row);
         }
       }),
       runs,

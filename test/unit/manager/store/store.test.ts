@@ -403,7 +403,7 @@ describe('terms and levels', () => {
   });
 
   it.each([
-    ['a level', { minLevel: 2 }],
+    ['a level', { minLevel: 99 }],
     ['an operation', { ops: [newOp({ unknown: Uint8Array.of(0x7a, 0) })] }],
     [
       'a kind of object',
@@ -416,14 +416,14 @@ describe('terms and levels', () => {
       },
     ],
     ['a table', { ops: [deleteOp(99 as Table, 'x')] }],
-    ['a bucket', { reads: [readBucket('secret/x', 0)] }],
+    ['a bucket', { reads: [readBucket('volume/x', 0)] }],
     [
       'a level of the cluster',
       {
         ops: [
           createOp({
             kind: 'cluster',
-            value: newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 2 }) }),
+            value: newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 99 }) }),
           }),
         ],
       },

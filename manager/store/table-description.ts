@@ -1,0 +1,75 @@
+import type { ServiceId } from '../../common/pure/ids.ts';
+import type { CreateObject, PutValue, Row as RowRecord } from '../../proto/gen/changeset.ts';
+import type { Facet, Table } from '../../proto/gen/objects.ts';
+import type { Refusal } from './refusal.ts';
+import type { ServiceRow, SpecRevisionRow } from './rows.ts';
+
+/** What apply stamps on what a set writes. */
+export interface Stamp {
+  /** Revision of the set: the version of the facets that it writes. */
+  readonly revision: number;
+  /** Cluster time of the set. */
+  readonly clusterMs: number;
+}
+
+/** The properties that rows of all tables have. */
+export interface BaseRow {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly updatedAtMs: number;
+  readonly rowVersion: number;
+}
+
+/** What an operation may look up besides its own row. */
+export interface RowLookup {
+  row(table: Table, key: string): BaseRow | undefined;
+  service(id: ServiceId): ServiceRow | undefined;
+  specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined;
+}
+
+/** One facet of a table. */
+export interface FacetDescription<Row> {
+  readonly facet: Facet;
+  /** The case of `Put.value` that replaces it. Absent for a facet that never changes. */
+  readonly kind?: PutValue['kind'];
+  /** The cluster level that introduced it, if that is later than the table's. */
+  readonly level?: number;
+  /** True when a put without a value may remove it. */
+  readonly isDeletable?: boolean;
+  /** The revision that wrote it last; 0 while it is absent. */
+  version(row: Row): number;
+  /** Returns the row with the facet replaced by `value`, which is of `kind`, or the reason why that is invalid. */
+  put(row: Row, value: object | undefined, at: Stamp, lookup: RowLookup): Row | string;
+}
+
+/** The indexes of a table. `StoreView.rowsBy` lists the rows under each of their keys. */
+export interface IndexDescription<Row> {
+  /** The buckets of the objects that the row refers to. A bucket gets a new version when a row enters or leaves it. */
+  references?(row: Row): readonly string[];
+  /** Keys without a version. */
+  keys?(row: Row): readonly string[];
+}
+
+/** All that the store knows about one table. `Message` is the protobuf form of a row, as creates and snapshots carry it. */
+export interface TableDescription<
+  Row extends BaseRow,
+  Message = object,
+> extends IndexDescription<Row> {
+  /** The case of `Create.object` and `Row.object`, and the prefix of its rows' buckets. */
+  readonly kind: CreateObject['kind'];
+  /** The cluster level that introduced it. */
+  readonly level: number;
+  /** True when the table holds at most one row. */
+  readonly isSingle?: boolean;
+  /** In ascending order of their numbers, which is the order in snapshots. */
+  readonly facets: readonly FacetDescription<Row>[];
+  create(message: Message, at: Stamp, lookup: RowLookup): Row | Refusal;
+  toMessage(row: Row): Message;
+  /** Reads a row of a snapshot. Returns undefined when a spec revision that it needs is missing. */
+  restore(message: Message, record: RowRecord, lookup: RowLookup): Row | undefined;
+}
+
+/** The version of `facet` in a row of a snapshot; 0 when the facet is absent. */
+export function versionIn(record: RowRecord, facet: Facet): number {
+  return record.versions.find((version) => version.facet === facet)?.version ?? 0;
+}

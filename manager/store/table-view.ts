@@ -1,0 +1,154 @@
+import type {
+  AttachmentId,
+  ClusterId,
+  NetworkId,
+  NodeId,
+  SecretId,
+  ServiceId,
+  TaskId,
+} from '../../common/pure/ids.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { nameKey, networkBucket, nodeBucket, portsKey, referencesOf } from './buckets.ts';
+import type {
+  AuthorityRow,
+  ClusterRow,
+  NetworkRow,
+  NodeRow,
+  ServiceRow,
+  SpecRevisionRow,
+  TaskRow,
+} from './rows.ts';
+import type { RowOf, StoredTable } from './tables.ts';
+import type { AttachmentRow } from './tables/attachments.ts';
+import type { SecretRow } from './tables/secrets.ts';
+
+/** The type of the rows of `TableKey`. */
+export type RowIn<TableKey extends Table> = TableKey extends StoredTable ? RowOf[TableKey] : never;
+
+type NamedTable = (typeof Table)['networks' | 'secrets' | 'configs'];
+
+/**
+ * Typed access to the rows of every table. A view implements the abstract methods; the others are shorthands, which a new table does not
+ * need. Lists are in ascending order of id.
+ */
+export abstract class TableView {
+  abstract row<TableKey extends Table>(table: TableKey, key: string): RowIn<TableKey> | undefined;
+
+  /** All rows of a table. For tasks, use `tasks`. */
+  abstract rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][];
+
+  /** As `rows`, without copying: the caller may read them over several turns and still sees them as they are now. */
+  abstract eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]>;
+
+  /** The rows under one key of the table's indexes; see `IndexDescription`. */
+  abstract rowsBy<TableKey extends StoredTable>(
+    table: TableKey,
+    key: string,
+  ): readonly RowOf[TableKey][];
+
+  /** All tasks, service by service in ascending order of service id, those of one in ascending order of id. */
+  abstract tasks(): Iterable<TaskRow>;
+
+  cluster(): ClusterRow | undefined {
+    return this.rows(Table.clusters)[0];
+  }
+
+  clusterId(): ClusterId | undefined {
+    return this.cluster()?.id;
+  }
+
+  authority(): AuthorityRow | undefined {
+    return this.rows(Table.authorities)[0];
+  }
+
+  node(id: NodeId): NodeRow | undefined {
+    return this.row(Table.nodes, id);
+  }
+
+  nodes(): readonly NodeRow[] {
+    return this.rows(Table.nodes);
+  }
+
+  service(id: ServiceId): ServiceRow | undefined {
+    return this.row(Table.services, id);
+  }
+
+  services(): readonly ServiceRow[] {
+    return this.rows(Table.services);
+  }
+
+  network(id: NetworkId): NetworkRow | undefined {
+    return this.row(Table.networks, id);
+  }
+
+  networks(): readonly NetworkRow[] {
+    return this.rows(Table.networks);
+  }
+
+  secret(id: SecretId): SecretRow | undefined {
+    return this.row(Table.secrets, id);
+  }
+
+  secrets(): readonly SecretRow[] {
+    return this.rows(Table.secrets);
+  }
+
+  config(id: SecretId): SecretRow | undefined {
+    return this.row(Table.configs, id);
+  }
+
+  configs(): readonly SecretRow[] {
+    return this.rows(Table.configs);
+  }
+
+  attachment(id: AttachmentId): AttachmentRow | undefined {
+    return this.row(Table.attachments, id);
+  }
+
+  attachments(): readonly AttachmentRow[] {
+    return this.rows(Table.attachments);
+  }
+
+  task(id: TaskId): TaskRow | undefined {
+    return this.row(Table.tasks, id);
+  }
+
+  /** As `eachRow`, of services. */
+  eachService(): Iterable<ServiceRow> {
+    return this.eachRow(Table.services);
+  }
+
+  /** The services that publish ports in any mode, or whose spec asks for some. */
+  servicesWithPorts(): readonly ServiceRow[] {
+    return this.rowsBy(Table.services, portsKey);
+  }
+
+  attachmentsOfNode(id: NodeId): readonly AttachmentRow[] {
+    return this.rowsBy(Table.attachments, nodeBucket(id));
+  }
+
+  attachmentsOfNetwork(id: NetworkId): readonly AttachmentRow[] {
+    return this.rowsBy(Table.attachments, networkBucket(id));
+  }
+
+  /** The services whose current spec names the network, secret or config of `bucket`. */
+  servicesUsing(bucket: string): readonly ServiceRow[] {
+    return this.rowsBy(Table.services, bucket);
+  }
+
+  /** The networks, secrets or configs with `name`, in any case. */
+  named<TableKey extends NamedTable>(table: TableKey, name: string): readonly RowOf[TableKey][] {
+    return this.rowsBy(table, nameKey(name));
+  }
+
+  /** The tasks, in any state, whose spec names the network, secret or config of `bucket`. Scans all tasks. */
+  *tasksUsing(bucket: string): Iterable<TaskRow> {
+    let revision: SpecRevisionRow | undefined;
+    let isUser = false;
+    for (const task of this.tasks()) {
+      if (task.revision !== revision) isUser = referencesOf(task.revision.spec).includes(bucket);
+      revision = task.revision;
+      if (isUser) yield task;
+    }
+  }
+}

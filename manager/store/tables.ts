@@ -1,0 +1,96 @@
+import type { CreateObject } from '../../proto/gen/changeset.ts';
+import { Facet, Table } from '../../proto/gen/objects.ts';
+import type { BaseRow, FacetDescription, TableDescription } from './table-description.ts';
+import { attachments } from './tables/attachments.ts';
+import { authorities } from './tables/authorities.ts';
+import { clusters } from './tables/clusters.ts';
+import { networks } from './tables/networks.ts';
+import { nodes } from './tables/nodes.ts';
+import { configs, secrets } from './tables/secrets.ts';
+import { services } from './tables/services.ts';
+import { tasks } from './tables/tasks.ts';
+
+type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
+
+/** The registry of tables, by their names in objects.proto. A table that is missing here does not compile. */
+interface Registry {
+  readonly clusters: typeof clusters;
+  readonly authorities: typeof authorities;
+  readonly nodes: typeof nodes;
+  readonly networks: typeof networks;
+  readonly secrets: typeof secrets;
+  readonly configs: typeof configs;
+  readonly attachments: typeof attachments;
+  readonly services: typeof services;
+  readonly tasks: typeof tasks;
+}
+
+/** In the order of a snapshot: tasks come last, because they refer to the other rows. */
+const registry: Registry = {
+  clusters,
+  authorities,
+  nodes,
+  networks,
+  secrets,
+  configs,
+  attachments,
+  services,
+  tasks,
+};
+
+/** A table that holds rows. */
+export type StoredTable = (typeof Table)[TableName];
+
+/** The type of each table's rows. */
+export type RowOf = {
+  [Name in TableName as (typeof Table)[Name]]: Parameters<Registry[Name]['toMessage']>[0];
+};
+
+/** A row of any table. */
+export type AnyRow = RowOf[StoredTable];
+
+/** A table's description with its number. The caller passes it rows and messages of that table only. */
+export interface DescribedTable extends TableDescription<AnyRow> {
+  readonly table: StoredTable;
+}
+
+/** Every table, in the order of a snapshot. */
+export const tables: readonly DescribedTable[] = (Object.keys(registry) as TableName[]).map(
+  (name) => ({
+    ...(registry[name] as TableDescription<BaseRow> as TableDescription<AnyRow>),
+    table: Table[name],
+  }),
+);
+
+const byNumber = new Map<number, DescribedTable>(tables.map((each) => [each.table, each]));
+const byKind = Object.fromEntries(tables.map((each) => [each.kind, each])) as Record<
+  CreateObject['kind'],
+  DescribedTable
+>;
+
+/** The description of `table`; undefined when this version does not know it. */
+export function describeTable(table: number): DescribedTable | undefined {
+  return byNumber.get(table);
+}
+
+/** The table whose rows an object of `kind` creates. */
+export function tableOfKind(kind: CreateObject['kind']): DescribedTable {
+  return byKind[kind];
+}
+
+/** The description of a facet; undefined when the table has no such facet. */
+export function describeFacet(table: number, facet: Facet): FacetDescription<AnyRow> | undefined {
+  return byNumber.get(table)?.facets.find((each) => each.facet === facet);
+}
+
+/** Version of `facet` in `row`, which is of `table`: 0 when it is absent, undefined when the table has no such facet. */
+export function facetVersion(row: AnyRow, table: Table, facet: Facet): number | undefined {
+  return facet === Facet.row ? row.rowVersion : describeFacet(table, facet)?.version(row);
+}
+
+/** Every key under which `StoreView.rowsBy` lists `row`. */
+export function indexKeys(table: Table, row: AnyRow | undefined): readonly string[] {
+  const described = byNumber.get(table);
+  if (row === undefined || described === undefined) return [];
+  return [...(described.references?.(row) ?? []), ...(described.keys?.(row) ?? [])];
+}

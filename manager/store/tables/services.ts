@@ -1,0 +1,107 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { Facet, newService, type Service } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { portsKey, referencesOf } from '../buckets.ts';
+import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
+import type { ServiceRow } from '../rows.ts';
+import { shareTask } from '../shared-task.ts';
+import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
+
+/** A service's row holds its spec as revisions, which snapshots store as records of their own. */
+export const services: TableDescription<ServiceRow, Service> = {
+  kind: 'service',
+  level: 1,
+  facets: [
+    {
+      facet: Facet.spec,
+      kind: 'serviceSpec',
+      version: (row) => row.current.version,
+      put: putServiceSpec,
+    },
+    plainFacet({
+      facet: Facet.placement,
+      kind: 'servicePlacement',
+      property: 'placement',
+      versionProperty: 'placementVersion',
+    }),
+    plainFacet({
+      facet: Facet.network,
+      kind: 'serviceEndpoint',
+      property: 'endpoint',
+      versionProperty: 'networkVersion',
+      isDeletable: true,
+    }),
+    plainFacet({
+      facet: Facet.lifecycle,
+      kind: 'serviceLifecycle',
+      property: 'lifecycle',
+      versionProperty: 'lifecycleVersion',
+      isDeletable: true,
+    }),
+  ],
+  references: (row) => referencesOf(row.current.spec),
+  keys: (row) => (publishesPorts(row) ? [portsKey] : []),
+  create(message, at) {
+    const { spec } = message;
+    if (spec === undefined) return { kind: 'invalid', message: 'a service needs a spec' };
+    const serviceId = asId<'service'>(message.id);
+    const current = { serviceId, version: at.revision, spec, writtenAtMs: at.clusterMs };
+    return serviceRow(message, { current, previous: undefined }, createdStamps(message, at));
+  },
+  restore(message, record, lookup) {
+    const id = asId<'service'>(message.id);
+    const current = lookup.specRevision(id, versionIn(record, Facet.spec));
+    const previous = lookup.specRevision(id, record.previousSpecVersion);
+    if (current === undefined || (previous === undefined && record.previousSpecVersion !== 0))
+      return undefined;
+    return serviceRow(message, { current, previous }, restoredStamps(message, record));
+  },
+  toMessage: ({ id, createdAtMs, endpoint: network, lifecycle, placement, unknown }) =>
+    newService({ id, createdAtMs, network, lifecycle, placement, ...(unknown && { unknown }) }),
+};
+
+function serviceRow(
+  message: Service,
+  { current, previous }: Pick<ServiceRow, 'current' | 'previous'>,
+  stamps: RowStamps,
+): ServiceRow {
+  return {
+    id: current.serviceId,
+    createdAtMs: stamps.createdAtMs,
+    updatedAtMs: stamps.updatedAtMs,
+    current,
+    previous,
+    endpoint: message.network,
+    lifecycle: message.lifecycle,
+    placement: message.placement,
+    networkVersion: stamps.version(Facet.network, message.network),
+    lifecycleVersion: stamps.version(Facet.lifecycle, message.lifecycle),
+    placementVersion: stamps.version(Facet.placement, message.placement),
+    rowVersion: stamps.rowVersion,
+    unknown: message.unknown,
+  };
+}
+
+/** Makes a new revision current; the one that was becomes the previous one. */
+function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): ServiceRow | string {
+  // Revisions are named by the set that wrote them, so one set cannot write two.
+  if (service.current.version === at.revision) return 'a set writes the spec of a service once';
+  // The id of the row, so that all revisions and tasks of a service share one string.
+  const serviceId = service.id;
+  const kept = [service.current, ...(service.previous === undefined ? [] : [service.previous])];
+  const shared = shareTask(
+    spec,
+    kept.map((revision) => revision.spec),
+  );
+  return {
+    ...service,
+    current: { serviceId, version: at.revision, spec: shared, writtenAtMs: at.clusterMs },
+    previous: service.current,
+    updatedAtMs: at.clusterMs,
+  };
+}
+
+/** True when the service has published ports, or its spec asks for some. */
+function publishesPorts({ endpoint, current }: ServiceRow): boolean {
+  return (endpoint?.ports.length ?? 0) + (current.spec.endpoint?.ports.length ?? 0) > 0;
+}
