@@ -16,7 +16,7 @@ import { DockerExecutor } from './executor/docker/docker-executor.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { NodeNetworks } from './network/node-networks.ts';
-import type { PublishedPorts } from './proxy/port.ts';
+import type { PublishedPorts, ServiceNames } from './proxy/port.ts';
 import { nearest } from './routing/nearest.ts';
 
 /** What every worker of this release implements, whatever its host has. */
@@ -27,6 +27,7 @@ export interface WorkerParts {
   readonly hostname: string;
   readonly engine: EngineApi;
   readonly publishedPorts: PublishedPorts;
+  readonly serviceNames: ServiceNames;
   readonly disk: Disk;
   readonly files: TaskFiles;
   /** The worker's folder of the data root. */
@@ -61,7 +62,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   });
   const agent = new Agent({
     nodeId,
-    networkSinks: [],
+    networkSinks: [parts.serviceNames.namesSink(nodeId)],
     executor,
     secrets: new TaskSecrets(parts.files, log),
     endpointServer: {

@@ -281,6 +281,20 @@ export const limits = {
   proxyRequests: 256,
   /** Tasks for the end of whose connections a daemon waits at one time. */
   proxyDrains: 10_000,
+  /** Bytes of endpoint sets after which an update of the DNS records continues in another frame. */
+  proxyNamesPartBytes: 1_048_576,
+  /** Bytes of one DNS query, and of one UDP response from the cluster's records. */
+  dnsMessageBytes: 1_232,
+  /** DNS queries that wait for an upstream server. */
+  dnsForwards: 512,
+  /** The share of `dnsForwards` that one container may take. */
+  dnsForwardsPerClient: 128,
+  /** Upstream servers that one DNS query is sent to. */
+  dnsUpstreams: 3,
+  /** Open TCP connections to the DNS server. */
+  dnsConnections: 512,
+  /** The share of `dnsConnections` that one container may take. */
+  dnsConnectionsPerClient: 64,
   /** Bytes of the log of the proxy process before it begins a new one (one old one is kept). */
   proxyLogBytes: 262_144,
   /** Connections to the local engine for calls that it answers by itself. */

@@ -11,7 +11,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { seededRandom } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import { ProxyClient } from '../../worker/proxy/client.ts';
+import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
 import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
@@ -63,6 +63,20 @@ async function main(argv: readonly string[]): Promise<number> {
 
 const version = packageVersion();
 
+function newProxyClient(
+  directory: string,
+  parts: Pick<ClientDependencies, 'net' | 'clock' | 'random' | 'log'>,
+): ProxyClient {
+  const spawner = new ProxyProcess(directory, version);
+  return new ProxyClient({
+    ...parts,
+    spawner,
+    socketPath: spawner.files.socket,
+    pid: process.pid,
+    build: version,
+  });
+}
+
 /** Everything that the daemon is made of, created in order and disposed in reverse. @throws what ended it, unless that was a signal */
 async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise<void> {
   const entropy = new NodeEntropy();
@@ -71,17 +85,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
   const random = seededRandom(seed);
   const net = new NodeNet();
   await using root = await DataRoot.open(config.dataRoot);
-  const proxyProcess = new ProxyProcess(root.paths.proxy, version);
-  const proxy = new ProxyClient({
-    net,
-    clock,
-    random: random.fork('proxy'),
-    log,
-    spawner: proxyProcess,
-    socketPath: proxyProcess.files.socket,
-    pid: process.pid,
-    build: version,
-  });
+  const proxy = newProxyClient(root.paths.proxy, { net, clock, random: random.fork('proxy'), log });
   await using engine = new EngineClient(config.engineSocket);
   const disk = new NodeDisk();
   const room = new DiskWatch({ disk, clock, log, path: root.path });
@@ -94,6 +98,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
     room,
     engine,
     publishedPorts: proxy,
+    serviceNames: proxy,
     nets: new GrpcNets(counted),
     clock,
     random,

@@ -22,7 +22,7 @@ import { EventMemory } from '../../manager/controlapi/event-memory.ts';
 import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec.ts';
 import type { Founding } from '../../manager/founding.ts';
 import { laterIncarnation } from '../../manager/recovering.ts';
-import type { PublishedPorts } from '../../worker/proxy/port.ts';
+import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { IdentityFile } from '../identity/identity.ts';
 import { KeptIdentity } from '../identity/kept-identity.ts';
@@ -58,6 +58,7 @@ export interface NodeParts {
   readonly room: DiskWatch;
   readonly engine: EngineApi;
   readonly publishedPorts: PublishedPorts;
+  readonly serviceNames: ServiceNames;
   readonly nets: ClusterNets;
   readonly clock: Clock;
   readonly random: Random;

@@ -14,7 +14,7 @@ import { divergence, isDivergence } from '../../manager/membership/state-votes.t
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
-import type { PublishedPorts } from '../../worker/proxy/port.ts';
+import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { issuerFacts } from '../identity/certificate.ts';
@@ -47,6 +47,7 @@ export interface RolesParts {
   readonly room: DiskWatch;
   readonly engine: EngineApi;
   readonly publishedPorts: PublishedPorts;
+  readonly serviceNames: ServiceNames;
   readonly clock: Clock;
   readonly random: Random;
   readonly entropy: Entropy;
@@ -384,6 +385,7 @@ export class Roles implements AsyncDisposable {
       hostname: this.#parts.hostname,
       engine,
       publishedPorts: this.#parts.publishedPorts,
+      serviceNames: this.#parts.serviceNames,
       disk,
       files: new TmpfsFiles(nodeId),
       directory: paths.worker,

@@ -3,9 +3,11 @@ import {
   type Assignment,
   type EndpointSet,
   type ManagerAddress,
+  type NetworkUpdate,
   readAssignment,
   readEndpointSet,
   readManagerAddress,
+  readNetworkUpdate,
   readTaskReport,
   readTopology,
   type TaskReport,
@@ -13,6 +15,7 @@ import {
   writeAssignment,
   writeEndpointSet,
   writeManagerAddress,
+  writeNetworkUpdate,
   writeTaskReport,
   writeTopology,
 } from './dispatcher.ts';
@@ -241,7 +244,8 @@ export type ToProxyMessage =
   | { readonly kind: 'stop'; readonly value: ProxyStop }
   | { readonly kind: 'stats'; readonly value: ProxyStatsRequest }
   /** Asks to be told once by `drained`. A proxy that does not know it passes over it. */
-  | { readonly kind: 'drain'; readonly value: ProxyDrain };
+  | { readonly kind: 'drain'; readonly value: ProxyDrain }
+  | { readonly kind: 'names'; readonly value: ProxyNames };
 
 /** Frames from the daemon to the proxy process. */
 export interface ToProxy {
@@ -302,13 +306,19 @@ export function writeToProxy(writer: Writer, value: ToProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'names': {
+      const mark = writer.begin(50);
+      writeProxyNames(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const toProxyFields: readonly number[] = [1, 2, 3, 4, 5];
+const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readToProxy(reader: Reader): ToProxy {
   const value: Draft<ToProxy> = {
@@ -348,6 +358,12 @@ export function readToProxy(reader: Reader): ToProxy {
         reader.leave(outerEnd);
         break;
       }
+      case 50: {
+        const outerEnd = reader.enter('names');
+        value.message = { kind: 'names', value: readProxyNames(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, toProxyFields, unknown);
     }
@@ -360,7 +376,8 @@ export type FromProxyMessage =
   | { readonly kind: 'hello'; readonly value: ProxyHello }
   | { readonly kind: 'acknowledge'; readonly value: ProxyAcknowledge }
   | { readonly kind: 'stats'; readonly value: ProxyStats }
-  | { readonly kind: 'drained'; readonly value: ProxyDrain };
+  | { readonly kind: 'drained'; readonly value: ProxyDrain }
+  | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied };
 
 /** Frames from the proxy process to the daemon. */
 export interface FromProxy {
@@ -415,13 +432,19 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'namesApplied': {
+      const mark = writer.begin(42);
+      writeProxyNamesApplied(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fromProxyFields: readonly number[] = [1, 2, 3, 4];
+const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readFromProxy(reader: Reader): FromProxy {
   const value: Draft<FromProxy> = {
@@ -452,6 +475,12 @@ export function readFromProxy(reader: Reader): FromProxy {
       case 34: {
         const outerEnd = reader.enter('drained');
         value.message = { kind: 'drained', value: readProxyDrain(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 42: {
+        const outerEnd = reader.enter('namesApplied');
+        value.message = { kind: 'namesApplied', value: readProxyNamesApplied(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -681,6 +710,143 @@ export function readProxyAcknowledge(reader: Reader): ProxyAcknowledge {
   return value;
 }
 
+/** One part of an update of the DNS records. The proxy applies all parts at once, when the last has arrived. */
+export interface ProxyNames {
+  /** Counts the updates of one daemon process. */
+  readonly sequence: number;
+  /** The node whose containers the proxy answers. */
+  readonly nodeId: string;
+  /** Every part repeats `complete`; only the first has the topology. */
+  readonly update: NetworkUpdate | undefined;
+  readonly last: boolean;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyNames of `fields`, with defaults for the rest. */
+export function newProxyNames(fields: Partial<ProxyNames> = {}): ProxyNames {
+  const value: ProxyNames = {
+    sequence: fields.sequence ?? 0,
+    nodeId: fields.nodeId ?? '',
+    update: fields.update,
+    last: fields.last ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyNames(value: ProxyNames): Uint8Array {
+  const writer = new Writer();
+  writeProxyNames(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyNames(bytes: Uint8Array): ProxyNames {
+  return readProxyNames(new Reader(bytes, 'ProxyNames'));
+}
+
+export function writeProxyNames(writer: Writer, value: ProxyNames): void {
+  if (value.sequence !== 0) writer.uint64(8, value.sequence, 'ProxyNames.sequence');
+  if (value.nodeId !== '') writer.string(18, value.nodeId);
+  if (value.update !== undefined) {
+    const mark = writer.begin(26);
+    writeNetworkUpdate(writer, value.update);
+    writer.finish(mark);
+  }
+  if (value.last) writer.bool(32, value.last);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyNamesFields: readonly number[] = [1, 2, 3, 4];
+
+export function readProxyNames(reader: Reader): ProxyNames {
+  const value: Draft<ProxyNames> = {
+    sequence: 0,
+    nodeId: '',
+    update: undefined,
+    last: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sequence = reader.uint64('sequence');
+        break;
+      case 18:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('update');
+        value.update = readNetworkUpdate(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 32:
+        value.last = reader.bool('last');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyNamesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** DNS answers follow the update with this sequence number now. */
+export interface ProxyNamesApplied {
+  readonly sequence: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyNamesApplied of `fields`, with defaults for the rest. */
+export function newProxyNamesApplied(fields: Partial<ProxyNamesApplied> = {}): ProxyNamesApplied {
+  const value: ProxyNamesApplied = {
+    sequence: fields.sequence ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyNamesApplied(value: ProxyNamesApplied): Uint8Array {
+  const writer = new Writer();
+  writeProxyNamesApplied(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyNamesApplied(bytes: Uint8Array): ProxyNamesApplied {
+  return readProxyNamesApplied(new Reader(bytes, 'ProxyNamesApplied'));
+}
+
+export function writeProxyNamesApplied(writer: Writer, value: ProxyNamesApplied): void {
+  if (value.sequence !== 0) writer.uint64(8, value.sequence, 'ProxyNamesApplied.sequence');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyNamesAppliedFields: readonly number[] = [1];
+
+export function readProxyNamesApplied(reader: Reader): ProxyNamesApplied {
+  const value: Draft<ProxyNamesApplied> = {
+    sequence: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sequence = reader.uint64('sequence');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyNamesAppliedFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface PortFailure {
   readonly port: number;
   readonly protocol: string;
@@ -900,6 +1066,7 @@ export interface ProxyStats {
   readonly bytesUp: number;
   readonly bytesDown: number;
   readonly tasks: readonly TaskConnections[];
+  readonly dns: DnsStats | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -913,6 +1080,7 @@ export function newProxyStats(fields: Partial<ProxyStats> = {}): ProxyStats {
     bytesUp: fields.bytesUp ?? 0,
     bytesDown: fields.bytesDown ?? 0,
     tasks: fields.tasks ?? noItems,
+    dns: fields.dns,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -940,10 +1108,15 @@ export function writeProxyStats(writer: Writer, value: ProxyStats): void {
     writeTaskConnections(writer, item);
     writer.finish(mark);
   }
+  if (value.dns !== undefined) {
+    const mark = writer.begin(58);
+    writeDnsStats(writer, value.dns);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readProxyStats(reader: Reader): ProxyStats {
   const value: Draft<ProxyStats> = {
@@ -953,6 +1126,7 @@ export function readProxyStats(reader: Reader): ProxyStats {
     bytesUp: 0,
     bytesDown: 0,
     tasks: noItems,
+    dns: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -979,8 +1153,92 @@ export function readProxyStats(reader: Reader): ProxyStats {
         reader.leave(outerEnd);
         break;
       }
+      case 58: {
+        const outerEnd = reader.enter('dns');
+        value.dns = readDnsStats(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, proxyStatsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Counts of DNS queries since the proxy process started. */
+export interface DnsStats {
+  /** Answered from the cluster's records. */
+  readonly answered: number;
+  /** Answered by an upstream server. */
+  readonly forwarded: number;
+  /** Answered with SERVFAIL because no upstream server responded or too many queries were pending. */
+  readonly failed: number;
+  /** Malformed, or not from a local container. */
+  readonly dropped: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DnsStats of `fields`, with defaults for the rest. */
+export function newDnsStats(fields: Partial<DnsStats> = {}): DnsStats {
+  const value: DnsStats = {
+    answered: fields.answered ?? 0,
+    forwarded: fields.forwarded ?? 0,
+    failed: fields.failed ?? 0,
+    dropped: fields.dropped ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDnsStats(value: DnsStats): Uint8Array {
+  const writer = new Writer();
+  writeDnsStats(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDnsStats(bytes: Uint8Array): DnsStats {
+  return readDnsStats(new Reader(bytes, 'DnsStats'));
+}
+
+export function writeDnsStats(writer: Writer, value: DnsStats): void {
+  if (value.answered !== 0) writer.uint64(8, value.answered, 'DnsStats.answered');
+  if (value.forwarded !== 0) writer.uint64(16, value.forwarded, 'DnsStats.forwarded');
+  if (value.failed !== 0) writer.uint64(24, value.failed, 'DnsStats.failed');
+  if (value.dropped !== 0) writer.uint64(32, value.dropped, 'DnsStats.dropped');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dnsStatsFields: readonly number[] = [1, 2, 3, 4];
+
+export function readDnsStats(reader: Reader): DnsStats {
+  const value: Draft<DnsStats> = {
+    answered: 0,
+    forwarded: 0,
+    failed: 0,
+    dropped: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.answered = reader.uint64('answered');
+        break;
+      case 16:
+        value.forwarded = reader.uint64('forwarded');
+        break;
+      case 24:
+        value.failed = reader.uint64('failed');
+        break;
+      case 32:
+        value.dropped = reader.uint64('dropped');
+        break;
+      default:
+        unknown = reader.skip(tag, dnsStatsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1,8 +1,10 @@
 import { seededRandom } from '../../common/pure/random.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { StreamListener } from '../../common/ports/net.ts';
+import { newDnsStats } from '../../proto/gen/node.ts';
 import type { ProxySpawner } from '../../worker/proxy/client.ts';
 import { ProxyControl } from '../../worker/proxy/control.ts';
+import { NameTable } from '../../worker/proxy/name-table.ts';
 import { Proxy } from '../../worker/proxy/proxy.ts';
 import { SnapshotFile } from '../../worker/proxy/snapshot-file.ts';
 import { KeptLog } from './kept-log.ts';
@@ -23,6 +25,8 @@ export class VirtualProxyProcess implements ProxySpawner {
   spawned = 0;
   /** The running one. */
   proxy: Proxy | undefined;
+  /** The DNS records of the running process. There is no DNS server: ask `names.zone`. */
+  names: NameTable | undefined;
   #control: ProxyControl | undefined;
 
   constructor(network: MemoryNetwork, host: string, disk: Disk) {
@@ -36,8 +40,11 @@ export class VirtualProxyProcess implements ProxySpawner {
     const net = this.#network.host(this.#host);
     const random = seededRandom(this.spawned);
     const proxy = new Proxy({ net, clock: this.#network.clock, random, log: this.log });
+    const names = new NameTable();
     const control = new ProxyControl({
       proxy,
+      names,
+      dnsStats: newDnsStats,
       snapshot: new SnapshotFile(this.#disk, this.snapshotPath, this.log),
       log: this.log,
       pid: this.spawned,
@@ -47,6 +54,7 @@ export class VirtualProxyProcess implements ProxySpawner {
       },
     });
     this.proxy = proxy;
+    this.names = names;
     this.#control = control;
     await control.restore(never);
     // Killed while it started: it would listen, and follow nothing.
@@ -72,6 +80,7 @@ export class VirtualProxyProcess implements ProxySpawner {
   async #dispose(): Promise<void> {
     const [proxy, control] = [this.proxy, this.#control];
     this.proxy = undefined;
+    this.names = undefined;
     this.#control = undefined;
     await control?.[Symbol.asyncDispose]();
     await proxy?.[Symbol.asyncDispose]();

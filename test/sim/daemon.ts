@@ -24,7 +24,7 @@ import { KeptIdentity } from '../../node/identity/kept-identity.ts';
 import { UnfinishedMark } from '../../node/identity/unfinished-mark.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import { ProxyClient } from '../../worker/proxy/client.ts';
-import type { PublishedPorts } from '../../worker/proxy/port.ts';
+import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import { startWorker } from '../../worker/worker.ts';
 import { FakeEngineHttp, productFacts } from '../lib/api-fixture.ts';
 import type { MemoryNetwork } from '../lib/memory-net.ts';
@@ -108,6 +108,7 @@ export class Daemon {
   readonly #streams = new Set<ByteStream>();
   readonly #engine: EngineApi;
   readonly #proxy: PublishedPorts;
+  readonly #serviceNames: ServiceNames;
   /** Ends what its roles wait for. */
   #ending = new AbortController();
   #starting: Promise<void> | undefined;
@@ -136,7 +137,9 @@ export class Daemon {
     });
     const engine = new ProcessEngine(parts.engine, this.life, parts.hooks);
     this.#engine = this.#planted.engine(engine);
-    const proxy = recordEndpoints(this.#proxyClient(), (taskIds) => {
+    const client = this.#proxyClient();
+    this.#serviceNames = client;
+    const proxy = recordEndpoints(client, (taskIds) => {
       this.endpoints = taskIds;
     });
     this.#proxy = this.#planted.publishedPorts(proxy);
@@ -421,6 +424,7 @@ export class Daemon {
       hostname: node.name,
       engine: this.#engine,
       publishedPorts: this.#proxy,
+      serviceNames: this.#serviceNames,
       disk: this.#disk,
       files: node.files,
       directory: workerFolder,
@@ -445,7 +449,7 @@ export class Daemon {
     });
   }
 
-  #proxyClient(): PublishedPorts {
+  #proxyClient(): ProxyClient {
     const { node, random, run } = this.#parts;
     const { proxy } = node;
     const client = new ProxyClient({

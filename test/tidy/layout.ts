@@ -135,6 +135,7 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
   'node/listeners': ['prom-client'],
+  'worker/proxy/process': ['dns-packet'],
 };
 
 /** Edge code knows its parent, what its parent knows, and the real ports. */

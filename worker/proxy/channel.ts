@@ -2,8 +2,11 @@ import type { ByteSink, ByteStream } from '../../common/ports/net.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
 
-/** Version of the talk between daemon and proxy process. `hello` and `stop` read the same in every version. */
-export const proxyProtocol = 1;
+/**
+ * Version of the protocol between daemon and proxy process; version 2 added DNS. A daemon replaces a proxy of another version, so `hello` and
+ * `stop` must read the same in every version.
+ */
+export const proxyProtocol = 2;
 
 interface ChannelHandlers {
   /** One whole message. A `ShoalError` that it throws closes the channel with that error. */

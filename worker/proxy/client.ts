@@ -1,11 +1,12 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
+import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
+import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
   newProxyAcknowledge,
   newProxyEndpoints,
@@ -18,7 +19,8 @@ import {
 import { planPorts } from '../routing/port-plan.ts';
 import { Bell } from './bell.ts';
 import { proxyProtocol } from './channel.ts';
-import type { ProxyStatus, PublishedPorts } from './port.ts';
+import { NamesFeed } from './names-feed.ts';
+import type { ProxyStatus, PublishedPorts, ServiceNames } from './port.ts';
 import { encodeEndpoints, ProxySession } from './session.ts';
 
 /** How long a proxy may take from its start to its first word, on a slow machine too. */
@@ -36,6 +38,8 @@ const stableMs = 5_000;
 const drainPollMs = 250;
 /** How long a proxy of another version may keep its connections. */
 const replaceGraceMs = 3_600_000;
+/** How long an update of the DNS records waits for the proxy before it fails. */
+const namesMs = 5_000;
 
 /**
  * unknown = whether a proxy runs has to be looked up; absent = none runs; starting = it was started and has said nothing
@@ -83,11 +87,12 @@ interface Wanted {
  *
  * `run` has to run for anything to happen.
  */
-export class ProxyClient implements PublishedPorts {
+export class ProxyClient implements PublishedPorts, ServiceNames {
   readonly #dependencies: ClientDependencies;
   /** Rings whenever something below has changed. */
   readonly #changed = new Bell();
   readonly #waiters = new Set<Waiter>();
+  readonly #names = new NamesFeed();
   #phase: Phase = 'unknown';
   #session: ProxySession | undefined;
   /** The one that was asked to end. */
@@ -153,6 +158,10 @@ export class ProxyClient implements PublishedPorts {
     }
   }
 
+  namesSink(nodeId: string): NetworkSink {
+    return { apply: (update, signal) => this.#applyNames(nodeId, update, signal) };
+  }
+
   async stats(signal: AbortSignal): Promise<ProxyStats> {
     while (this.#phase === 'unknown' || this.#phase === 'starting')
       await this.#changed.wait(signal);
@@ -177,6 +186,7 @@ export class ProxyClient implements PublishedPorts {
 
   async stop(graceMs: number, signal: AbortSignal): Promise<void> {
     this.#wanted = undefined;
+    this.#names.clear();
     this.#changed.ring();
     while (this.#phase === 'unknown' || this.#phase === 'starting')
       await this.#changed.wait(signal);
@@ -197,6 +207,26 @@ export class ProxyClient implements PublishedPorts {
       failures: this.#failures,
       ...error,
     };
+  }
+
+  async #applyNames(nodeId: string, update: NetworkUpdate, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const names = this.#names;
+    for (const part of names.update(nodeId, update)) this.#session?.sendNames(part);
+    this.#changed.ring();
+    const isDone = (): boolean => names.isApplied || (this.#phase === 'absent' && !names.isNeeded);
+    if (isDone()) return;
+    const deadline = { clock: this.#dependencies.clock, durationMs: namesMs, signal };
+    try {
+      await withDeadline(deadline, async (inner) => {
+        while (!isDone()) await this.#changed.wait(inner);
+      });
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause, 'timeout')) throw cause;
+      throw new ShoalError('unavailable', 'proxy process has not applied the DNS records', {
+        cause,
+      });
+    }
   }
 
   /** Asks a proxy of an older build, which does not tell by itself, over and over. False when its connection closes first. */
@@ -240,7 +270,7 @@ export class ProxyClient implements PublishedPorts {
   /** Waits until a proxy is needed, then starts one and connects. */
   async #start(signal: AbortSignal): Promise<ByteStream> {
     this.#enter('absent');
-    while (this.#isIdle()) {
+    while (!this.#hasPorts() && !this.#names.isNeeded) {
       this.#error = undefined;
       this.#answerWithoutProxy();
       await this.#changed.wait(signal);
@@ -268,9 +298,19 @@ export class ProxyClient implements PublishedPorts {
 
   async #serve(stream: ByteStream, signal: AbortSignal): Promise<void> {
     const { clock, log, pid, build } = this.#dependencies;
-    const session = new ProxySession(stream, { pid, build }, (acknowledge) => {
-      if (this.#session === session) this.#acknowledged(acknowledge);
-    });
+    const session = new ProxySession(
+      stream,
+      { pid, build },
+      {
+        acknowledged: (acknowledge) => {
+          if (this.#session === session) this.#acknowledged(acknowledge);
+        },
+        namesApplied: (sequence) => {
+          this.#names.applied(sequence);
+          this.#changed.ring();
+        },
+      },
+    );
     try {
       const deadline = { clock, durationMs: helloMs, signal };
       const hello = await withDeadline(deadline, (inner) => abortable(session.hello, inner));
@@ -307,6 +347,7 @@ export class ProxyClient implements PublishedPorts {
     this.#error = undefined;
     this.#isReplacing = false;
     this.#sendWanted();
+    for (const part of this.#names.whole()) session.sendNames(part);
     this.#enter('connected');
   }
 
@@ -325,10 +366,10 @@ export class ProxyClient implements PublishedPorts {
     this.#changed.ring();
   }
 
-  #isIdle(): boolean {
+  #hasPorts(): boolean {
     // What was replaced served something: its successor serves the same until the agent says what is true.
-    if (this.#wanted === undefined) return !this.#isReplacing;
-    return !this.#wanted.needsProxy;
+    if (this.#wanted === undefined) return this.#isReplacing;
+    return this.#wanted.needsProxy;
   }
 
   #sendWanted(): void {
@@ -351,7 +392,7 @@ export class ProxyClient implements PublishedPorts {
 
   /** Where no proxy runs and none is needed, whatever is wanted holds already. */
   #answerWithoutProxy(): void {
-    if (this.#phase !== 'absent' || !this.#isIdle()) return;
+    if (this.#phase !== 'absent' || this.#hasPorts()) return;
     const planFailures = this.#wanted?.planFailures ?? [];
     const version = this.#wanted?.version ?? 0;
     this.#version = version;

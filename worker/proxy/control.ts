@@ -3,24 +3,31 @@ import type { ByteStream } from '../../common/ports/net.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import type { NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
   decodeToProxy,
   encodeFromProxy,
   newFromProxy,
   newProxyDrain,
   newProxyHello,
+  newProxyNamesApplied,
+  type DnsStats,
   type FromProxyMessage,
   type ProxyAcknowledge,
   type ProxyEndpoints,
   type ProxyHello,
+  type ProxyNames,
   type ToProxyMessage,
 } from '../../proto/gen/node.ts';
 import { Channel, proxyProtocol } from './channel.ts';
+import type { NameTable } from './name-table.ts';
 import type { Proxy } from './proxy.ts';
 import type { SnapshotFile } from './snapshot-file.ts';
 
 export interface ControlDependencies {
   readonly proxy: Proxy;
+  readonly names: NameTable;
+  readonly dnsStats: () => DnsStats;
   readonly snapshot: SnapshotFile;
   readonly log: Log;
   readonly pid: number;
@@ -123,9 +130,13 @@ export class ProxyControl implements AsyncDisposable {
         this.#wanted = message.value;
         this.#beginFollowing();
         return;
+      case 'names':
+        this.#receiveNames(session, message.value);
+        return;
       case 'stats':
         this.#group.spawn('stats', async (signal) => {
-          const value = await this.#dependencies.proxy.stats(signal);
+          const { proxy, dnsStats } = this.#dependencies;
+          const value = { ...(await proxy.stats(signal)), dns: dnsStats() };
           this.#send({ kind: 'stats', value });
         });
         return;
@@ -135,6 +146,13 @@ export class ProxyControl implements AsyncDisposable {
       case 'stop':
         this.#stop(session, message.value.graceMs);
     }
+  }
+
+  #receiveNames(session: Session, part: ProxyNames): void {
+    if (part.update !== undefined) session.nameParts.push(part.update);
+    if (!part.last) return;
+    this.#dependencies.names.apply(part.nodeId, session.nameParts.splice(0));
+    this.#send({ kind: 'namesApplied', value: newProxyNamesApplied({ sequence: part.sequence }) });
   }
 
   /** Whoever is the daemon by then is told. Beyond the limit nobody is: then the stop waits for its whole grace. */
@@ -195,6 +213,8 @@ function send(channel: Channel, message: FromProxyMessage): void {
 
 /** What one connection has said of itself. */
 class Session {
+  /** Parts of an update of the DNS records whose last part has not arrived. */
+  readonly nameParts: NetworkUpdate[] = [];
   #protocol: number | undefined;
 
   get isOfThisVersion(): boolean {

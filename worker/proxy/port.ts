@@ -1,3 +1,4 @@
+import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import type { PortFailure, ProxyAcknowledge, ProxyStats } from '../../proto/gen/node.ts';
 
@@ -42,4 +43,10 @@ export interface PublishedPorts {
   /** Closes every port, lets open connections end for `graceMs`, then drops them. Harmless when nothing runs. */
   stop(graceMs: number, signal: AbortSignal): Promise<void>;
   status(): ProxyStatus;
+}
+
+/** The DNS server of this node, as the agent sees it. */
+export interface ServiceNames {
+  /** The sink that feeds the server. The server answers the containers of the node `nodeId`. */
+  namesSink(nodeId: string): NetworkSink;
 }

@@ -13,6 +13,7 @@ import {
   type ProxyAcknowledge,
   type ProxyEndpoints,
   type ProxyHello,
+  type ProxyNames,
   type ProxyStats,
   type ToProxyMessage,
 } from '../../proto/gen/node.ts';
@@ -24,10 +25,15 @@ interface Waiter<T> {
   reject(error: unknown): void;
 }
 
+interface SessionHandlers {
+  acknowledged(acknowledge: ProxyAcknowledge): void;
+  namesApplied(sequence: number): void;
+}
+
 /** The daemon's side of one connection to a proxy process. */
 export class ProxySession {
   readonly #channel: Channel;
-  readonly #onAcknowledge: (acknowledge: ProxyAcknowledge) => void;
+  readonly #handlers: SessionHandlers;
   readonly #hello = Promise.withResolvers<ProxyHello>();
   readonly #closed = Promise.withResolvers<void>();
   readonly #stats: Waiter<ProxyStats>[] = [];
@@ -37,9 +43,9 @@ export class ProxySession {
   constructor(
     stream: ByteStream,
     self: { readonly pid: number; readonly build: string },
-    onAcknowledge: (acknowledge: ProxyAcknowledge) => void,
+    handlers: SessionHandlers,
   ) {
-    this.#onAcknowledge = onAcknowledge;
+    this.#handlers = handlers;
     this.#hello.promise.catch(() => undefined);
     this.#channel = new Channel(stream, {
       message: (payload) => {
@@ -65,6 +71,10 @@ export class ProxySession {
   /** @param endpoints as `encodeEndpoints` gives them. */
   sendEndpoints(endpoints: Uint8Array): void {
     this.#channel.send(endpoints);
+  }
+
+  sendNames(value: ProxyNames): void {
+    this.#send({ kind: 'names', value });
   }
 
   sendStop(graceMs: number): void {
@@ -112,7 +122,10 @@ export class ProxySession {
         this.#hello.resolve(message.value);
         return;
       case 'acknowledge':
-        this.#onAcknowledge(message.value);
+        this.#handlers.acknowledged(message.value);
+        return;
+      case 'namesApplied':
+        this.#handlers.namesApplied(message.value.sequence);
         return;
       case 'stats':
         this.#stats.shift()?.resolve(message.value);

@@ -1,15 +1,21 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { Log } from '../../../common/ports/log.ts';
 import type { Net } from '../../../common/ports/net.ts';
+import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { NodeDisk } from '../../../common/platform/disk.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { NodeNet } from '../../../common/platform/net.ts';
 import { ProxyControl } from '../control.ts';
+import { NameTable } from '../name-table.ts';
 import { Proxy } from '../proxy.ts';
 import { SnapshotFile } from '../snapshot-file.ts';
 import { ControlSocket, isServed } from './control-socket.ts';
+import { Forwarder } from './dns/forwarder.ts';
+import { HostResolvers } from './dns/host-resolvers.ts';
+import { Responder } from './dns/responder.ts';
+import { DnsServer } from './dns/server.ts';
 import { proxyFiles } from './files.ts';
 import { HandleNet } from './handle-net.ts';
 import { tcpHandles } from './tcp-handles.ts';
@@ -47,8 +53,17 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   const life = new AbortController();
   const random = seededRandom(newSeed());
   await using proxy = new Proxy({ net, clock, random, log, collect: collectYoung });
+  const names = new NameTable();
+  const forwarder = new Forwarder({
+    resolvers: new HostResolvers('/etc/resolv.conf', clock),
+    port: 53,
+  });
+  const responder = new Responder({ names, forwarder, random: random.fork('dns') });
+  await using dns = new DnsServer({ names, responder, port: dnsPort, clock, log });
   await using control = new ProxyControl({
     proxy,
+    names,
+    dnsStats: () => responder.stats(),
     snapshot: new SnapshotFile(new NodeDisk(), files.snapshot, log),
     log,
     pid: process.pid,
@@ -65,12 +80,15 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
 
   failOnBug(proxy.ended, ending.reject);
   failOnBug(control.ended, ending.reject);
+  failOnBug(dns.ended, ending.reject);
   onTermination(ending.resolve);
   watch(socket, ending.resolve);
   shrinkWhenQuiet(proxy);
   const { reason, graceMs } = await ending.promise;
   log.at('info', 'proxy ends', { reason, graceMs });
   const draining = proxy.stop(graceMs, life.signal);
+  // A successor needs the DNS port while this process still drains its connections.
+  await dns[Symbol.asyncDispose]();
   await socket[Symbol.asyncDispose]();
   await draining;
   await removePidFile(files.pid);

@@ -37,6 +37,7 @@ async function newNode(disk: MemoryDisk, managers: FakeManagers): Promise<Node> 
       random,
       log,
     }),
+    serviceNames: { namesSink: () => ({ apply: () => Promise.resolve() }) },
     nets: managers,
     clock,
     random,

@@ -1,0 +1,50 @@
+// Service names through the real proxy process. Only known names are asked, so no query reaches the resolvers of this machine.
+import { describe, expect, it } from 'vitest';
+import { dnsPort } from '../../../common/pure/data-plane.ts';
+import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
+import { askTcp, askUdp, dataOf, queryOf } from '../../lib/dns-client.ts';
+import {
+  completeUpdate,
+  localNode,
+  localServiceOf,
+  memberOf,
+  serviceOf,
+} from '../../lib/network-state.ts';
+import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+
+const never = new AbortController().signal;
+/** The port is fixed, so each test process takes a loopback address of its own. */
+const host = `127.${String(100 + (process.pid >> 16))}.${String((process.pid >> 8) & 255)}.${String(process.pid & 255)}`;
+const route = { host, port: dnsPort, from: '127.50.0.9' };
+const client = localServiceOf('client', [route.from]);
+const webAt = (address: string) => serviceOf('web', [memberOf('web.1.a', [address])]);
+const resolveWeb = () => askUdp(route, queryOf('web')).then(dataOf, () => 'refused');
+
+describe('service names in the proxy process', () => {
+  it('follow each update, outlast the daemon, and return after a crash of the proxy', async () => {
+    const first = await startProxyDaemon();
+    await using _ = first;
+    const sink = first.client.namesSink(localNode);
+    await sink.apply(completeUpdate([client, webAt('127.50.0.1')], host), never);
+    await expect.poll(resolveWeb, { timeout: 15_000 }).toEqual(['127.50.0.1']);
+    await sink.apply(newNetworkUpdate({ put: [webAt('127.50.0.2')] }), never);
+    expect(await resolveWeb()).toEqual(['127.50.0.2']);
+    expect(dataOf((await askTcp(route, queryOf('web')))[0])).toEqual(['127.50.0.2']);
+    expect((await first.client.stats(never)).dns).toMatchObject({ answered: 3, dropped: 0 });
+
+    const { pid } = first.client.status();
+    process.kill(pid, 'SIGKILL');
+    await expect
+      .poll(() => [0, pid].includes(first.client.status().pid), { timeout: 15_000 })
+      .toBe(false);
+    await expect.poll(resolveWeb, { timeout: 15_000 }).toEqual(['127.50.0.2']);
+
+    await first.leave();
+    expect(await resolveWeb()).toEqual(['127.50.0.2']);
+    await using second = await startProxyDaemon(first.directory);
+    await second.client.stats(never);
+    expect(await resolveWeb()).toEqual(['127.50.0.2']);
+    await second.client.stop(0, never);
+    expect(await resolveWeb()).toBe('refused');
+  });
+});

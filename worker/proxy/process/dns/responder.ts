@@ -1,0 +1,94 @@
+import type { Random } from '../../../../common/pure/random.ts';
+import { newDnsStats, type DnsStats } from '../../../../proto/gen/node.ts';
+import type { DnsAnswer, DnsClient } from '../../../routing/dns-zone.ts';
+import type { NameTable } from '../../name-table.ts';
+import type { Forwarder } from './forwarder.ts';
+import { parseQuery, type Query } from './query.ts';
+import {
+  addressResponse,
+  emptyResponse,
+  pointerResponse,
+  ResponseCode,
+  type Transport,
+} from './response.ts';
+
+/** A VIP lasts as long as its service. */
+const vipTtlSeconds = 5;
+/** A task is stopped as soon as no node lists it, so clients must not cache its address. */
+const taskTtlSeconds = 0;
+
+interface ResponderParts {
+  readonly names: NameTable;
+  readonly forwarder: Pick<Forwarder, 'forward'>;
+  readonly random: Random;
+}
+
+/** Turns one DNS message into its response, from the cluster's records or from an upstream server. */
+export class Responder {
+  readonly #parts: ResponderParts;
+  readonly #counts = { answered: 0, forwarded: 0, failed: 0, dropped: 0 };
+
+  constructor(parts: ResponderParts) {
+    this.#parts = parts;
+  }
+
+  stats(): DnsStats {
+    return newDnsStats(this.#counts);
+  }
+
+  /** Undefined when the message must be dropped. A promise only for a forwarded query; it never rejects. */
+  respond(
+    message: Buffer,
+    source: string,
+    transport: Transport,
+  ): Buffer | Promise<Buffer> | undefined {
+    const { zone } = this.#parts.names;
+    const client = zone.client(source);
+    const query = client === undefined ? undefined : parseQuery(message);
+    if (client === undefined || query === undefined) {
+      this.#counts.dropped += 1;
+      return undefined;
+    }
+    const answer = zone.lookup(client, query.name);
+    if (answer.kind === 'forward') return this.#forward(query, client, source, transport);
+    this.#counts.answered += 1;
+    return this.#encode(query, answer, transport);
+  }
+
+  #encode(query: Query, answer: DnsAnswer, transport: Transport): Buffer {
+    if ((query.edns?.version ?? 0) > 0) return emptyResponse(query, ResponseCode.badVersion);
+    if (answer.kind === 'missing') return emptyResponse(query, ResponseCode.nameError);
+    if (answer.kind === 'addresses' && query.type === 'A') {
+      const addresses = shuffled(answer.addresses, this.#parts.random);
+      const ttlSeconds = answer.areVips ? vipTtlSeconds : taskTtlSeconds;
+      return addressResponse(query, transport, { addresses, ttlSeconds });
+    }
+    if (answer.kind === 'pointer' && query.type === 'PTR') {
+      return pointerResponse(query, answer.name, taskTtlSeconds);
+    }
+    return emptyResponse(query, ResponseCode.noError);
+  }
+
+  async #forward(
+    query: Query,
+    { nameservers }: DnsClient,
+    source: string,
+    transport: Transport,
+  ): Promise<Buffer> {
+    const response = await this.#parts.forwarder.forward({ query, nameservers, source, transport });
+    this.#counts[response === undefined ? 'failed' : 'forwarded'] += 1;
+    return response ?? emptyResponse(query, ResponseCode.serverFailure);
+  }
+}
+
+/** Fisher-Yates, inside out. */
+function shuffled(addresses: readonly string[], random: Random): readonly string[] {
+  if (addresses.length < 2) return addresses;
+  const result: string[] = [];
+  for (const address of addresses) {
+    const index = random.below(result.length + 1);
+    result.push(result[index] ?? address);
+    result[index] = address;
+  }
+  return result;
+}

@@ -1,0 +1,214 @@
+import { parseCidr, parseIpv4, subnetContains, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
+import type {
+  EndpointSet,
+  NetworkMember,
+  NetworkUpdate,
+  Topology,
+} from '../../proto/gen/dispatcher.ts';
+import { RecordIndex } from './record-index.ts';
+
+/** A container of this node that may send queries. */
+export interface DnsClient {
+  /** The networks whose names it sees, in the order in which they are searched. Never the ingress network. */
+  readonly networks: readonly ZoneNetwork[];
+  /** False when all its networks are internal. */
+  readonly mayForward: boolean;
+  /** Where its other queries go; empty = the host's resolvers. */
+  readonly nameservers: readonly string[];
+}
+
+interface ZoneNetwork {
+  readonly id: string;
+  /** A dot and the network's name, in lower case. */
+  readonly suffix: string;
+  readonly subnet: Ipv4Cidr | undefined;
+  readonly isIngress: boolean;
+  readonly isInternal: boolean;
+}
+
+/** What the zone knows of a name. `addresses` is empty for a known name without a serving task. */
+export type DnsAnswer =
+  | { readonly kind: 'addresses'; readonly addresses: readonly string[]; readonly areVips: boolean }
+  | { readonly kind: 'pointer'; readonly name: string }
+  /** The name does not exist, and no upstream server may be asked. */
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'forward' };
+
+/** What one endpoint set contributes to one name. */
+interface NameRecord {
+  readonly addresses: readonly string[];
+  readonly isVip: boolean;
+  readonly isServing: boolean;
+}
+
+const reversePattern = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
+
+/** The DNS records of the cluster as the containers of one node see them. An update costs what its endpoint sets cost. */
+export class DnsZone {
+  readonly #nodeId: string;
+  /** By `recordKey` of network and lower-case name. */
+  readonly #names = new RecordIndex<NameRecord>();
+  /** Names by `recordKey` of network and address. */
+  readonly #pointers = new RecordIndex<string>();
+  /** The members on this node, by each of their addresses. */
+  readonly #locals = new RecordIndex<NetworkMember>();
+  /** The same by container name. A container that was attached to several networks is one member on each. */
+  readonly #localsByName = new RecordIndex<NetworkMember>();
+  #networks = new Map<string, ZoneNetwork>();
+  #tunnelAddress: string | undefined;
+
+  constructor(nodeId: string) {
+    this.#nodeId = nodeId;
+  }
+
+  /** Where the DNS server listens. Undefined while the topology does not list this node. */
+  get tunnelAddress(): string | undefined {
+    return this.#tunnelAddress;
+  }
+
+  /** True when this node has a member on any overlay network. */
+  get hasClients(): boolean {
+    return !this.#locals.isEmpty;
+  }
+
+  /** Adds a difference. A complete update belongs in a new zone. */
+  apply({ topology, put, remove }: NetworkUpdate): void {
+    if (topology !== undefined) this.#setTopology(topology);
+    for (const id of remove) this.#remove(id);
+    for (const set of put) {
+      this.#remove(set.serviceId);
+      this.#addMembers(set);
+      this.#addServiceNames(set);
+    }
+  }
+
+  /** The local container with this address. Queries from any other source must be dropped. */
+  client(source: string): DnsClient | undefined {
+    const member = this.#locals.get(source).at(-1)?.value;
+    if (member === undefined) return undefined;
+    const networks: ZoneNetwork[] = [];
+    let mayForward = false;
+    const members =
+      member.name === '' ? [member] : this.#localsByName.get(member.name).map(({ value }) => value);
+    for (const { networkId } of members.flatMap(({ addresses }) => addresses)) {
+      const network = this.#networks.get(networkId);
+      if (network === undefined) continue;
+      if (!network.isIngress) networks.push(network);
+      mayForward ||= !network.isInternal;
+    }
+    return { networks, mayForward, nameservers: member.nameservers };
+  }
+
+  /** @param name in any case, without the final dot. */
+  lookup(client: DnsClient, name: string): DnsAnswer {
+    const lower = name.toLowerCase();
+    const answer = this.#lookupName(client, lower) ?? this.#lookupPointer(client, lower);
+    return answer ?? { kind: client.mayForward ? 'forward' : 'missing' };
+  }
+
+  /** As in swarm mode, the answer comes from one network: the first on which the name leads to a serving task. */
+  #lookupName({ networks }: DnsClient, name: string): DnsAnswer | undefined {
+    let idle: DnsAnswer | undefined;
+    for (const { id, suffix } of networks) {
+      let found = this.#names.get(recordKey(id, name));
+      if (found.length === 0 && name.endsWith(suffix)) {
+        found = this.#names.get(recordKey(id, name.slice(0, -suffix.length)));
+      }
+      if (found.length === 0) continue;
+      const records = found.map(({ value }) => value);
+      const serving = records.filter((record) => record.isServing);
+      if (serving.length > 0) return merge(serving);
+      idle ??= merge(records);
+    }
+    return idle;
+  }
+
+  #lookupPointer({ networks }: DnsClient, name: string): DnsAnswer | undefined {
+    const text = reversePattern.exec(name)?.slice(1).toReversed().join('.') ?? '';
+    const address = parseIpv4(text);
+    if (address === undefined) return undefined;
+    const network = networks.find(
+      ({ subnet }) => subnet !== undefined && subnetContains(subnet, address),
+    );
+    if (network === undefined) return undefined;
+    const owner = this.#pointers.get(recordKey(network.id, text)).at(-1)?.value;
+    return owner === undefined
+      ? { kind: 'missing' }
+      : { kind: 'pointer', name: owner + network.suffix };
+  }
+
+  #setTopology({ networks, peers }: Topology): void {
+    this.#tunnelAddress = peers.find((peer) => peer.nodeId === this.#nodeId)?.tunnelAddress;
+    this.#networks = new Map(
+      networks.map(({ id, name, subnet, ingress, internal }) => [
+        id,
+        {
+          id,
+          suffix: `.${name.toLowerCase()}`,
+          subnet: parseCidr(subnet),
+          isIngress: ingress,
+          isInternal: internal,
+        },
+      ]),
+    );
+  }
+
+  #remove(setId: string): void {
+    this.#names.remove(setId);
+    this.#pointers.remove(setId);
+    this.#locals.remove(setId);
+    this.#localsByName.remove(setId);
+  }
+
+  #addMembers({ serviceId, members }: EndpointSet): void {
+    for (const member of members) {
+      const { name, serving } = member;
+      const isLocal = member.nodeId === this.#nodeId;
+      if (isLocal) this.#localsByName.add(serviceId, name, member);
+      for (const { networkId, address: cidr } of member.addresses) {
+        const address = withoutPrefix(cidr);
+        if (isLocal) this.#locals.add(serviceId, address, member);
+        if (name === '') continue;
+        this.#pointers.add(serviceId, recordKey(networkId, address), name);
+        const record = { addresses: serving ? [address] : [], isVip: false, isServing: serving };
+        this.#names.add(serviceId, recordKey(networkId, name.toLowerCase()), record);
+      }
+    }
+  }
+
+  #addServiceNames({ serviceId, serviceName, networks, members }: EndpointSet): void {
+    for (const { networkId, vip, names } of networks) {
+      const addresses = servingAddresses(members, networkId);
+      const tasks = { addresses, isVip: false, isServing: addresses.length > 0 };
+      const service = vip === '' ? tasks : { ...tasks, addresses: [vip], isVip: true };
+      if (vip !== '') this.#pointers.add(serviceId, recordKey(networkId, vip), serviceName);
+      for (const name of new Set(names.map((each) => each.toLowerCase()))) {
+        this.#names.add(serviceId, recordKey(networkId, name), service);
+        // An attached container has no service name, and no tasks.
+        if (serviceName !== '')
+          this.#names.add(serviceId, recordKey(networkId, `tasks.${name}`), tasks);
+      }
+    }
+  }
+}
+
+function recordKey(networkId: string, name: string): string {
+  return `${networkId} ${name}`;
+}
+
+function withoutPrefix(cidr: string): string {
+  return cidr.split('/', 1)[0] ?? '';
+}
+
+function servingAddresses(members: readonly NetworkMember[], networkId: string): string[] {
+  return members
+    .filter((member) => member.serving)
+    .flatMap((member) => member.addresses.filter((each) => each.networkId === networkId))
+    .map(({ address }) => withoutPrefix(address));
+}
+
+function merge(records: readonly NameRecord[]): DnsAnswer {
+  const only = records.length === 1 ? records[0] : undefined;
+  const addresses = only?.addresses ?? [...new Set(records.flatMap((record) => record.addresses))];
+  return { kind: 'addresses', addresses, areVips: records.every((record) => record.isVip) };
+}

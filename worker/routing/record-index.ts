@@ -1,0 +1,39 @@
+interface Owned<Value> {
+  readonly owner: string;
+  readonly value: Value;
+}
+
+/** A multimap whose values each have an owner. Removing an owner touches only the keys that it added. */
+export class RecordIndex<Value> {
+  readonly #byKey = new Map<string, Owned<Value>[]>();
+  readonly #keysByOwner = new Map<string, string[]>();
+
+  get isEmpty(): boolean {
+    return this.#byKey.size === 0;
+  }
+
+  /** Oldest first. */
+  get(key: string): readonly Owned<Value>[] {
+    return this.#byKey.get(key) ?? [];
+  }
+
+  add(owner: string, key: string, value: Value): void {
+    append(this.#byKey, key, { owner, value });
+    append(this.#keysByOwner, owner, key);
+  }
+
+  remove(owner: string): void {
+    for (const key of this.#keysByOwner.get(owner) ?? []) {
+      const rest = this.get(key).filter((entry) => entry.owner !== owner);
+      if (rest.length === 0) this.#byKey.delete(key);
+      else this.#byKey.set(key, rest);
+    }
+    this.#keysByOwner.delete(owner);
+  }
+}
+
+function append<Item>(lists: Map<string, Item[]>, key: string, item: Item): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}
