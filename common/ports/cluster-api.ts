@@ -16,30 +16,10 @@ import type {
   ServiceSpec,
   TaskSpec,
 } from '../../proto/gen/specs.ts';
-import type { Actor } from './identity.ts';
+import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+import type { SecretApis } from './secret-api.ts';
 
-/** Who asks, and how a request is followed through the logs. */
-export interface RequestContext {
-  readonly actor: Actor;
-  readonly traceId: string;
-  /** Aborts when the client is gone or the request's deadline passed. */
-  readonly signal: AbortSignal;
-}
-
-/** Rows of a list at one revision. Each is made when it is read, so that a list which waits for its reader holds little more than pointers. */
-export interface RowList<Row> extends Iterable<Row> {
-  readonly length: number;
-  slice(start?: number, end?: number): readonly Row[];
-  map<Value>(valueOf: (row: Row) => Value): Value[];
-}
-
-/** `version` is the newest spec facet's (of tasks: the newest of all). Times are milliseconds since the Unix epoch. */
-export interface ObjectMeta {
-  readonly id: string;
-  readonly version: number;
-  readonly createdAtMs: number;
-  readonly updatedAtMs: number;
-}
+export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 
 export interface ClusterView {
   readonly meta: ObjectMeta;
@@ -100,12 +80,9 @@ export interface NetworkView {
   readonly allocation: NetworkAllocation | undefined;
 }
 
-/** Values of one filter: any of them matches. All filters of a list must match. */
-export type Filters = ReadonlyMap<string, readonly string[]>;
-
 /** A change of the cluster, as `/events` of scope swarm shows it. */
 export interface ClusterEvent {
-  readonly type: 'service' | 'node' | 'network' | 'task';
+  readonly type: 'service' | 'node' | 'network' | 'task' | 'secret' | 'config';
   readonly action: 'create' | 'update' | 'remove';
   readonly id: string;
   readonly attributes: ReadonlyMap<string, string>;
@@ -175,6 +152,9 @@ export type LogMessage =
  * error, and certainly nothing was or will be changed.
  */
 export interface ClusterApi {
+  /** Secrets and configs. */
+  readonly files: SecretApis;
+
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;
   updateCluster(context: RequestContext, version: number, spec: ClusterSpec): Promise<void>;

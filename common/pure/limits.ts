@@ -194,6 +194,8 @@ export const limits = {
   endpointSetTasks: 8192,
   /** Encoded bytes of the spec of a service, a node or the cluster. */
   specBytes: 196_608,
+  /** Encoded bytes of the name and labels of a secret or config. */
+  secretSpecBytes: 16_384,
   /** Pools from which the networks of a cluster get their subnets. */
   addressPools: 256,
   /** Ports that one service publishes: what claims them all, and gives back as many others, is one set. */
@@ -401,6 +403,10 @@ invariant(
 );
 invariant(limits.diskFreeBytesMin < limits.diskFreeBytesAmple, 'what was full needs some air');
 invariant(limits.blobSetBytes < limits.entryBytes, 'an entry must hold the largest set');
+invariant(
+  limits.configBytes + limits.secretSpecBytes + 4096 < limits.rpcMessageBytes,
+  'a message must hold the largest config with its labels',
+);
 invariant(limits.specBytes < limits.setBytes, 'a set must hold the largest spec');
 invariant(
   limits.rpcBatchBytes + 2 * limits.specBytes < limits.rpcMessageBytes,

@@ -47,13 +47,15 @@ function describe(
     case Table.networks:
       attributes.set('name', ((after ?? before) as Maybe<NetworkRow>)?.spec.name ?? '');
       return 'network';
+    case Table.secrets:
+    case Table.configs:
+      attributes.set('name', (after ?? before)?.spec.name ?? '');
+      return table === Table.secrets ? 'secret' : 'config';
     case Table.tasks:
       describeTask(before as Maybe<TaskRow>, after as Maybe<TaskRow>, attributes);
       return 'task';
     case Table.clusters:
     case Table.authorities:
-    case Table.secrets:
-    case Table.configs:
     case Table.attachments:
       return undefined;
   }

@@ -17,6 +17,7 @@ import type {
   ServiceView,
   TaskView,
 } from '../../common/ports/cluster-api.ts';
+import type { SecretApis } from '../../common/ports/secret-api.ts';
 import {
   NodeRole,
   type ClusterSpec,
@@ -46,6 +47,7 @@ import {
   findService,
   removeServiceChange,
 } from './service.ts';
+import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
 import { submitAnyway, submitChange } from './submit.ts';
@@ -68,10 +70,16 @@ export interface ControlApiParts extends ManagersSeen {
 
 /** The use cases of the API on one manager: each reads behind a barrier, or computes one change set and submits it. */
 export class ControlApi implements ClusterApi {
+  readonly files: SecretApis;
   readonly #parts: ControlApiParts;
 
   constructor(parts: ControlApiParts) {
     this.#parts = parts;
+    // All ids have one form.
+    this.files = {
+      secret: new SecretControl('secret', parts, parts.newServiceId),
+      config: new SecretControl('config', parts, parts.newServiceId),
+    };
   }
 
   getCluster(context: RequestContext): Promise<ClusterView> {

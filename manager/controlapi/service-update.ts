@@ -9,6 +9,7 @@ import { requestedRollback, silentStatus } from '../orchestrator/update/update-s
 import { deleteFacetOp, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { secretReads } from './secret.ts';
 import { findService } from './service.ts';
 import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
@@ -47,6 +48,7 @@ export function updateServiceChange(
       readOf(facet, version),
       readOf(lifecycleOf(row), row.lifecycleVersion),
       ...networks.reads,
+      ...secretReads(view, wanted),
     ],
     claims: portClaims(view, { id: row.id, before: row.current.spec, after: wanted }),
     ops: [

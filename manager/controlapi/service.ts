@@ -10,6 +10,7 @@ import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { lookUp } from './lookup.ts';
 import { resolveNetworks } from './service-networks.ts';
+import { secretReads } from './secret.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
@@ -55,7 +56,7 @@ export function createServiceChange(
   checkPortsFree(view, spec, id);
   return {
     reason: 'service create',
-    reads: networkReads,
+    reads: [...networkReads, ...secretReads(view, spec)],
     claims: [
       take(nameSpace, spec.name.toLowerCase(), id),
       ...portClaims(view, { id, before: undefined, after: spec }),

@@ -52,7 +52,7 @@ function allRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
     ...nodeRoutes(parts, lists),
     ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists),
     ...taskRoutes(parts, lists),
-    ...secretRoutes(parts),
+    ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),

@@ -148,6 +148,8 @@ function ambiguousText({ kind, ref, matches }: ErrorFields): string {
 
 function takenText({ kind, name, id }: ErrorFields): string {
   if (kind === 'network') return `network with name ${name} already exists`;
+  if (kind === 'secret' || kind === 'config')
+    return rpc('AlreadyExists', `${kind} ${name} already exists`);
   if (kind === 'ingress') return rpc('AlreadyExists', `ingress network (${id}) is already present`);
   return rpc(
     'AlreadyExists',

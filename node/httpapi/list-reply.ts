@@ -21,21 +21,28 @@ export class ListReplies {
   /**
    * @param render one row as JSON text.
    * @param signal aborts when the client is gone.
+   * @param sliceRows rows of one slice.
    */
-  reply<Row>(rows: RowList<Row>, render: (row: Row) => string, signal: AbortSignal): Response {
-    if (rows.length <= limits.apiListSliceRows)
+  reply<Row>(
+    rows: RowList<Row>,
+    render: (row: Row) => string,
+    signal: AbortSignal,
+    sliceRows: number = limits.apiListSliceRows,
+  ): Response {
+    if (rows.length <= sliceRows)
       return textReply(200, `[${rows.map((row) => render(row)).join(',')}]`);
-    return streamReply(this.#slices(rows, render, signal));
+    return streamReply(this.#slices(rows, render, signal, sliceRows));
   }
 
   async *#slices<Row>(
     rows: RowList<Row>,
     render: (row: Row) => string,
     signal: AbortSignal,
+    sliceRows: number,
   ): AsyncGenerator<Uint8Array> {
-    for (let start = 0; start < rows.length; start += limits.apiListSliceRows) {
+    for (let start = 0; start < rows.length; start += sliceRows) {
       yield await this.#inTurn(signal, () => {
-        const slice = rows.slice(start, start + limits.apiListSliceRows);
+        const slice = rows.slice(start, start + sliceRows);
         return encodeText(`${start === 0 ? '[' : ','}${slice.map(render).join(',')}`);
       });
     }

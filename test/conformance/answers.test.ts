@@ -6,6 +6,7 @@ import { ApiDefinitions, type Answered, type Problem } from '../lib/api/definiti
 import { knownProblems, unknownProblems, unusedKnown } from '../lib/api/known-problems.ts';
 import {
   askWrongly,
+  changeSecrets,
   changeService,
   fullService,
   readAll,
@@ -43,6 +44,8 @@ async function askAll(): Promise<readonly Answered[]> {
   await askWrongly(inside);
   await changeService(inside, fullService('full'));
   await changeService(inside, smallService('small'));
+  await changeSecrets(inside);
+  await inside.ask('POST', '/secrets/create', { Driver: { Name: 'vault' } });
   const created = await inside.ask('POST', '/services/create', fullService('kept'));
   rig.runTask(textAt(created, 'ID'));
   await readAll(inside);
@@ -63,8 +66,6 @@ const distribution = {
 /** What is refused by its name. */
 const notThere: readonly (readonly [string, string])[] = [
   ['POST', '/networks/create'],
-  ['POST', '/secrets/create'],
-  ['POST', '/configs/create'],
   ['DELETE', '/networks/ingress'],
   ['DELETE', '/nodes/n1'],
 ];

@@ -20,6 +20,10 @@ import {
   valueAt,
   withValue,
 } from '../lib/api/spec-samples.ts';
+import { fileKinds } from '../../common/pure/file-references.ts';
+import { createOp } from '../../manager/store/ops.ts';
+import { newSecret } from '../../proto/gen/objects.ts';
+import { newSecretSpec } from '../../proto/gen/specs.ts';
 
 const definitions = ApiDefinitions.load();
 
@@ -48,6 +52,11 @@ function basisOf(path: string): JsonValue {
     };
     return withValue(minimal, stepsOf('TaskTemplate.ContainerSpec.Mounts'), [mount]);
   }
+  const noun = /\.(Secret|Config)s\./.exec(path)?.[1];
+  if (noun !== undefined) {
+    const reference = { File: { Name: 't' }, [`${noun}ID`]: 'id', [`${noun}Name`]: 'name' };
+    return withValue(minimal, stepsOf(`TaskTemplate.ContainerSpec.${noun}s`), [reference]);
+  }
   if (path.includes('.Ports.')) {
     return withValue(minimal, stepsOf('EndpointSpec.Ports'), [{ TargetPort: 1 }]);
   }
@@ -56,6 +65,8 @@ function basisOf(path: string): JsonValue {
 
 async function expectService(path: string, sample: Sample): Promise<void> {
   const rig = new ApiRig();
+  const value = newSecret({ id: 'id', spec: newSecretSpec({ name: 'name' }) });
+  rig.store.change({ ops: fileKinds.map((kind) => createOp({ kind, value })) });
   const answer = await rig.post('/services/create', specWith(path, valueOf(sample)));
   if ('refused' in sample) {
     const message = `${sample.as} is not supported yet`;
@@ -86,9 +97,9 @@ describe('a field of a service', () => {
   });
 });
 
-/** Of the template, what is not for the container: the scheduler, the loop or the manager take it. */
+/** Of the template, what is not for the container: the scheduler, the loop or the manager take it, or the agent writes files by it. */
 const notForTheContainer =
-  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Resources\.Reservations)\b|StopGracePeriod|Isolation/;
+  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Resources\.Reservations)\b|StopGracePeriod|Isolation|\.(?:Secrets|Configs)\./;
 
 /** What the container of a spec is made of. */
 function containerOf(spec: JsonValue): JsonValue {

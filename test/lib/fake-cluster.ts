@@ -46,6 +46,7 @@ import {
   type NodeSpec,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
+import { ControlRig } from './control-rig.ts';
 
 export const fakeNodeId = 'node0000000000000000000a1';
 export const fakeNetworkId = 'net00000000000000000000a1';
@@ -55,6 +56,8 @@ export const fakeTimeMs = 1_767_225_601_500;
 
 /** A cluster of one node in memory that starts every task at once: what the API's tests ask. */
 export class FakeCluster implements ClusterApi {
+  /** The real use cases, over a store of their own. */
+  readonly files: ClusterApi['files'] = new ControlRig().api.files;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];
   /** Thrown by the next call instead of an answer. */

@@ -19,6 +19,7 @@ import type {
   UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { parseConstraint } from '../../store/constraint.ts';
+import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';
 import { checkSpecSize } from './spec-size.ts';
 
@@ -126,6 +127,7 @@ function checkContainer(container: ContainerSpec): void {
   }
   checkHealth(container.healthcheck);
   checkEnv(container.env);
+  checkFileReferences(container);
 }
 
 function checkHealth(health: HealthConfig | undefined): void {

@@ -1,43 +1,59 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import type { SecretApi, SecretView } from '../../../common/ports/secret-api.ts';
+import { fileKinds, type FileKind } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { notSupportedYet } from '../../../proto/http/unsupported.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
+import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
-import { filtersParameter } from '../query.ts';
-import { jsonReply } from '../reply.ts';
+import { filtersParameter, versionParameter } from '../query.ts';
+import { emptyReply, jsonReply } from '../reply.ts';
+import { readSecretInput, writeSecret } from '../shapes/secret.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
 
-/** `/secrets` and `/configs`: there are none yet, which clients may ask about and not change. */
-export function secretRoutes(parts: ApiParts): readonly Route[] {
-  return [...routesOf(parts, 'secret'), ...routesOf(parts, 'config')];
+/** Rows that are encoded in one turn. A config is listed with its data, which may have a megabyte. */
+const sliceRows = { secret: limits.apiListSliceRows, config: 4 } as const;
+
+/** `/secrets` and `/configs` */
+export function secretRoutes(parts: ApiParts, lists: ListReplies): readonly Route[] {
+  return fileKinds.flatMap((kind) => routesOf(parts, lists, kind));
 }
 
-function routesOf({ control }: ApiParts, kind: 'secret' | 'config'): readonly Route[] {
+function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): readonly Route[] {
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path: `/${kind}s${path}`,
     handle,
     deadlineMs: limits.apiRequestMs,
   });
-  const notFound: RouteHandler = async ({ params, context }) => {
-    await control.cluster().getCluster(context);
-    throw new ShoalError('notFound', `${kind} not found`, {
-      fields: { kind, ref: params['id'] ?? '' },
-    });
-  };
+  const api = (): SecretApi => control.cluster().files[kind];
   return [
     route('GET', '', async ({ request, context }) => {
-      filtersParameter(request.query, filterKeys);
-      await control.cluster().getCluster(context);
-      return jsonReply(200, []);
+      const filters = filtersParameter(request.query, filterKeys);
+      const rows = await api().list(context, filters);
+      return lists.reply(rows, render, request.signal, sliceRows[kind]);
     }),
-    route('POST', '/create', async ({ context }) => {
-      await control.cluster().getCluster(context);
-      throw notSupportedYet(`creating a ${kind}`);
+    route('POST', '/create', async (call) => {
+      const fields = new JsonFields(await readJsonBody(call));
+      return jsonReply(201, { ID: await api().create(call.context, readSecretInput(fields)) });
     }),
-    route('GET', '/:id', notFound),
-    route('DELETE', '/:id', notFound),
-    route('POST', '/:id/update', notFound),
+    route('GET', '/:id', async ({ params, context }) =>
+      jsonReply(200, writeSecret(await api().get(context, params['id'] ?? ''))),
+    ),
+    route('DELETE', '/:id', async ({ params, context }) => {
+      await api().remove(context, params['id'] ?? '');
+      return emptyReply(204);
+    }),
+    route('POST', '/:id/update', async (call) => {
+      const fields = new JsonFields(await readJsonBody(call));
+      const version = versionParameter(call.request.query, kind);
+      await api().update(call.context, call.params['id'] ?? '', version, readSecretInput(fields));
+      return emptyReply(200);
+    }),
   ];
+}
+
+function render(view: SecretView): string {
+  return JSON.stringify(writeSecret(view));
 }

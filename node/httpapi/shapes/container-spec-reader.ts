@@ -12,6 +12,7 @@ import {
   newUlimit,
 } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import { readFileReferences } from './file-references.ts';
 import { mountTypeWords } from './words.ts';
 
 /** Reads a ContainerSpec of the Docker API. @throws ShoalError `invalidArgument {field}` */
@@ -37,6 +38,8 @@ export function readContainerSpec(container: JsonFields): ContainerSpec {
     healthcheck: readHealthcheck(container.child('Healthcheck')),
     hosts: container.texts('Hosts'),
     dns: readDns(container.child('DNSConfig')),
+    secrets: readFileReferences(container, 'Secret'),
+    configs: readFileReferences(container, 'Config'),
     sysctls: container.textMap('Sysctls'),
     capabilityAdd: container.texts('CapabilityAdd'),
     capabilityDrop: container.texts('CapabilityDrop'),

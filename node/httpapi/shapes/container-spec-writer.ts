@@ -6,6 +6,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { isEmptyRecord, omit } from '../../../proto/http/omit.ts';
+import { writeFileReferences } from './file-references.ts';
 import { mountTypeWords, wordOf } from './words.ts';
 
 /** A ContainerSpec as the Docker API shows it. The registry login is never among it. */
@@ -37,6 +38,8 @@ export function writeContainerSpec(container: ContainerSpec): JsonRecord {
             Search: omit.empty(container.dns.search),
             Options: omit.empty(container.dns.options),
           },
+    Secrets: writeFileReferences(container.secrets, 'Secret'),
+    Configs: writeFileReferences(container.configs, 'Config'),
     // Swarm mode names the choice of the engine, too.
     Isolation: container.isolation === '' ? 'default' : container.isolation,
     Sysctls: omit.emptyMap(container.sysctls),

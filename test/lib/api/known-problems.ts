@@ -26,6 +26,13 @@ export const knownProblems: readonly KnownProblem[] = [
     text: noStatus,
     reason: 'what is not there yet, by its name',
   },
+  ...['field is not defined', "must have required property 'Id'"].map((text) => ({
+    route: /^POST \/(?:secrets|configs)\/create/,
+    status: 201,
+    at: /^(?:\/ID)?$/,
+    text,
+    reason: 'swarm mode answers with `ID`, where the definitions have `Id`',
+  })),
   {
     route: /^GET \/(?:nodes|services|tasks|secrets|configs|networks)/,
     status: 400,

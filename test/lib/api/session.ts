@@ -139,6 +139,29 @@ export async function changeService(session: Session, spec: JsonObject): Promise
   await session.ask('DELETE', path);
 }
 
+/** Creates, reads and relabels a secret and a config, uses them in a service, and removes all three. */
+export async function changeSecrets(session: Session): Promise<void> {
+  for (const noun of ['Secret', 'Config']) {
+    const list = `/${noun.toLowerCase()}s`;
+    const spec = { Name: 'file', Data: 'YQ==' };
+    const id = textAt(await session.ask('POST', `${list}/create`, spec), 'ID');
+    await session.ask('POST', `${list}/create`, spec);
+    await session.get(list);
+    const version = Number(valueAt(await session.get(`${list}/${id}`), ['Version', 'Index']));
+    await session.ask('POST', `${list}/${id}/update?version=${version}`, spec);
+    const File = { Name: 'file', UID: '0', GID: '0', Mode: 0o444 };
+    const service = withValue(
+      smallService('user'),
+      ['TaskTemplate', 'ContainerSpec', `${noun}s`],
+      [{ File, [`${noun}ID`]: id, [`${noun}Name`]: 'file' }],
+    );
+    await session.ask('POST', '/services/create', service);
+    await session.get('/services/user');
+    await session.ask('DELETE', '/services/user');
+    await session.ask('DELETE', `${list}/${id}`);
+  }
+}
+
 export function smallService(name: string): JsonObject {
   return { Name: name, TaskTemplate: { ContainerSpec: { Image: 'shoal-test/web:1' } } };
 }
@@ -147,7 +170,7 @@ export function smallService(name: string): JsonObject {
 export function fullService(name: string): JsonObject {
   let spec: JsonValue = {};
   for (const [path, sample] of Object.entries(serviceSamples)) {
-    const isAlone = path === 'Mode.Global' || path.includes('.Mounts.');
+    const isAlone = path === 'Mode.Global' || /\.(?:Mounts|Secrets|Configs)\./.test(path);
     if (!('kept' in sample) || isAlone) continue;
     spec = withValue(spec, path.replace('HealthCheck', 'Healthcheck').split('.'), sample.kept);
   }

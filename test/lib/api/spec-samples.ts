@@ -99,7 +99,7 @@ const containerSamples: Samples = {
   'DNSConfig.Options': kept(['timeout:3']),
   ...referenceSamples('Secret'),
   ...referenceSamples('Config'),
-  'Configs.*.Runtime': refused('TaskTemplate.ContainerSpec.Configs', { any: 'thing' }),
+  'Configs.*.Runtime': refused('TaskTemplate.ContainerSpec.Configs.Runtime', { any: 'thing' }),
   OomScoreAdj: kept(17),
   Isolation: kept('default'),
   Init: kept(true),
@@ -112,14 +112,13 @@ const containerSamples: Samples = {
 };
 
 function referenceSamples(kind: 'Secret' | 'Config'): Samples {
-  const field = `TaskTemplate.ContainerSpec.${kind}s`;
   return {
-    [`${kind}s.*.File.Name`]: refused(field, 'name'),
-    [`${kind}s.*.File.UID`]: refused(field, '1'),
-    [`${kind}s.*.File.GID`]: refused(field, '1'),
-    [`${kind}s.*.File.Mode`]: refused(field, 0o444),
-    [`${kind}s.*.${kind}ID`]: refused(field, 'id'),
-    [`${kind}s.*.${kind}Name`]: refused(field, 'name'),
+    [`${kind}s.*.File.Name`]: kept('name'),
+    [`${kind}s.*.File.UID`]: kept('1'),
+    [`${kind}s.*.File.GID`]: kept('1'),
+    [`${kind}s.*.File.Mode`]: kept(0o444),
+    [`${kind}s.*.${kind}ID`]: kept('id'),
+    [`${kind}s.*.${kind}Name`]: kept('name'),
   };
 }
 

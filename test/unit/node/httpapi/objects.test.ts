@@ -1,4 +1,4 @@
-// Services, tasks, nodes, secrets and configs as clients read and change them, over a fake cluster.
+// Services, tasks and nodes as clients read and change them, over a fake cluster.
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -372,17 +372,4 @@ describe('/nodes', () => {
     const removals = api.control.api.calls.filter((call) => call.startsWith('removeNode'));
     expect(removals).toEqual([`removeNode ${fakeNodeId}`, `removeNode ${fakeNodeId} by force`]);
   });
-});
-
-describe('secrets and configs', () => {
-  test.each(['secret', 'config'])(
-    'of %ss there are none, and none can be made yet',
-    async (kind) => {
-      expect((await api.ask('GET', `/${kind}s`)).text).toBe('[]');
-      expect((await api.ask('GET', `/${kind}s/x`)).json).toEqual(message(`${kind} x not found`));
-      expect((await api.ask('POST', `/${kind}s/create`, { body: {} })).status).toBe(501);
-      const outside = new ApiFixture(new FakeNodeControl());
-      expect((await outside.ask('GET', `/${kind}s`)).status).toBe(503);
-    },
-  );
 });

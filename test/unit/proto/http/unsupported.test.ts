@@ -43,8 +43,7 @@ describe('a service', () => {
       'TaskTemplate.Resources.Reservations.GenericResources',
     ],
     ['TaskTemplate.Resources.MemorySwappiness', 0, 'TaskTemplate.Resources.MemorySwappiness'],
-    [`${container}.Secrets`, [{ SecretName: 's' }], `${container}.Secrets`],
-    [`${container}.Configs`, [{ ConfigName: 's' }], `${container}.Configs`],
+    [`${container}.Configs`, [{ Runtime: {} }], `${container}.Configs.Runtime`],
     [`${container}.Privileges`, { NoNewPrivileges: true }, `${container}.Privileges`],
     [`${container}.Mounts.*.Type`, 'image', `${container}.Mounts.Type "image"`],
     [

@@ -1,0 +1,32 @@
+import type { SecretSpec } from '../../proto/gen/specs.ts';
+import type { FileKind } from '../pure/file-references.ts';
+import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+
+/** A secret or a config as the API shows it. */
+export interface SecretView {
+  readonly meta: ObjectMeta;
+  readonly spec: SecretSpec;
+  /** The data of a config. Always undefined for a secret. */
+  readonly data: Uint8Array | undefined;
+}
+
+/** A secret or a config as a user sends it. */
+export interface SecretInput {
+  readonly spec: SecretSpec;
+  /** In an update, empty means "as it is". */
+  readonly data: Uint8Array;
+}
+
+/** The secrets of a cluster, or its configs. Lookups and errors are as `ClusterApi` describes them. */
+export interface SecretApi {
+  /** @returns the id */
+  create(context: RequestContext, input: SecretInput): Promise<string>;
+  list(context: RequestContext, filters: Filters): Promise<RowList<SecretView>>;
+  get(context: RequestContext, ref: string): Promise<SecretView>;
+  /** Replaces the labels. `invalidSpec` when the name or the data differs. */
+  update(context: RequestContext, ref: string, version: number, input: SecretInput): Promise<void>;
+  /** `invalidSpec` while the spec of a service names it. */
+  remove(context: RequestContext, ref: string): Promise<void>;
+}
+
+export type SecretApis = Readonly<Record<FileKind, SecretApi>>;

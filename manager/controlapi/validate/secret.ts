@@ -1,0 +1,34 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { FileKind } from '../../../common/pure/file-references.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { encodeSecretSpec, type SecretSpec } from '../../../proto/gen/specs.ts';
+
+const dataBytes = { secret: limits.secretBytes, config: limits.configBytes } as const;
+
+/** Checks a new secret or config. Texts are the Docker API's. @throws ShoalError `invalidSpec {field}` */
+export function checkSecret(kind: FileKind, spec: SecretSpec, data: Uint8Array): void {
+  if (spec.name === '') refuse('Name', 'name must be provided');
+  if (!/^[a-zA-Z0-9](?:[\w.-]{0,62}[a-zA-Z0-9])?$/.test(spec.name)) {
+    refuse(
+      'Name',
+      'invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]',
+    );
+  }
+  if (data.length === 0 || data.length >= dataBytes[kind])
+    refuse('Data', `${kind} data must be larger than 0 and less than ${dataBytes[kind]} bytes`);
+  checkSecretSize(kind, spec);
+}
+
+/** @throws ShoalError `invalidSpec {field}` when the labels are too large to travel with the largest data */
+export function checkSecretSize(kind: FileKind, spec: SecretSpec): void {
+  const bytes = encodeSecretSpec(spec).length;
+  if (bytes <= limits.secretSpecBytes) return;
+  refuse(
+    'Labels',
+    `${kind} spec is too large: ${bytes} bytes, at most ${limits.secretSpecBytes}: shorten Labels`,
+  );
+}
+
+function refuse(field: string, message: string): never {
+  throw new ShoalError('invalidSpec', message, { fields: { field } });
+}

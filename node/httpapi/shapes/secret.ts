@@ -1,0 +1,35 @@
+import type { SecretInput, SecretView } from '../../../common/ports/secret-api.ts';
+import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { newSecretSpec } from '../../../proto/gen/specs.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import { writeMeta } from '../../../proto/http/meta.ts';
+import { textRecord } from '../../../proto/http/omit.ts';
+import { notSupportedYet } from '../../../proto/http/unsupported.ts';
+
+/** Reads a SecretSpec or a ConfigSpec of the Docker API. @throws ShoalError `invalidArgument {field}`, `notImplemented {field}` */
+export function readSecretInput(fields: JsonFields): SecretInput {
+  for (const name of ['Driver', 'Templating']) {
+    const driver = fields.child(name);
+    if (driver === undefined) continue;
+    if (driver.text('Name') !== '' || driver.textMap('Options').size > 0)
+      throw notSupportedYet(name);
+  }
+  const data = decodeBase64(fields.text('Data'));
+  if (data === undefined) {
+    throw new ShoalError('invalidArgument', 'value is of the wrong type', {
+      fields: { field: 'Data', expected: 'base64', found: 'other text' },
+    });
+  }
+  const spec = newSecretSpec({ name: fields.text('Name'), labels: fields.textMap('Labels') });
+  return { spec, data };
+}
+
+/** A Secret or a Config of the Docker API. */
+export function writeSecret({ meta, spec, data }: SecretView): JsonRecord {
+  return {
+    ...writeMeta(meta),
+    Spec: { Name: spec.name, Labels: textRecord(spec.labels), Data: data && encodeBase64(data) },
+  };
+}
