@@ -1,3 +1,4 @@
+import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -44,9 +45,10 @@ import type { StoreView } from '../store/view.ts';
 import { streamAssignments } from './assignment-stream.ts';
 import { AwayEngines } from './away-engines.ts';
 import { DrainBarrier } from './drain-barrier.ts';
+import { endpointFeed } from './endpoint-feed.ts';
 import { streamEndpoints } from './endpoint-stream.ts';
 import type { EndpointProgress } from './endpoint-stream.ts';
-import { endpointFeed, nodeFeed, taskFeed } from './feed.ts';
+import { nodeFeed, taskFeed } from './feed.ts';
 import type { Feed } from './feed.ts';
 import { streamObservations } from './observation-stream.ts';
 import { NodeWriter } from './node-writer.ts';
@@ -77,6 +79,7 @@ export interface DispatcherParts {
 interface NodeSession {
   readonly id: string;
   readonly nodeId: NodeId;
+  readonly readsNetworks: boolean;
   /** What its streams still have to tell: each stream has its own. */
   readonly feeds: Set<Feed<unknown>>;
   /** Those of `feeds` that name tasks. */
@@ -282,8 +285,11 @@ export class Dispatcher implements DispatcherServer {
     const told = (progress: EndpointProgress): void => {
       session.endpoints = progress;
       this.#drains?.followed(session.nodeId);
+      // The node has nothing to acknowledge, so the other managers' drain barriers learn it from here.
+      if (progress.revision > progress.version) this.#tellOthers(session.nodeId);
     };
-    yield* fed(session, feed, call, (signal) => streamEndpoints({ view, feed, told }, signal));
+    const stream = { view, feed, told, readsNetworks: session.readsNetworks };
+    yield* fed(session, feed, call, (signal) => streamEndpoints(stream, signal));
   }
 
   async reportStatus(
@@ -458,6 +464,7 @@ export class Dispatcher implements DispatcherServer {
     const session = {
       id: newSessionId(),
       nodeId,
+      readsNetworks: hello.description?.capabilities.includes(Capability.networks) === true,
       feeds: new Set<Feed<unknown>>(),
       taskFeeds: new Set<Feed<TaskId>>(),
       endpoints: undefined,

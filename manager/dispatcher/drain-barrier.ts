@@ -5,9 +5,10 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { NodeState, Table, TaskState } from '../../proto/gen/objects.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
-import { isPlaced, isTerminal } from '../store/task-state.ts';
+import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isEndpoint, isReachable, isWell, publishesPorts } from './endpoint-set.ts';
+import { isWell, publishesPorts, servesTraffic } from './endpoint-set.ts';
+import { isMember, namesNetworks } from './overlay-set.ts';
 
 /** How long a node that is slow is waited for, milliseconds. */
 const slowNodeMs = 2_000;
@@ -40,7 +41,7 @@ interface Gate {
 }
 
 /**
- * Holds back the stop of a task that serves traffic until no node sends connections to it any more.
+ * Holds back the stop of a task that serves traffic until no node's published ports, VIPs or DNS answers lead to it any more.
  *
  * It waits for every node that may serve the port and whose picks do not follow the change yet; not for one that is down, unless it has a session
  * and lacks only its engine, and not longer than 2 s for one that is slow: that one is suspect, and nobody waits for it before it has caught up.
@@ -109,17 +110,15 @@ export class DrainBarrier {
    */
   #holdWhatStops(): void {
     const view = this.#parts.view();
-    const stopping = [...view.retiredTasks()].filter(
-      (task) => isWell(task) && isReachable(view, task),
-    );
+    const stopping = [...view.retiredTasks()].filter((task) => isWell(task) && isMember(task));
     for (const task of stopping.toSorted((one, two) => one.desiredVersion - two.desiredVersion)) {
-      if (isPlaced(task)) this.#hold(task, this.#outOfServiceAt(task, task.desiredVersion));
+      this.#hold(task, this.#outOfServiceAt(task, task.desiredVersion));
     }
   }
 
   #endsServing(before: TaskRow, after: TaskRow | undefined): boolean {
     const isStopped = after === undefined || after.desiredState > TaskState.running;
-    return isStopped && isEndpoint(this.#parts.view(), before);
+    return isStopped && servesTraffic(before) && isMember(before);
   }
 
   /**
@@ -211,7 +210,8 @@ export class DrainBarrier {
   }
 }
 
-/** The change that closed the ports of a service: `revision`, unless it had lost them before. */
+/** The revision at which nodes stop sending new connections to the service: `revision`, unless it had lost its ports and networks before. */
 function closedAt(service: ServiceRow, revision: number): number {
-  return publishesPorts(service) ? revision : Math.min(service.networkVersion, revision);
+  const isOpen = publishesPorts(service) || namesNetworks(service.current);
+  return isOpen ? revision : Math.min(service.networkVersion, revision);
 }

@@ -1,16 +1,21 @@
-import type { ServiceId } from '../../common/pure/ids.ts';
-import { encodeEndpointSet, newEndpointsMessage } from '../../proto/gen/dispatcher.ts';
-import type { EndpointSet, EndpointsMessage } from '../../proto/gen/dispatcher.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
+import type { EndpointSet, EndpointsMessage, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import type { StoreView } from '../store/view.ts';
-import { batches } from './batches.ts';
+import { topologyKey } from './endpoint-feed.ts';
+import { endpointMessages } from './endpoint-messages.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
+import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
+import { topologyOf } from './topology.ts';
 
 export interface EndpointStream {
   /** The store as it is now. */
   readonly view: () => StoreView;
   /** Notes changes from before the first message is asked for. */
-  readonly feed: Feed<ServiceId>;
+  readonly feed: Feed<string>;
+  /** False for a node without the `networks` capability: it gets the sets of published ports only, without members and topology. */
+  readonly readsNetworks: boolean;
   /** Says how far it is, before the message of that version goes out. */
   readonly told: (progress: EndpointProgress) => void;
 }
@@ -23,62 +28,56 @@ export interface EndpointProgress {
   readonly revision: number;
 }
 
-/** A service that publishes ports, or did when the node was last told. */
-type Change =
-  | { readonly kind: 'put'; readonly set: EndpointSet }
-  | { readonly kind: 'remove'; readonly serviceId: ServiceId };
-
 /**
- * The endpoint sets of all services that publish ports, then what changes, until `signal` aborts.
+ * All endpoint sets and the topology, then what changes, until `signal` aborts.
  *
- * Services without published ports cost a node no message.
+ * Every node gets every set, so a task's first network needs no round trip. Services without ports and networks cost a node no message.
  */
 export async function* streamEndpoints(
-  { view, feed, told }: EndpointStream,
+  stream: EndpointStream,
   signal: AbortSignal,
 ): AsyncIterable<EndpointsMessage> {
-  const known = new Set<ServiceId>();
+  const { view, feed, told } = stream;
+  const known = new Set<string>();
   feed.take();
   let version = view().revision;
-  const all = view()
-    .servicesWithPorts()
-    .map(({ id }) => id);
+  const ids = stream.readsNetworks
+    ? overlaySetIds(view())
+    : view()
+        .servicesWithPorts()
+        .map(({ id }) => id);
+  const all = { ...updateOf(stream, [topologyKey, ...ids], known), complete: true };
   told({ version, revision: version });
-  for (const { rows, isLast } of batches(changesOf(view(), all, known), bytesOf)) {
-    yield newEndpointsMessage({ complete: true, version, last: isLast, put: setsIn(rows) });
-  }
+  yield* endpointMessages(all, { appliesTo: 0, version });
   while (!signal.aborted) {
     await feed.wait(signal);
     const { revision } = view();
-    const changes = changesOf(view(), feed.take(), known);
+    const update = updateOf(stream, feed.take(), known);
+    const isEmpty = update.topology === undefined && update.put.length + update.remove.length === 0;
     const appliesTo = version;
-    if (changes.length > 0) version = revision;
+    if (!isEmpty) version = revision;
     told({ version, revision });
-    if (changes.length === 0) continue;
-    for (const { rows, isLast } of batches(changes, bytesOf)) {
-      const remove = rows.flatMap((row) => (row.kind === 'remove' ? [row.serviceId] : []));
-      yield newEndpointsMessage({ appliesTo, version, last: isLast, put: setsIn(rows), remove });
-    }
+    if (!isEmpty) yield* endpointMessages(update, { appliesTo, version });
   }
 }
 
-/** Read at one revision; keeps the services that the node knows up to date. */
-function changesOf(view: StoreView, ids: readonly ServiceId[], known: Set<ServiceId>): Change[] {
-  const changes: Change[] = [];
-  for (const serviceId of ids) {
-    const set = endpointSetOf(view, serviceId, view.revision);
+/** Reads what `keys` name at one revision, and keeps `known`, the ids of the sets that the node has, up to date. */
+function updateOf(
+  { view, readsNetworks }: EndpointStream,
+  keys: readonly string[],
+  known: Set<string>,
+): NetworkUpdate {
+  const put: EndpointSet[] = [];
+  const remove: string[] = [];
+  for (const id of keys.filter((key) => key !== topologyKey)) {
+    const set = readsNetworks
+      ? overlaySetOf(view(), id)
+      : endpointSetOf(view(), asId<'service'>(id), view().revision);
     if (set !== undefined) {
-      known.add(serviceId);
-      changes.push({ kind: 'put', set });
-    } else if (known.delete(serviceId)) changes.push({ kind: 'remove', serviceId });
+      known.add(id);
+      put.push(set);
+    } else if (known.delete(id)) remove.push(id);
   }
-  return changes;
-}
-
-function setsIn(changes: readonly Change[]): EndpointSet[] {
-  return changes.flatMap((change) => (change.kind === 'put' ? [change.set] : []));
-}
-
-function bytesOf(change: Change): number {
-  return change.kind === 'put' ? encodeEndpointSet(change.set).length : change.serviceId.length;
+  const topology = readsNetworks && keys.includes(topologyKey) ? topologyOf(view()) : undefined;
+  return newNetworkUpdate({ topology, put, remove });
 }

@@ -1,11 +1,10 @@
-import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
+import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
-import { servesTraffic } from './endpoint-set.ts';
 
 /**
  * What may have changed for one stream since it was last told: names only, each once, so a slow reader costs no more than there are rows.
@@ -56,26 +55,6 @@ export function taskFeed(nodeId: NodeId): Feed<TaskId> {
     const isNews = before === undefined || after === undefined || concernsNode(before, after);
     return isNews ? (after ?? before)?.id : undefined;
   });
-}
-
-/** Services whose ports or endpoints changed. */
-export function endpointFeed(): Feed<ServiceId> {
-  return new Feed((event) => {
-    if (event.table === Table.services) {
-      const before = event.before as ServiceRow | undefined;
-      const after = event.after as ServiceRow | undefined;
-      return before?.endpoint === after?.endpoint ? undefined : (after ?? before)?.id;
-    }
-    if (event.table !== Table.tasks) return undefined;
-    const before = serving(event.before as TaskRow | undefined);
-    const after = serving(event.after as TaskRow | undefined);
-    const isSame = before?.addresses === after?.addresses && before?.nodeId === after?.nodeId;
-    return isSame ? undefined : (after ?? before)?.serviceId;
-  });
-}
-
-function serving(task: TaskRow | undefined): TaskRow | undefined {
-  return task !== undefined && servesTraffic(task) ? task : undefined;
 }
 
 /** One node's own row, and where managers are: every node is told of both. */

@@ -27,7 +27,7 @@ import {
 import { newNetworkSpec, newPortConfig, newServiceSpec } from '../../../../proto/gen/specs.ts';
 import { dispatcherHandlers } from '../../../../proto/rpc/dispatcher.ts';
 import { Agent } from '../../../../worker/agent/agent.ts';
-import type { EndpointServer } from '../../../../worker/agent/endpoint-applier.ts';
+import type { EndpointServer } from '../../../../worker/agent/port-sink.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import { FakeExecutor } from '../../../lib/fake-executor.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';

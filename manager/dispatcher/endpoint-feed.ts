@@ -1,0 +1,43 @@
+import { Table } from '../../proto/gen/objects.ts';
+import type { StoreEvent } from '../store/events.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { servesTraffic } from './endpoint-set.ts';
+import { Feed } from './feed.ts';
+import { isMember, namesNetworks } from './overlay-set.ts';
+import { isSamePeer } from './topology.ts';
+
+/** The feed's name for the topology. Every other name is the id of a service or an attachment. */
+export const topologyKey = 'topology';
+
+/** Notes the endpoint sets that changed, and the topology. */
+export function endpointFeed(): Feed<string> {
+  return new Feed(keyOf);
+}
+
+function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
+  if (table === Table.tasks) return changedService(before, after);
+  if (table === Table.services) return isSameService(before, after) ? undefined : key;
+  if (table === Table.nodes) return isSamePeer(before, after) ? undefined : topologyKey;
+  if (table === Table.networks) return topologyKey;
+  return table === Table.attachments ? key : undefined;
+}
+
+function isSameService(before: ServiceRow | undefined, after: ServiceRow | undefined): boolean {
+  if (before?.endpoint !== after?.endpoint) return false;
+  const isAttached = namesNetworks(before?.current) || namesNetworks(after?.current);
+  return !isAttached || before?.current === after?.current;
+}
+
+function changedService(
+  before: TaskRow | undefined,
+  after: TaskRow | undefined,
+): string | undefined {
+  const was = before !== undefined && isMember(before) ? before : undefined;
+  const is = after !== undefined && isMember(after) ? after : undefined;
+  if (was === undefined || is === undefined) return (was ?? is)?.serviceId;
+  const isSame =
+    was.addresses === is.addresses &&
+    was.nodeId === is.nodeId &&
+    servesTraffic(was) === servesTraffic(is);
+  return isSame ? undefined : is.serviceId;
+}

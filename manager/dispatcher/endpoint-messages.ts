@@ -1,0 +1,73 @@
+import {
+  encodeEndpointSet,
+  encodeNodeNetwork,
+  encodePeer,
+  newEndpointSet,
+  newEndpointsMessage,
+} from '../../proto/gen/dispatcher.ts';
+import type {
+  EndpointSet,
+  EndpointsMessage,
+  NetworkUpdate,
+  NodeNetwork,
+  Peer,
+} from '../../proto/gen/dispatcher.ts';
+import { batches } from './batches.ts';
+
+/** Members in one part of a set: some 50 KB with two networks each. */
+const partMembers = 256;
+
+type Part =
+  | { readonly kind: 'put'; readonly set: EndpointSet }
+  | { readonly kind: 'remove'; readonly id: string }
+  | { readonly kind: 'network'; readonly network: NodeNetwork }
+  | { readonly kind: 'peer'; readonly peer: Peer };
+
+/** Splits an update into messages that fit the size limit. The node joins them again. */
+export function* endpointMessages(
+  update: NetworkUpdate,
+  versions: { readonly appliesTo: number; readonly version: number },
+): Iterable<EndpointsMessage> {
+  for (const { rows, isLast } of batches(partsOf(update), bytesOf)) {
+    yield newEndpointsMessage({
+      ...versions,
+      complete: update.complete,
+      last: isLast,
+      put: rows.flatMap((row) => (row.kind === 'put' ? [row.set] : [])),
+      remove: rows.flatMap((row) => (row.kind === 'remove' ? [row.id] : [])),
+      topology: update.topology && {
+        ...update.topology,
+        networks: rows.flatMap((row) => (row.kind === 'network' ? [row.network] : [])),
+        peers: rows.flatMap((row) => (row.kind === 'peer' ? [row.peer] : [])),
+      },
+    });
+  }
+}
+
+function* partsOf({ topology, put, remove }: NetworkUpdate): Iterable<Part> {
+  for (const network of topology?.networks ?? []) yield { kind: 'network', network };
+  for (const peer of topology?.peers ?? []) yield { kind: 'peer', peer };
+  for (const id of remove) yield { kind: 'remove', id };
+  for (const set of put) {
+    const { serviceId, members } = set;
+    const isSplit = members.length > partMembers;
+    yield { kind: 'put', set: isSplit ? { ...set, members: [] } : set };
+    for (let at = 0; isSplit && at < members.length; at += partMembers) {
+      const part = members.slice(at, at + partMembers);
+      yield { kind: 'put', set: newEndpointSet({ serviceId, members: part }) };
+    }
+  }
+}
+
+function bytesOf(part: Part): number {
+  switch (part.kind) {
+    case 'put':
+      return encodeEndpointSet(part.set).length;
+    case 'remove':
+      return part.id.length;
+    case 'network':
+      return encodeNodeNetwork(part.network).length;
+    case 'peer':
+      return encodePeer(part.peer).length;
+  }
+}

@@ -1,0 +1,93 @@
+import { asId, type ServiceId } from '../../common/pure/ids.ts';
+import { newEndpointSet, newNetworkMember, newServiceNetwork } from '../../proto/gen/dispatcher.ts';
+import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../proto/gen/dispatcher.ts';
+import { EndpointMode } from '../../proto/gen/specs.ts';
+import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
+import type { AttachmentRow } from '../store/tables/attachments.ts';
+import { isPlaced, isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
+
+/** Characters of a container's id that `docker ps` shows, and that name the container on a network. */
+const shortIdLength = 12;
+
+/** The endpoint set of a service or an attachment, with overlay networks and members; undefined when it has no ports, names or members. */
+export function overlaySetOf(view: StoreView, id: string): EndpointSet | undefined {
+  const attachment = view.attachment(asId<'attachment'>(id));
+  return attachment ? attachmentSet(view, attachment) : serviceSet(view, asId<'service'>(id));
+}
+
+function attachmentSet(
+  view: StoreView,
+  { id, spec, address }: AttachmentRow,
+): EndpointSet | undefined {
+  if (address === undefined) return undefined;
+  const { nodeId, networkId, containerId, containerName: name, aliases, nameservers } = spec;
+  const names = new Set([name, ...aliases, containerId.slice(0, shortIdLength)]);
+  names.delete('');
+  return newEndpointSet({
+    serviceId: id,
+    version: view.revision,
+    networks: [newServiceNetwork({ networkId, names: [...names] })],
+    members: [
+      newNetworkMember({ id, nodeId, name, addresses: [address], serving: true, nameservers }),
+    ],
+  });
+}
+
+function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefined {
+  const service = view.service(serviceId);
+  const published = endpointSetOf(view, serviceId, view.revision);
+  const networks = service === undefined ? [] : serviceNetworksOf(view, service);
+  const members = view.tasksOfService(serviceId).filter(isMember).map(memberOf);
+  if (published === undefined && networks.length === 0 && members.length === 0) return undefined;
+  const serviceName = service?.current.spec.name ?? '';
+  const version = view.revision;
+  return newEndpointSet({ serviceId, serviceName, version, ...published, networks, members });
+}
+
+/** Ids that can have an overlay set: attachments, services with ports or networks, now or before their last update, and removed ones with tasks. */
+export function* overlaySetIds(view: StoreView): Iterable<string> {
+  for (const { id } of view.attachments()) yield id;
+  for (const { id, endpoint, current, previous } of view.eachService()) {
+    const isAttached = namesNetworks(current) || namesNetworks(previous);
+    if (endpoint !== undefined || isAttached) yield id;
+  }
+  for (const id of view.servicesWithTasks()) if (view.service(id) === undefined) yield id;
+}
+
+/** True when the spec attaches the service to a network. */
+export function namesNetworks(revision: SpecRevisionRow | undefined): boolean {
+  return (revision?.spec.task?.networks.length ?? 0) > 0;
+}
+
+/** True while a container of the task may exist at its overlay addresses. */
+export function isMember(task: TaskRow): boolean {
+  return task.addresses.length > 0 && isPlaced(task) && !isTerminal(task);
+}
+
+function memberOf(task: TaskRow): NetworkMember {
+  const { name, task: spec } = task.revision.spec;
+  return newNetworkMember({
+    id: task.id,
+    nodeId: task.nodeId,
+    name: `${name}.${task.slot === 0 ? task.nodeId : String(task.slot)}.${task.id}`,
+    addresses: task.addresses,
+    serving: servesTraffic(task),
+    nameservers: spec?.container?.dns?.nameservers ?? [],
+  });
+}
+
+/** The service's names and VIPs. A network whose VIP is not allocated yet is left out, so its names never resolve to tasks by mistake. */
+function serviceNetworksOf(view: StoreView, service: ServiceRow): ServiceNetwork[] {
+  const { name, task, endpoint } = service.current.spec;
+  const needsVip = endpoint?.mode !== EndpointMode.dnsrr;
+  return (task?.networks ?? []).flatMap(({ target, aliases }) => {
+    const network = view.network(asId<'network'>(target));
+    if (network === undefined || network.spec.ingress || !network.allocation?.subnet) return [];
+    const held = service.endpoint?.virtualIps.find(({ networkId }) => networkId === target);
+    if (needsVip && held === undefined) return [];
+    const vip = needsVip ? (held?.address.split('/')[0] ?? '') : '';
+    return newServiceNetwork({ networkId: target, vip, names: [...new Set([name, ...aliases])] });
+  });
+}

@@ -1,0 +1,41 @@
+import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
+import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
+import { newPeer, newTopology } from '../../proto/gen/dispatcher.ts';
+import type { Peer, Topology } from '../../proto/gen/dispatcher.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeNetworkOf } from './assignment.ts';
+
+/** The overlay networks of the cluster and the nodes that carry them. */
+export function topologyOf(view: StoreView): Topology {
+  const nodes = view.nodes();
+  const tunnel = parseCidr(nodes.find((node) => node.tunnel?.address)?.tunnel?.address ?? '');
+  return newTopology({
+    networks: view
+      .networks()
+      .filter(({ allocation }) => allocation?.subnet)
+      .map(nodeNetworkOf),
+    peers: nodes.flatMap((node) => peerOf(node) ?? []),
+    dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
+    tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
+  });
+}
+
+/** True when the topology says the same of both versions of a node. */
+export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
+  const was = before && peerOf(before);
+  const is = after && peerOf(after);
+  return (
+    was?.dataPathAddress === is?.dataPathAddress &&
+    was?.tunnelAddress === is?.tunnelAddress &&
+    was?.localIngressOnly === is?.localIngressOnly
+  );
+}
+
+function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
+  const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
+  const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};
+  // A node writes its own description, and every other node puts this text into kernel commands.
+  if (tunnelAddress === '' || parseIpv4(dataPathAddress) === undefined) return undefined;
+  return newPeer({ nodeId: id, dataPathAddress, tunnelAddress, localIngressOnly });
+}
