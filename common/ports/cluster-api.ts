@@ -71,6 +71,7 @@ export interface TaskView {
   readonly desiredState: TaskState;
   /** With the state that follows from all facets, and the error that keeps it from running. */
   readonly status: TaskStatus;
+  /** One for each network; the address is empty on a node-local network. */
   readonly addresses: readonly TaskAddress[];
 }
 

@@ -15,3 +15,6 @@ export function isPredefinedNetwork(id: string): boolean {
 export function isOverlay({ driver }: { readonly driver: string }): boolean {
   return driver === '' || driver === 'overlay';
 }
+
+/** Label of the engine's network that implements a cluster network on a node. Its value is the cluster network's id. */
+export const networkIdLabel = 'shoal.network.id';

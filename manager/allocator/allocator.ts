@@ -21,10 +21,14 @@ import { endpointDraft, releaseDrafts, subnetDraft } from './drafts.ts';
 import { planEndpoint } from './plan-endpoint.ts';
 import { planSubnet } from './plan-subnet.ts';
 import { planTasks } from './plan-tasks.ts';
+import { lacksTunnel, planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
 
+/** The key under which the tunnel addresses of all nodes are decided. */
+const tunnelsKey = 'cluster';
+
 /**
- * Gives networks their subnet, services their published ports and virtual addresses, and tasks their addresses.
+ * Gives nodes their tunnel address, networks their subnet, services their published ports and virtual addresses, and tasks their addresses.
  *
  * Writes the network facet only. What cannot be had becomes the facet's error, and is tried again when something is
  * given back.
@@ -36,14 +40,21 @@ export class Allocator implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return this.#keysOfService(event, view);
     if (event.table === Table.tasks) return this.#keysOfTask(event, view);
+    if (event.table === Table.nodes && event.after !== undefined)
+      return lacksTunnel(view, event.after) ? [tunnelsKey] : [];
+    // A removed node frees a tunnel address, and the cluster's level may have risen.
+    if (event.table === Table.nodes || event.table === Table.clusters) return tunnelKeys(view);
+    if (event.table === Table.attachments)
+      return event.kind === 'delete' ? this.#starved(view) : [];
     if (event.table !== Table.networks) return [];
-    return [`network/${event.key}`, ...this.#starved(view)];
+    return [`network/${event.key}`, ...tunnelKeys(view), ...this.#starved(view)];
   }
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const index = this.#indexOf(view);
     // Whichever service is looked at first gives back what no task needs any more, be it there or not.
     if (index.hasReleasable) yield ['service/'];
+    if (tunnelKeys(view).length > 0) yield [tunnelsKey];
     yield* keyPortions(view.networks(), ({ id }) => `network/${id}`);
     yield* keyPortions(view.eachService(), (service) =>
       needsNothing(service) && !index.hasWaiting(service.id) ? undefined : `service/${service.id}`,
@@ -51,6 +62,7 @@ export class Allocator implements Decider {
   }
 
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
+    if (key === tunnelsKey) return planTunnels(view);
     const [kind, id = ''] = key.split('/');
     if (kind === 'network') return decideNetwork(view, id);
     if (kind !== 'service') return noDecision;
@@ -89,6 +101,10 @@ export class Allocator implements Decider {
     const index = this.#indexOf(view);
     return [...index.refusedServices, ...index.waitingServices].map((id) => `service/${id}`);
   }
+}
+
+function tunnelKeys(view: StoreView): readonly string[] {
+  return view.nodes().some((node) => lacksTunnel(view, node)) ? [tunnelsKey] : [];
 }
 
 /** True when a service has or names a port or an address no more. A refusal takes nothing away, or those refused would wake each other. */

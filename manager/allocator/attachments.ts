@@ -36,3 +36,10 @@ export function attachmentsOf(view: StoreView, spec: ServiceSpec): Attachments {
   }
   return { kind: 'networks', networks: [...networks.values()] };
 }
+
+/** The networks of the spec on which the node's engine assigns the addresses. */
+export function nodeLocalNetworks(view: StoreView, spec: ServiceSpec): readonly NetworkRow[] {
+  return (spec.task?.networks ?? [])
+    .flatMap(({ target }) => networkWithId(view, target) ?? [])
+    .filter((network) => !isOverlay(network.spec));
+}

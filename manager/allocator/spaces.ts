@@ -5,8 +5,11 @@ import { PortProtocol } from '../../proto/gen/specs.ts';
 const addressPrefix = 'address/';
 const portPrefix = 'port/';
 
-/** Subnets of networks, as CIDR. */
+/** Subnets as CIDR; owned by networks, and by the cluster for the pool of tunnel addresses. */
 export const subnetSpace = 'subnet';
+
+/** Tunnel addresses, dotted; owned by nodes. */
+export const tunnelSpace = 'tunnel';
 
 /** Numbers of virtual networks, decimal. */
 export const vniSpace = 'vni';

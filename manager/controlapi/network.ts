@@ -6,6 +6,7 @@ import { Facet, newNetwork, Table, type NetworkAllocation } from '../../proto/ge
 import type { NetworkSpec } from '../../proto/gen/specs.ts';
 import { ingressNetwork, publishesIngress } from '../allocator/attachments.ts';
 import { planSubnet, shadowError, subnetClaims } from '../allocator/plan-subnet.ts';
+import { tunnelPoolReads } from '../allocator/plan-tunnels.ts';
 import { networkWithId, predefinedNetworks } from '../allocator/predefined-networks.ts';
 import { networkBucket, networksBucket, servicesBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, readBucket, readOf, take } from '../store/ops.ts';
@@ -51,7 +52,7 @@ export function createNetworkChange(
   return {
     reason: 'network create',
     // Claims only conflict when their keys are equal, and subnets may overlap without being equal.
-    reads: [bucketRead(view, networksBucket)],
+    reads: [bucketRead(view, networksBucket), ...tunnelPoolReads(view)],
     claims: [
       take(nameSpace, spec.name.toLowerCase(), id),
       ...(allocation === undefined ? [] : subnetClaims(id, allocation)),
@@ -115,16 +116,19 @@ export function removeNetworkChange(view: StoreView, ref: string): Change<void> 
 }
 
 interface NetworkUser {
-  readonly userKind: 'service' | 'task';
+  readonly userKind: 'service' | 'task' | 'container';
   readonly userId: string;
 }
 
 function userOf(view: StoreView, { id, spec }: NetworkRow): NetworkUser | undefined {
-  for (const service of view.eachService()) {
-    const isUser = spec.ingress
-      ? publishesIngress(service.current.spec)
-      : service.current.spec.task?.networks.some(({ target }) => target === id) === true;
-    if (isUser) return { userKind: 'service', userId: service.id };
+  const service = spec.ingress
+    ? view.servicesWithPorts().find(({ current }) => publishesIngress(current.spec))
+    : view.servicesUsing(networkBucket(id))[0];
+  if (service !== undefined) return { userKind: 'service', userId: service.id };
+  const [attachment] = view.attachmentsOfNetwork(id);
+  if (attachment !== undefined) {
+    const { containerName, containerId } = attachment.spec;
+    return { userKind: 'container', userId: containerName || containerId || attachment.id };
   }
   for (const task of view.tasks()) {
     // The tasks of a removed service are live until the orchestrator has seen the removal.

@@ -1,7 +1,8 @@
 import type { TaskView } from '../../common/ports/cluster-api.ts';
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
-import type { TaskStatus } from '../../proto/gen/objects.ts';
+import type { TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
 import { newTaskSpec } from '../../proto/gen/specs.ts';
+import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { taskError, taskState } from '../store/task-state.ts';
@@ -31,8 +32,14 @@ export function taskView(task: TaskRow, view: StoreView): TaskView {
     specVersion: task.revision.version,
     desiredState: task.desiredState,
     status: shownStatus(task, view),
-    addresses: task.addresses,
+    addresses: shownAddresses(task, view),
   };
+}
+
+function shownAddresses(task: TaskRow, view: StoreView): readonly TaskAddress[] {
+  const locals = task.allocatedAtMs === 0 ? [] : nodeLocalNetworks(view, task.revision.spec);
+  if (locals.length === 0) return task.addresses;
+  return [...task.addresses, ...locals.map(({ id }) => ({ networkId: id, address: '' }))];
 }
 
 /** The status with the state that follows from all facets; words and times of NEW, PENDING and ASSIGNED are swarm mode's. */

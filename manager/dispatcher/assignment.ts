@@ -2,6 +2,7 @@ import { newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
+import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { networkWithId } from '../allocator/predefined-networks.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
@@ -34,9 +35,7 @@ function withLogDriver(spec: TaskSpec, byDefault: LogDriver | undefined): TaskSp
 /** The overlay networks of the task's addresses, then its node-local networks. A network that was removed while the task stops is left out. */
 function networksOf(view: StoreView, task: TaskRow): NodeNetwork[] {
   const overlays = task.addresses.flatMap(({ networkId }) => networkWithId(view, networkId) ?? []);
-  const locals = (task.revision.spec.task?.networks ?? [])
-    .flatMap(({ target }) => networkWithId(view, target) ?? [])
-    .filter(({ spec }) => !isOverlay(spec));
+  const locals = nodeLocalNetworks(view, task.revision.spec);
   return [...overlays.filter(({ allocation }) => allocation !== undefined), ...locals].map(
     nodeNetworkOf,
   );

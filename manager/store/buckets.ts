@@ -8,6 +8,8 @@ import type { ServiceSpec } from '../../proto/gen/specs.ts';
  * rows has a bucket `<kind>/<id>` of the rows that refer to it. Its version is forgotten when the object is gone.
  */
 
+/** Bucket of all nodes. */
+export const nodesBucket = 'nodes';
 /** Bucket of all services. */
 export const servicesBucket = 'services';
 /** Bucket of all networks. */

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 
 import { ShoalError } from '../../common/pure/errors.ts';
+import { protectedRange, type HostNetworkLike } from '../../common/pure/host-networks.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Identity } from '../identity/identity.ts';
 import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/ipv4.ts';
@@ -290,13 +291,13 @@ function splitHostPort(
 export const defaultPools: readonly string[] = [formatCidr(defaultPool)];
 
 /**
- * The first subnet of the pools that overlaps with no network that this machine is on: what the ingress network gets.
+ * The subnet of the ingress network: the first of the pools that shadows no route, address or resolver of this host.
  * @throws ShoalError `invalidArgument {field}` when there are too many pools, one is none, or nothing is left
  */
 export function chooseIngressSubnet(
   pools: readonly string[],
   prefix: number,
-  interfaces: Interfaces,
+  hostNetworks: readonly HostNetworkLike[],
 ): string {
   if (pools.length > 0 && prefix > subnetPrefixMax)
     throw invalid('SubnetSize', `subnet size is out of range: ${String(prefix)}`);
@@ -305,7 +306,7 @@ export function chooseIngressSubnet(
       'DefaultAddrPool',
       `more than ${String(limits.addressPools)} default address pools: give fewer and larger ones`,
     );
-  const mine = machineSubnets(interfaces).map(({ subnet }) => subnet);
+  const mine = hostNetworks.flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
   // Also those behind the one that is chosen: the cluster keeps them all.
   const parsed = (pools.length > 0 ? pools : defaultPools).map((text) =>
     parsePool(text, prefix === 0 ? defaultSubnetPrefix : prefix),

@@ -18,6 +18,7 @@ import {
   parseListenAddress,
 } from './addresses.ts';
 import type { Interfaces } from './addresses.ts';
+import { readHostNetworks } from './host-networks.ts';
 
 const dataKeyBytes = 32;
 const defaultSubnetSize = 24;
@@ -34,7 +35,11 @@ export async function planFounding(
   const listen = parseListenAddress(request.listenAddress, interfaces);
   const advertise = chooseAdvertiseAddress(request.advertiseAddress, listen, interfaces);
   checkDataPath(request.dataPathAddress, request.dataPathPort, interfaces);
-  const ingressSubnet = chooseIngressSubnet(request.addressPools, request.subnetSize, interfaces);
+  const ingressSubnet = chooseIngressSubnet(
+    request.addressPools,
+    request.subnetSize,
+    readHostNetworks(interfaces),
+  );
   const random = parts.random.fork(
     `founding ${Buffer.from(parts.entropy.bytes(8)).toString('hex')}`,
   );

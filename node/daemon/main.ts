@@ -118,6 +118,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
       clock,
       log,
       random: random.fork('api'),
+      nodeNetworks: () => node.networks,
       product: productFacts(version, config.hostname),
     }),
     engine: engineSocket,

@@ -25,6 +25,7 @@ import { laterIncarnation } from '../../manager/recovering.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { IdentityFile } from '../identity/identity.ts';
+import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { KeptIdentity } from '../identity/kept-identity.ts';
 import { UnfinishedMark } from '../identity/unfinished-mark.ts';
 import { initialLifecycle, stepLifecycle } from '../lifecycle/lifecycle.ts';
@@ -141,6 +142,11 @@ export class Node implements NodeControl, AsyncDisposable {
       managers: identity?.managers ?? [],
       warnings: [...this.#shortage(), ...(this.#roles?.warnings ?? [])],
     };
+  }
+
+  /** The cluster's networks as the worker last received them. */
+  get networks(): readonly NodeNetwork[] {
+    return this.#roles?.networks ?? [];
   }
 
   #shortage(): readonly string[] {

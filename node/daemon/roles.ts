@@ -21,6 +21,7 @@ import { issuerFacts } from '../identity/certificate.ts';
 import type { KeptIdentity } from '../identity/kept-identity.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
+import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { HostWatch } from './host-watch.ts';
 import { ManagerRole } from './manager-role.ts';
@@ -147,6 +148,10 @@ export class Roles implements AsyncDisposable {
   /** The cluster, while this node's manager serves. */
   get api(): ClusterApi | undefined {
     return this.#manager?.isServing === true ? this.#manager.api : undefined;
+  }
+
+  get networks(): readonly NodeNetwork[] {
+    return this.#agent?.networks ?? [];
   }
 
   get warnings(): readonly string[] {

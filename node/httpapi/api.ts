@@ -14,7 +14,7 @@ import { RegistryLookups } from './registry-lookups.ts';
 import { distributionRoutes } from './routes/distribution.ts';
 import { eventRoutes } from './routes/events.ts';
 import { infoRoutes } from './routes/info.ts';
-import { networkRoutes } from './routes/networks.ts';
+import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { secretRoutes } from './routes/secrets.ts';
@@ -50,7 +50,9 @@ function allRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
     ...infoRoutes(parts, engine),
     ...swarmRoutes(parts),
     ...nodeRoutes(parts, lists),
-    ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists),
+    ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists).map((route) =>
+      explainingLocalNetworks(route, engine),
+    ),
     ...taskRoutes(parts, lists),
     ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),

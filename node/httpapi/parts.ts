@@ -2,6 +2,7 @@ import type { Random } from '../../common/pure/random.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../common/ports/node-control.ts';
+import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { EngineHttp } from './engine-port.ts';
 
 /** The product and the machine, as `version` and `info` show them. */
@@ -32,5 +33,7 @@ export interface ApiParts {
   readonly log: Log;
   /** For the names of services that were given none. */
   readonly random: Random;
+  /** The cluster's networks as this node last received them. A worker has no other source. */
+  readonly nodeNetworks?: () => readonly NodeNetwork[];
   readonly product: ProductFacts;
 }

@@ -11,7 +11,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newTaskReport } from '../../proto/gen/dispatcher.ts';
-import type { Assignment, SessionMessage } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus } from '../../proto/gen/objects.ts';
 import { newJournalRecord } from '../../proto/gen/node.ts';
@@ -135,6 +135,14 @@ export class Agent implements AsyncDisposable {
   /** Ids of the secrets and configs whose data this node has in memory. */
   get heldFileIds(): readonly string[] {
     return this.#parts.secrets.heldIds;
+  }
+
+  /** The cluster's networks that this node knows of, each once: those of the topology and of its tasks. */
+  get networks(): readonly NodeNetwork[] {
+    const { topology, assignments } = this.#parts.journal.content;
+    const ofTasks = [...assignments.values()].flatMap(({ networks }) => networks);
+    const all = [...ofTasks, ...(topology?.networks ?? [])];
+    return [...new Map(all.map((network) => [network.id, network])).values()];
   }
 
   /** Sends the managers a fresh description of the node. */

@@ -2,18 +2,19 @@ import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
-import type { Filters, NetworkView } from '../../../common/ports/cluster-api.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
-import type { JsonValue } from '../../../proto/http/json.ts';
-import { writeNetworkResource } from '../shapes/network.ts';
-import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
 import { readJsonBody } from '../body.ts';
-import type { Call, Route, RouteHandler } from '../call.ts';
+import type { Call, Route } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
+import { EngineNetworks, isBridge, objectsOf } from '../engine-networks.ts';
 import type { Response } from '../http.ts';
+import { isListed } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
+import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
+import { shownOnWorker, type ShownNetwork, writeNetworkResource } from '../shapes/network.ts';
+import { pruneNetworks } from './network-prune.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'dangling',
@@ -25,136 +26,162 @@ const filterKeys: ReadonlySet<string> = new Set([
   'type',
 ]);
 
-/** `/networks`: the engine's and the cluster's together. What is the engine's alone passes through. */
+interface Scope {
+  readonly parts: ApiParts;
+  readonly engine: EngineCalls;
+  readonly local: EngineNetworks;
+  readonly call: Call;
+}
+
+/** `/networks`: the engine's and the cluster's together. A request for one of the engine's passes through. */
 export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
+  const route = (
+    method: Route['method'],
+    path: string,
+    handle: (scope: Scope) => Promise<Response | undefined>,
+  ): Route => ({
     method,
     path,
-    handle,
+    handle: async (call) =>
+      await handle({ parts, engine, local: new EngineNetworks(engine, call), call }),
     deadlineMs: limits.apiEngineAnswerMs,
   });
   return [
-    route('GET', '/networks', async (call) => await listNetworks(parts, engine, call)),
-    route('POST', '/networks/create', async (call) => await createNetwork(parts, engine, call)),
-    route('GET', '/networks/:id', async (call) => await showNetwork(parts, engine, call)),
-    route('DELETE', '/networks/:id', async (call) => {
-      const network = await findNetwork(parts, engine, call);
-      if (network === undefined) return undefined;
-      await parts.control.cluster().removeNetwork(call.context, network.meta.id);
-      return emptyReply(204);
-    }),
+    route('GET', '/networks', listNetworks),
+    route('POST', '/networks/create', createNetwork),
+    route('POST', '/networks/prune', async ({ call }) => await pruneNetworks(parts, engine, call)),
+    route('GET', '/networks/:id', showNetwork),
+    route('DELETE', '/networks/:id', removeNetwork),
   ];
 }
 
-async function listNetworks(
-  { control }: ApiParts,
-  engine: EngineCalls,
-  call: Call,
-): Promise<Response | undefined> {
-  if (!control.facts().controlAvailable) return undefined;
+/** Wraps a route that writes a service: a network that only the engine has is refused with 403, not reported as missing. */
+export function explainingLocalNetworks(route: Route, engine: EngineCalls): Route {
+  const handle: Route['handle'] = async (call) => {
+    try {
+      return await route.handle(call);
+    } catch (error) {
+      if (!isShoalError(error, 'notFound') || error.fields['kind'] !== 'network') throw error;
+      const name = String(error.fields['ref']);
+      if (!(await new EngineNetworks(engine, call).isKnownToHave(name))) throw error;
+      throw new ShoalError(
+        'permissionDenied',
+        `The network ${name} cannot be used with services. Only networks scoped to the swarm can be used, such as those created with the overlay driver.`,
+      );
+    }
+  };
+  return route.method === 'POST' ? { ...route, handle } : route;
+}
+
+async function listNetworks(scope: Scope): Promise<Response | undefined> {
+  const { parts, engine, call } = scope;
+  if (parts.control.facts().swarmState === 'inactive') return undefined;
   const filters = filtersParameter(call.request.query, filterKeys);
-  const networks = await control.cluster().listNetworks(call.context);
-  const shown = networks
-    .filter((network) => !isPredefinedNetwork(network.meta.id) && passes(network, filters))
-    .map(writeNetworkResource);
+  const networks = await swarmNetworks(scope);
+  const shown = networks.filter((network) => isListed(network, filters)).map(writeNetworkResource);
   const scopes = filters.get('scope') ?? [];
-  if (scopes.length > 0 && scopes.every((scope) => scope === 'swarm')) return jsonReply(200, shown);
+  if (scopes.length > 0 && scopes.every((word) => word === 'swarm')) return jsonReply(200, shown);
   const answer = await engine.ask(call, limits.apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
-  const local = decodeJson(answer);
-  return jsonReply(200, [
-    ...(Array.isArray(local) ? (local as readonly JsonValue[]) : []),
-    ...shown,
-  ]);
+  const local = objectsOf(decodeJson(answer)).filter((network) => !isBridge(network));
+  return jsonReply(200, [...local, ...shown]);
 }
 
-/** Values of one filter are alternatives, but for labels, which must all be there. */
-function passes({ meta, spec }: NetworkView, filters: Filters): boolean {
-  const anyOf = (name: string, test: (value: string) => boolean): boolean => {
-    const values = filters.get(name);
-    return values === undefined || values.length === 0 || values.some(test);
-  };
-  return (
-    anyOf('id', (value) => meta.id.startsWith(value)) &&
-    anyOf('name', (value) => spec.name.includes(value)) &&
-    anyOf('driver', (value) => value === (spec.driver || 'overlay')) &&
-    anyOf('scope', (value) => value === 'swarm') &&
-    anyOf('type', (value) => value === 'custom') &&
-    anyOf('dangling', (value) => value !== 'true' && value !== '1') &&
-    (filters.get('label') ?? []).every((wanted) => hasLabel(spec.labels, wanted))
-  );
+/** On a manager all networks of the cluster; on a worker those that have a bridge on this node. */
+async function swarmNetworks({ parts, local, call }: Scope): Promise<readonly ShownNetwork[]> {
+  if (parts.control.facts().controlAvailable) {
+    const networks = await parts.control.cluster().listNetworks(call.context);
+    return networks.filter(({ meta }) => !isPredefinedNetwork(meta.id));
+  }
+  const known = parts.nodeNetworks?.() ?? [];
+  if (known.length === 0) return [];
+  const bridges = await local.bridges();
+  return known.flatMap((network) => {
+    const bridge = bridges.get(network.id);
+    return bridge === undefined ? [] : shownOnWorker(network, bridge.text('Created'));
+  });
 }
 
-function hasLabel(labels: ReadonlyMap<string, string>, wanted: string): boolean {
-  const mark = wanted.indexOf('=');
-  if (mark < 0) return labels.has(wanted);
-  return labels.get(wanted.slice(0, mark)) === wanted.slice(mark + 1);
-}
-
-/** The body was read to see whose network it is, so it is handed on from here. */
-async function createNetwork(
-  { control }: ApiParts,
-  engine: EngineCalls,
-  call: Call,
-): Promise<Response> {
+/** The body is read to see whose network it is, so a request for the engine is sent on from here. */
+async function createNetwork(scope: Scope): Promise<Response> {
+  const { parts, engine, local, call } = scope;
   const body = await readJsonBody(call);
   const fields = new JsonFields(body);
+  const name = fields.text('Name');
   if (isSwarmScoped(fields)) {
-    const id = await control.cluster().createNetwork(call.context, readNetworkSpec(fields));
-    return jsonReply(201, { Id: id, Warning: '' });
+    const api = parts.control.cluster();
+    const spec = readNetworkSpec(fields);
+    const isReserved = ['bridge', 'host', 'none'].includes(name);
+    if (!isReserved && (await local.isKnownToHave(name))) throw nameTaken(name);
+    return jsonReply(201, { Id: await api.createNetwork(call.context, spec), Warning: '' });
   }
+  if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
   const bytes = encodeUtf8(JSON.stringify(body));
   return relayAnswer(await engine.ask(call, limits.apiEngineAnswerMs, bytes));
 }
 
-async function showNetwork(
-  parts: ApiParts,
-  engine: EngineCalls,
-  call: Call,
-): Promise<Response | undefined> {
-  const scope = call.request.query.get('scope') ?? '';
-  booleanParameter(call.request.query, 'verbose');
-  if (scope === 'local') return undefined;
-  const isOfSwarm = scope === 'swarm';
-  const network = await findNetwork(parts, isOfSwarm ? undefined : engine, call);
-  if (network !== undefined) {
-    return jsonReply(200, { ...writeNetworkResource(network), Containers: {} });
-  }
-  if (!isOfSwarm) return undefined;
-  throw new ShoalError('notFound', 'network not found', {
-    fields: { kind: 'network', ref: call.params['id'] ?? '' },
+function nameTaken(name: string): ShoalError {
+  return new ShoalError('nameConflict', 'network name is taken', {
+    fields: { kind: 'network', name },
   });
 }
 
-/**
- * The cluster's network of the path's name, whole id or unique prefix of an id; undefined when it has none.
- * @param engine one of its networks may have for a name what is the beginning of an id here: that one is meant. Absent where the engine's do not count.
- */
-async function findNetwork(
-  { control }: ApiParts,
-  engine: EngineCalls | undefined,
-  call: Call,
-): Promise<NetworkView | undefined> {
-  if (!control.facts().controlAvailable) return undefined;
-  const ref = call.params['id'] ?? '';
-  const isNameOfEngines = async (): Promise<boolean> =>
-    engine !== undefined && (await hasNamed(engine, call, ref));
+async function showNetwork(scope: Scope): Promise<Response | undefined> {
+  const { local, call } = scope;
+  const wanted = call.request.query.get('scope') ?? '';
+  booleanParameter(call.request.query, 'verbose');
+  if (wanted === 'local') return undefined;
+  const network = await (wanted === 'swarm' ? findInSwarm(scope) : findUnlessLocal(scope));
+  if (network !== undefined) {
+    const bridge = (await local.bridges()).get(network.meta.id);
+    const containers = bridge === undefined ? null : await local.containers(bridge);
+    return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });
+  }
+  if (wanted !== 'swarm') return undefined;
+  throw new ShoalError('notFound', 'network not found', {
+    fields: { kind: 'network', ref: refOf(call) },
+  });
+}
+
+async function removeNetwork(scope: Scope): Promise<Response | undefined> {
+  const network = await findUnlessLocal(scope);
+  if (network === undefined) return undefined;
+  await scope.parts.control.cluster().removeNetwork(scope.call.context, network.meta.id);
+  return emptyReply(204);
+}
+
+/** As `findInSwarm`, but the name of one of the engine's networks wins over an id prefix, and over the predefined `host` and `bridge`. */
+async function findUnlessLocal(scope: Scope): Promise<ShownNetwork | undefined> {
+  const ref = refOf(scope.call);
   try {
-    const network = await control.cluster().getNetwork(call.context, ref);
-    if (engine !== undefined && isPredefinedNetwork(network.meta.id) && ref !== network.meta.id)
-      return undefined;
-    const isWhole = network.meta.id === ref || network.spec.name === ref;
-    return isWhole || !(await isNameOfEngines()) ? network : undefined;
+    const network = await findInSwarm(scope);
+    if (network === undefined || network.meta.id === ref) return network;
+    if (isPredefinedNetwork(network.meta.id)) return undefined;
+    return network.spec.name === ref || !(await scope.local.hasNamed(ref)) ? network : undefined;
   } catch (error) {
-    if (isShoalError(error, 'notFound')) return undefined;
-    if (isShoalError(error, 'ambiguous') && (await isNameOfEngines())) return undefined;
+    if (isShoalError(error, 'ambiguous') && (await scope.local.hasNamed(ref))) return undefined;
     throw error;
   }
 }
 
-/** True when the engine has a network of that very name. @throws ShoalError `engineUnavailable`, `timeout` */
-async function hasNamed(engine: EngineCalls, call: Call, name: string): Promise<boolean> {
-  const look: Call = { ...call, request: { ...call.request, method: 'GET' } };
-  const answer = await engine.ask(look, limits.apiEngineMs);
-  return answer.status === 200 && new JsonFields(decodeJson(answer)).text('Name') === name;
+/** The cluster's network with the name, id or unique id prefix in the path. */
+async function findInSwarm(scope: Scope): Promise<ShownNetwork | undefined> {
+  const { control } = scope.parts;
+  const ref = refOf(scope.call);
+  if (!control.facts().controlAvailable) {
+    const networks = await swarmNetworks(scope);
+    const prefixed = networks.filter(({ meta }) => meta.id.startsWith(ref));
+    const named = networks.find(({ spec }) => spec.name === ref);
+    return named ?? (prefixed.length === 1 ? prefixed[0] : undefined);
+  }
+  try {
+    return await control.cluster().getNetwork(scope.call.context, ref);
+  } catch (error) {
+    if (isShoalError(error, 'notFound')) return undefined;
+    throw error;
+  }
+}
+
+function refOf({ params }: Call): string {
+  return params['id'] ?? '';
 }

@@ -1,6 +1,7 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import type { NetworkAllocation } from '../../../proto/gen/objects.ts';
-import type { NetworkSpec } from '../../../proto/gen/specs.ts';
+import { type NetworkSpec, newNetworkSpec } from '../../../proto/gen/specs.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
@@ -15,6 +16,26 @@ export interface ShownNetwork {
 /** Option under which an overlay's network number is shown. */
 const vxlanOption = 'com.docker.network.driver.overlay.vxlanid_list';
 const defaultDriver = 'overlay';
+
+/** A network as far as a worker knows it. @param created when its bridge was created, RFC 3339 */
+export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwork {
+  const { id, name, labels, driverOptions: options, internal, attachable, ingress } = network;
+  const { subnet, gateway, vni, localDriver: driver } = network;
+  const createdAtMs = parseRfc3339(created) ?? 0;
+  return {
+    meta: { id, version: 0, createdAtMs, updatedAtMs: createdAtMs },
+    spec: newNetworkSpec({
+      name,
+      labels,
+      driver,
+      driverOptions: options,
+      internal,
+      attachable,
+      ingress,
+    }),
+    allocation: { subnet, gateway, vni, error: '' },
+  };
+}
 
 /** A network as `/networks` lists it, beside those of the engine. */
 export function writeNetworkResource(network: ShownNetwork): JsonRecord {
@@ -65,12 +86,14 @@ export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
 
 function ipamConfigs({ spec, allocation }: ShownNetwork): readonly JsonRecord[] {
   if (allocation === undefined || allocation.subnet === '') return specConfigs(spec);
-  return [{ Subnet: allocation.subnet, Gateway: omit.text(allocation.gateway) }];
+  return specConfigs({ ...spec, subnet: allocation.subnet, gateway: allocation.gateway });
 }
 
 function specConfigs(spec: NetworkSpec): readonly JsonRecord[] {
   if (spec.subnet === '') return [];
-  return [{ Subnet: spec.subnet, Gateway: omit.text(spec.gateway) }];
+  return [
+    { Subnet: spec.subnet, IPRange: omit.text(spec.ipRange), Gateway: omit.text(spec.gateway) },
+  ];
 }
 
 function omitNone(configs: readonly JsonRecord[]): readonly JsonRecord[] | undefined {

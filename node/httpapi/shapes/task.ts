@@ -50,10 +50,10 @@ function attachmentsJson(
   networkJson: (id: string) => string,
 ): string {
   if (addresses.length === 0) return '';
-  const items = addresses.map(
-    ({ networkId, address }) =>
-      `{"Network":${networkJson(networkId)},"Addresses":[${JSON.stringify(address)}]}`,
-  );
+  const items = addresses.map(({ networkId, address }) => {
+    const shown = address === '' ? '' : `,"Addresses":[${JSON.stringify(address)}]`;
+    return `{"Network":${networkJson(networkId)}${shown}}`;
+  });
   return `,"NetworksAttachments":[${items.join(',')}]`;
 }
 

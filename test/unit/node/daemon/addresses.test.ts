@@ -28,14 +28,14 @@ const interfaces: Interfaces = {
 };
 
 test('a swarm begins with a subnet that its first machine is not on', () => {
-  expect(chooseIngressSubnet(['10.0.0.0/12'], 24, interfaces)).toBe('10.1.0.0/24');
-  expect(chooseIngressSubnet([], 24, interfaces)).toBe('10.219.0.0/24');
-  expect(chooseIngressSubnet([], 24, { eth0: at('10.219.0.7', 16) })).toBe('10.220.0.0/24');
-  expect(chooseIngressSubnet([], 24, { eth0: at('10.219.0.7', 9) })).toBe('10.0.0.0/24');
+  expect(chooseIngressSubnet(['10.0.0.0/12'], 24, [{ subnet: '10.0.0.0/16' }])).toBe('10.1.0.0/24');
+  expect(chooseIngressSubnet([], 24, [{ subnet: '10.0.0.0/8' }])).toBe('10.219.0.0/24');
+  expect(chooseIngressSubnet([], 24, [{ subnet: '10.219.0.0/16' }])).toBe('10.220.0.0/24');
+  expect(chooseIngressSubnet([], 24, [{ subnet: '10.128.0.0/9' }])).toBe('10.0.0.0/24');
 });
 
 test('a swarm begins with pools only, and not with any number of them', () => {
-  const choose = (pools: readonly string[]): string => chooseIngressSubnet(pools, 24, interfaces);
+  const choose = (pools: readonly string[]): string => chooseIngressSubnet(pools, 24, []);
   expect(() => choose(['10.0.0.0/8', 'x'])).toThrow('invalid CIDR format');
   const many = Array.from({ length: limits.addressPools + 1 }, () => '10.0.0.0/8');
   expect(() => choose(many)).toThrow('more than 256 default address pools');

@@ -1,0 +1,122 @@
+import {
+  firstAddress,
+  formatCidr,
+  formatIpv4,
+  lastAddress,
+  parseCidr,
+  subnetSize,
+  type Ipv4Cidr,
+} from '../../common/pure/ipv4.ts';
+import { limits } from '../../common/pure/limits.ts';
+import {
+  defaultPool,
+  firstFreeSubnet,
+  isDefaultPool,
+  type AddressSpan,
+} from '../../common/pure/subnet-search.ts';
+import type { Read } from '../../proto/gen/changeset.ts';
+import { Facet, newNodeTunnel, Table } from '../../proto/gen/objects.ts';
+import { networksBucket, nodesBucket } from '../store/buckets.ts';
+import { noDecision, type Decision } from '../store/decider.ts';
+import { putOp, readBucket, readOf, take, type FacetKey } from '../store/ops.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { hostRanges, tunnelPool, usedSubnets } from './obstacles.ts';
+import { addressPools } from './plan-subnet.ts';
+import { subnetSpace, tunnelSpace } from './spaces.ts';
+
+/** The cluster level from which nodes have a tunnel address. */
+const tunnelLevel = 2;
+/** Room for 4,094 nodes. */
+const poolPrefix = 20;
+const poolSize = subnetSize({ address: 0, prefix: poolPrefix });
+/** A user's address pool that is smaller than this keeps all of its space for networks. */
+const sharedPoolPrefixMax = 16;
+/** 10.218.0.0 and the rest of 10.0.0.0/8, then the benchmark range 198.18.0.0/15 for hosts that use all of that. */
+const fallbackSpans: readonly AddressSpan[] = [
+  { first: defaultPool.address + 218 * 2 ** 16, last: lastAddress(defaultPool) },
+  { first: defaultPool.address, last: lastAddress(defaultPool) },
+  { first: 0xc6_12_00_00, last: 0xc6_13_ff_ff },
+];
+
+/** True when the node is to get a tunnel address. */
+export function lacksTunnel(view: StoreView, node: NodeRow): boolean {
+  return view.level >= tunnelLevel && node.tunnel === undefined;
+}
+
+/** Gives a tunnel address to each node that has none, in order of id. The first decision also chooses the cluster's pool. */
+export function planTunnels(view: StoreView): Decision {
+  const waiting = view.nodes().filter((node) => lacksTunnel(view, node));
+  const clusterId = view.clusterId();
+  if (waiting.length === 0 || clusterId === undefined) return noDecision;
+  const pool = tunnelPool(view) ?? choosePool(view);
+  if (pool === undefined) return noDecision;
+  const free = freeAddresses(view, pool);
+  const grants = waiting.slice(0, limits.deciderChunkOps).flatMap((node) => {
+    const address = free.next().value;
+    return address === undefined ? [] : { node, address };
+  });
+  if (grants.length === 0) return noDecision;
+  const draft = {
+    reason: 'tunnel addresses allocated',
+    reads: [
+      readBucket(networksBucket, view.bucketVersion(networksBucket)),
+      ...grants.map(({ node }) => readOf(tunnelFacet(node), node.networkVersion)),
+    ],
+    claims: [
+      // Taken in every set, because an earlier set that took it may still be in flight and fail.
+      take(subnetSpace, formatCidr(pool), clusterId),
+      ...grants.map(({ node, address }) => take(tunnelSpace, formatIpv4(address), node.id)),
+    ],
+    ops: grants.map(({ node, address }) =>
+      putOp(tunnelFacet(node), {
+        kind: 'nodeTunnel',
+        value: newNodeTunnel({ address: formatCidr({ address, prefix: pool.prefix }) }),
+      }),
+    ),
+  };
+  return { ...noDecision, sets: [draft], more: grants.length < waiting.length };
+}
+
+/** Reads that fail when the tunnel pool is chosen meanwhile: the set that chooses it gives the first node an address. */
+export function tunnelPoolReads(view: StoreView): readonly Read[] {
+  const [first] = view.nodes();
+  if (first === undefined || tunnelPool(view) !== undefined) return [];
+  return [
+    readBucket(nodesBucket, view.bucketVersion(nodesBucket)),
+    readOf(tunnelFacet(first), first.networkVersion),
+  ];
+}
+
+function tunnelFacet({ id }: NodeRow): FacetKey {
+  return { table: Table.nodes, key: id, facet: Facet.network };
+}
+
+/** The end of a large pool of the user's, or else a range outside the user's pools. Undefined until some node has described its host. */
+function choosePool(view: StoreView): Ipv4Cidr | undefined {
+  if (view.nodes().every(({ status }) => status.description === undefined)) return undefined;
+  const obstacles = [...usedSubnets(view).map(({ subnet }) => subnet), ...hostRanges(view)];
+  const given = addressPools(view).filter((pool) => !isDefaultPool(pool));
+  const large = given.filter(({ prefix }) => prefix <= sharedPoolPrefixMax);
+  const spans = [
+    ...large.map((pool) => ({ first: lastAddress(pool) + 1 - poolSize, last: lastAddress(pool) })),
+    ...large.map((pool) => ({ first: firstAddress(pool), last: lastAddress(pool) })),
+  ];
+  return (
+    firstFreeSubnet(spans, poolPrefix, obstacles) ??
+    firstFreeSubnet(fallbackSpans, poolPrefix, [...obstacles, ...given])
+  );
+}
+
+/** Begins after the highest address in use and wraps around, so that gaps left by removed nodes are filled last. */
+function* freeAddresses(view: StoreView, pool: Ipv4Cidr): Generator<number, undefined> {
+  const base = firstAddress(pool);
+  const count = subnetSize(pool) - 2;
+  const held = view.nodes().flatMap(({ tunnel }) => parseCidr(tunnel?.address ?? '') ?? []);
+  const highest = Math.max(0, ...held.map(({ address }) => address - base));
+  for (let step = 0; step < count; step += 1) {
+    const address = base + 1 + ((highest + step) % count);
+    if (view.claimOwner(tunnelSpace, formatIpv4(address)) === undefined) yield address;
+  }
+  return undefined;
+}

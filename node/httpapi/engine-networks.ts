@@ -1,0 +1,73 @@
+import { isShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { networkIdLabel } from '../../common/pure/network-kinds.ts';
+import { JsonFields } from '../../proto/http/json-fields.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../proto/http/json.ts';
+import type { Call } from './call.ts';
+import { decodeJson, type EngineCalls } from './engine-calls.ts';
+
+/** Reads the local engine's networks on behalf of one call. A "bridge" is the engine's network that implements a cluster network on this node. */
+export class EngineNetworks {
+  readonly #engine: EngineCalls;
+  readonly #call: Call;
+
+  constructor(engine: EngineCalls, call: Call) {
+    this.#engine = engine;
+    this.#call = call;
+  }
+
+  /** True when the engine has a network of exactly that name. @throws ShoalError `engineUnavailable`, `timeout` */
+  async hasNamed(name: string): Promise<boolean> {
+    const call = this.#get(`/networks/${encodeURIComponent(name)}`);
+    const answer = await this.#engine.ask(call, limits.apiEngineMs);
+    return answer.status === 200 && new JsonFields(decodeJson(answer)).text('Name') === name;
+  }
+
+  /** As `hasNamed`, but false when the engine does not respond. */
+  async isKnownToHave(name: string): Promise<boolean> {
+    try {
+      return name !== '' && (await this.hasNamed(name));
+    } catch (error) {
+      if (isShoalError(error, 'engineUnavailable') || isShoalError(error, 'timeout')) return false;
+      throw error;
+    }
+  }
+
+  /** The bridges by the id of their cluster network; none when the engine does not respond. */
+  async bridges(): Promise<ReadonlyMap<string, JsonFields>> {
+    const filters = JSON.stringify({ label: [networkIdLabel] });
+    const listed = objectsOf(await this.#tryGet('/networks', { filters }));
+    return new Map(
+      listed.filter(isBridge).map((bridge) => [clusterIdOf(bridge), new JsonFields(bridge)]),
+    );
+  }
+
+  /** The `Containers` of a bridge. */
+  async containers(bridge: JsonFields): Promise<JsonValue> {
+    const details = await this.#tryGet(`/networks/${bridge.text('Id')}`);
+    return (isJsonObject(details) ? details['Containers'] : undefined) ?? {};
+  }
+
+  async #tryGet(path: string, query?: Record<string, string>): Promise<JsonValue> {
+    const answer = await this.#engine.tryJson(this.#get(path, query), limits.apiEngineMs);
+    return 'value' in answer ? answer.value : null;
+  }
+
+  #get(path: string, query: Record<string, string> = {}): Call {
+    const changes = { method: 'GET', path, query: new URLSearchParams(query) };
+    return { ...this.#call, request: { ...this.#call.request, ...changes } };
+  }
+}
+
+/** The objects of a JSON list. */
+export function objectsOf(list: JsonValue): readonly JsonObject[] {
+  return Array.isArray(list) ? (list as readonly JsonValue[]).filter(isJsonObject) : [];
+}
+
+export function isBridge(network: JsonObject): boolean {
+  return clusterIdOf(network) !== '';
+}
+
+function clusterIdOf(network: JsonObject): string {
+  return new JsonFields(network).textMap('Labels').get(networkIdLabel) ?? '';
+}

@@ -1,0 +1,67 @@
+import { ShoalError } from '../../common/pure/errors.ts';
+import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { Filters } from '../../common/ports/cluster-api.ts';
+import type { ShownNetwork } from './shapes/network.ts';
+
+/** True when a cluster network passes the filters of a list. Values of one filter are alternatives, except that all labels must match. */
+export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolean {
+  const anyOf = (name: string, test: (value: string) => boolean): boolean => {
+    const values = filters.get(name);
+    return values === undefined || values.length === 0 || values.some(test);
+  };
+  return (
+    anyOf('id', (value) => meta.id.startsWith(value)) &&
+    anyOf('name', (value) => spec.name.includes(value)) &&
+    anyOf('driver', (value) => value === (spec.driver || 'overlay')) &&
+    anyOf('scope', (value) => value === 'swarm') &&
+    anyOf('type', (value) => value === 'custom') &&
+    anyOf('dangling', (value) => value !== 'true' && value !== '1') &&
+    hasLabels(spec.labels, filters.get('label') ?? [])
+  );
+}
+
+/**
+ * The test that the filters of a prune stand for. As in the engine, `label!` spares the networks that have all of its labels.
+ * @throws ShoalError `invalidArgument` for a bad `until`
+ */
+export function pruneFilter(filters: Filters, wallMs: number): (network: ShownNetwork) => boolean {
+  const untilMs = readUntil(filters.get('until') ?? [], wallMs);
+  const spared = filters.get('label!') ?? [];
+  return ({ meta, spec }) =>
+    meta.createdAtMs <= untilMs &&
+    hasLabels(spec.labels, filters.get('label') ?? []) &&
+    (spared.length === 0 || !hasLabels(spec.labels, spared));
+}
+
+function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]): boolean {
+  return all.every((wanted) => {
+    const mark = wanted.indexOf('=');
+    if (mark < 0) return labels.has(wanted);
+    return labels.get(wanted.slice(0, mark)) === wanted.slice(mark + 1);
+  });
+}
+
+const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+const durationPart = /(\d{1,12}(?:\.\d{1,9})?)(ms|s|m|h)/gy;
+
+/** Unix seconds, a duration before now (`1h30m`), or a date with an optional time, which is in UTC unless it names a zone. */
+function readUntil([text, ...others]: readonly string[], wallMs: number): number {
+  if (text === undefined) return Infinity;
+  if (others.length > 0)
+    throw new ShoalError('invalidArgument', 'more than one until filter specified');
+  if (/^\d{1,12}(?:\.\d{1,9})?$/.test(text)) return Number(text) * 1000;
+  const parts = [...text.matchAll(durationPart)];
+  if (text !== '' && parts.map(([part]) => part).join('') === text)
+    return parts.reduce(
+      (ms, [, count, unit = '']) => ms - Number(count) * (unitsMs[unit] ?? 0),
+      wallMs,
+    );
+  for (const rest of ['', 'Z', ':00Z', 'T00:00:00Z']) {
+    const ms = parseRfc3339(text + rest);
+    if (ms !== undefined) return ms;
+  }
+  throw new ShoalError(
+    'invalidArgument',
+    `until: ${JSON.stringify(text.slice(0, 64))} is not a time: expected a duration, seconds or RFC 3339`,
+  );
+}

@@ -1,0 +1,65 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/network-kinds.ts';
+import type { ClusterApi, Filters, NetworkView } from '../../../common/ports/cluster-api.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { Call } from '../call.ts';
+import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
+import { EngineNetworks } from '../engine-networks.ts';
+import type { Response } from '../http.ts';
+import { pruneFilter } from '../network-filters.ts';
+import type { ApiParts } from '../parts.ts';
+import { filtersParameter } from '../query.ts';
+import { jsonReply } from '../reply.ts';
+
+const filterKeys: ReadonlySet<string> = new Set(['label', 'label!', 'until']);
+
+/** `POST /networks/prune`: prunes the engine's networks and, on a manager, the cluster's. Outside a swarm it passes through. */
+export async function pruneNetworks(
+  { control, clock }: ApiParts,
+  engine: EngineCalls,
+  call: Call,
+): Promise<Response | undefined> {
+  if (control.facts().swarmState === 'inactive') return undefined;
+  const filters = filtersParameter(call.request.query, filterKeys);
+  const isPruned = pruneFilter(filters, clock.wallMs());
+  const bridges = await new EngineNetworks(engine, call).bridges();
+  const answer = await engine.ask(sparingBridges(call, filters), limits.apiEngineAnswerMs);
+  if (answer.status !== 200) return relayAnswer(answer);
+  const hidden = new Set([...bridges.values()].map((bridge) => bridge.text('Name')));
+  const local = new JsonFields(decodeJson(answer)).texts('NetworksDeleted');
+  const deleted = [
+    ...(control.facts().controlAvailable ? await prune(control.cluster(), call, isPruned) : []),
+    ...local.filter((name) => !hidden.has(name)),
+  ];
+  return jsonReply(200, { NetworksDeleted: deleted.length === 0 ? null : deleted });
+}
+
+/** The engine combines several `label!` with AND, so adding one to the client's would spare less. The node then creates its bridges again. */
+function sparingBridges(call: Call, filters: Filters): Call {
+  if ((filters.get('label!') ?? []).length > 0) return call;
+  const all = { ...Object.fromEntries(filters), 'label!': [networkIdLabel] };
+  const query = new URLSearchParams({ filters: JSON.stringify(all) });
+  return { ...call, request: { ...call.request, query } };
+}
+
+/** Resolves to the names of the networks that were removed. */
+async function prune(
+  api: ClusterApi,
+  { context }: Call,
+  isPruned: (network: NetworkView) => boolean,
+): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const network of await api.listNetworks(context)) {
+    const { meta, spec } = network;
+    if (spec.ingress || isPredefinedNetwork(meta.id) || !isPruned(network)) continue;
+    try {
+      await api.removeNetwork(context, meta.id);
+      names.push(spec.name);
+    } catch (error) {
+      const isInUse = isShoalError(error, 'failedPrecondition');
+      if (!isInUse && !isShoalError(error, 'notFound')) throw error;
+    }
+  }
+  return names;
+}
