@@ -18,6 +18,7 @@ import { NodeRole } from '../proto/gen/specs.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { Allocator } from './allocator/allocator.ts';
+import { attachmentHandlers } from './attachment-handlers.ts';
 import { Joining } from './ca/joining.ts';
 import type { NodeSigner } from './ca/port.ts';
 import { clusterHandlers } from './cluster-services.ts';
@@ -160,6 +161,7 @@ export class Manager implements AsyncDisposable {
     this.handlers = [
       ...dispatcherHandlers(this.#dispatcher),
       ...logBrokerHandlers(this.#logs),
+      ...this.#attachmentHandlers(newSetId),
       ...clusterHandlers({
         proposer: this.#proposer,
         appliedIndex: () => this.#store.applied.index,
@@ -396,6 +398,15 @@ export class Manager implements AsyncDisposable {
     this.#subscribe((events) => {
       if (events.some(({ table }) => table === Table.nodes || table === Table.clusters)) look();
     }, look);
+  }
+
+  #attachmentHandlers(newSetId: () => SetId): readonly RpcHandler[] {
+    return attachmentHandlers({
+      proposer: this.#proposer,
+      newSetId,
+      newAttachmentId: () => newId(this.#ids),
+      refusal: () => this.#parts.refusal?.(),
+    });
   }
 
   #newLogBroker(): LogBroker {

@@ -12,6 +12,7 @@ import type { SessionMessage } from '../proto/gen/dispatcher.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { Agent } from './agent/agent.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
+import { NodeAttachments } from './attachments/node-attachments.ts';
 import { DockerExecutor } from './executor/docker/docker-executor.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
@@ -50,17 +51,18 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { nodeId, hostname, engine, clock, log } = parts;
   const random = parts.random.fork('worker');
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
+  const networks = new NodeNetworks(engine, parts.overlapping);
   const executor = new DockerExecutor({
     engine,
     files: parts.files,
-    networks: new NodeNetworks(engine, parts.overlapping),
+    networks,
     clock,
     log,
     nodeId,
     hostname,
     random: random.fork('executor'),
   });
-  const agent = new Agent({
+  const agent: Agent = new Agent({
     nodeId,
     networkSinks: [parts.serviceNames.namesSink(nodeId)],
     executor,
@@ -77,6 +79,14 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     logs: new LogServer({
       engine,
       inspect: (taskId, signal) => executor.inspect(taskId, signal),
+      clock,
+      log,
+    }),
+    attachments: new NodeAttachments({
+      engine,
+      bridges: networks,
+      networks: () => journal.content.topology?.networks ?? [],
+      whenRouted: (id, signal) => agent.whenRouted({ setId: id, memberId: id }, signal),
       clock,
       log,
     }),

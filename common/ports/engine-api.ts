@@ -280,6 +280,8 @@ export interface ContainerSummary {
   readonly Names: readonly string[];
   readonly State: ContainerStatus;
   readonly Labels: StringMap;
+  /** The addresses given with `--ip`, by network name. A stopped container has them too. */
+  readonly FixedAddresses: StringMap;
 }
 
 export interface ContainerLogsOptions {

@@ -147,6 +147,10 @@ export const limits = {
   serviceReplicas: 1_000_000,
   /** Failed slots of an update that its status names; more than that are too many whatever the ratio. */
   updateFailedSlots: 5000,
+  /** Attachments of one node. The removal of a node releases all of them in one change set. */
+  nodeAttachments: 400,
+  /** Encoded bytes of an attachment's spec. A node's attachments must fit one RPC message. */
+  attachmentSpecBytes: 2048,
   /** Bytes of a head of the API: registry configurations in headers reach 20 KB. */
   apiHeadBytes: 1_048_576,
   /** Bytes of a JSON request body of the API. */
@@ -446,3 +450,4 @@ invariant(
 invariant(2 * limits.setBytes < limits.rpcMessageBytes, 'a set must fit a message to the leader');
 invariant(limits.logRoomMs < limits.rpcUnaryMs, 'a wait for room must end before its call does');
 invariant(limits.deciderChunkOps < limits.setOps, 'a chunk of decisions must fit one set');
+invariant(limits.nodeAttachments < limits.setOps, 'the attachments of a node must fit one set');

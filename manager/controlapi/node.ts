@@ -5,9 +5,11 @@ import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../proto/gen/specs.ts';
-import { deleteOp, giveBack, homeOf, putOp, readOf } from '../store/ops.ts';
+import { nodeBucket } from '../store/buckets.ts';
+import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { releaseAttachments } from './attachment.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { lookUp } from './lookup.ts';
 import { shownStatus } from './node-status.ts';
@@ -95,11 +97,16 @@ export function removeNodeChange(view: StoreView, ref: string, force: boolean): 
     throw refuse('manager', 'the node is a manager and must be demoted before removal');
   if (shownStatus(status).state === NodeState.nodeReady && !force)
     throw refuse('up', 'the node is not down and cannot be removed');
+  const attachments = releaseAttachments(view, view.attachmentsOfNode(id));
+  reads.push(readBucket(nodeBucket(id), view.bucketVersion(nodeBucket(id))));
   return {
     reason: 'node remove',
     reads,
-    claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
-    ops: [deleteOp(Table.nodes, id)],
+    claims: [
+      ...view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
+      ...attachments.claims,
+    ],
+    ops: [...attachments.ops, deleteOp(Table.nodes, id)],
     result: undefined,
     needsFreshView: true,
   };

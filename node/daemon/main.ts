@@ -115,6 +115,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
     handler: createApi({
       control: node,
       engine: engineSocket,
+      attachments: () => node.attachments(),
       clock,
       log,
       random: random.fork('api'),

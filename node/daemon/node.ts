@@ -23,6 +23,7 @@ import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec
 import type { Founding } from '../../manager/founding.ts';
 import { laterIncarnation } from '../../manager/recovering.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
+import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { IdentityFile } from '../identity/identity.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
@@ -158,6 +159,11 @@ export class Node implements NodeControl, AsyncDisposable {
     const api = this.#roles?.api;
     if (api !== undefined) return api;
     throw new ShoalError('notSwarmManager', 'this node is not a swarm manager');
+  }
+
+  /** Undefined while the node is in no swarm. */
+  attachments(): ContainerAttachments | undefined {
+    return this.#roles?.attachments;
   }
 
   events(signal: AbortSignal): AsyncGenerator<readonly ClusterEvent[]> {

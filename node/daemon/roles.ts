@@ -15,6 +15,7 @@ import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
+import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { issuerFacts } from '../identity/certificate.ts';
@@ -152,6 +153,10 @@ export class Roles implements AsyncDisposable {
 
   get networks(): readonly NodeNetwork[] {
     return this.#agent?.networks ?? [];
+  }
+
+  get attachments(): ContainerAttachments | undefined {
+    return this.#agent?.attachments;
   }
 
   get warnings(): readonly string[] {

@@ -11,6 +11,8 @@ import { messageReply, withHeaders } from './reply.ts';
 import { isClusterPath, Router } from './router.ts';
 import { ImagePinning } from './image-pinning.ts';
 import { RegistryLookups } from './registry-lookups.ts';
+import { attachmentRoutes } from './routes/attachments.ts';
+import { containerViewRoutes } from './routes/container-views.ts';
 import { distributionRoutes } from './routes/distribution.ts';
 import { eventRoutes } from './routes/events.ts';
 import { infoRoutes } from './routes/info.ts';
@@ -56,6 +58,8 @@ function allRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
     ...taskRoutes(parts, lists),
     ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),
+    ...attachmentRoutes(parts, engine),
+    ...containerViewRoutes(parts, engine),
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
   ];

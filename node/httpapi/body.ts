@@ -37,7 +37,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** All bytes of a request's body. @throws ShoalError `limitExceeded {field: body}`; the context's reason when its signal aborts first. */
-async function readBody({ request, context }: Call): Promise<Uint8Array> {
+export async function readBody({ request, context }: Call): Promise<Uint8Array> {
   if (Number(request.headers.get('content-length') ?? 0) > limits.apiBodyBytes) throw tooLarge();
   const bytes = await awaitSignal(request.body(limits.apiBodyBytes), context.signal);
   if (bytes === undefined) throw tooLarge();

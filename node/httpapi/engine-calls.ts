@@ -17,6 +17,12 @@ export interface EngineAnswer {
   readonly body: Uint8Array;
 }
 
+interface Forwarded {
+  readonly path?: string;
+  readonly query?: URLSearchParams;
+  readonly body?: Uint8Array;
+}
+
 /** Headers that say how a body was carried, which is not how it is carried on. */
 const transferHeaders: ReadonlySet<string> = new Set([
   'connection',
@@ -47,6 +53,20 @@ export class EngineCalls {
       const response = await this.#engine.request(this.#request(call, body), inner);
       return await readWhole(response, inner);
     });
+  }
+
+  /**
+   * Sends the call with the client's own API version, and waits as long as the client does, as pass-through would.
+   * @param changes replace those parts of the request
+   * @throws ShoalError `engineUnavailable`
+   */
+  async forward(call: Call, changes: Forwarded = {}): Promise<EngineAnswer> {
+    const { path = call.request.path, query = call.request.query, body } = changes;
+    const { version, signal } = call.request;
+    const prefix = version === undefined ? '' : `/v${version}`;
+    const search = query.size === 0 ? '' : `?${query.toString()}`;
+    const request = { ...this.#request(call, body), path: `${prefix}${path}${search}` };
+    return await readWhole(await this.#engine.request(request, signal), signal);
   }
 
   /** The call as it came, its answer left as a stream that ends with `signal`. */

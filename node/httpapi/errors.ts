@@ -21,6 +21,7 @@ type RpcCode =
   | 'DeadlineExceeded'
   | 'FailedPrecondition'
   | 'InvalidArgument'
+  | 'PermissionDenied'
   | 'ResourceExhausted'
   | 'Unimplemented'
   | 'Unknown';
@@ -70,7 +71,13 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
     status: 501,
     message: immutable === undefined ? message : rpc('Unimplemented', message),
   }),
-  permissionDenied: (error) => ({ status: 403, message: error.message }),
+  permissionDenied: ({ message, fields: { attachTo } }) => ({
+    status: 403,
+    message:
+      attachTo === undefined
+        ? message
+        : `Could not attach to network ${attachTo}: ${rpc('PermissionDenied', message)}`,
+  }),
   unauthenticated: (error) => ({ status: 401, message: error.message }),
   unavailable: (error) => ({ status: 503, message: error.message, retryAfterSeconds: 1 }),
   notSwarmManager: (_, situation) => ({ status: 503, message: notManagerText(situation) }),

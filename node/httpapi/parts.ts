@@ -3,6 +3,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../common/ports/node-control.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { EngineHttp } from './engine-port.ts';
 
 /** The product and the machine, as `version` and `info` show them. */
@@ -29,6 +30,8 @@ export interface ProductFacts {
 export interface ApiParts {
   readonly control: NodeControl;
   readonly engine: EngineHttp;
+  /** Attaches containers to the cluster's networks. Returns undefined while the node is in no swarm. */
+  readonly attachments?: () => ContainerAttachments | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** For the names of services that were given none. */

@@ -6,7 +6,7 @@ import { seededRandom } from '../../common/pure/random.ts';
 import { createApi } from '../../node/httpapi/api.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../../node/httpapi/engine-port.ts';
 import type { Caller, Handler, Response } from '../../node/httpapi/http.ts';
-import type { ProductFacts } from '../../node/httpapi/parts.ts';
+import type { ApiParts, ProductFacts } from '../../node/httpapi/parts.ts';
 import { requestTarget } from '../../node/httpapi/target.ts';
 import { FakeNodeControl } from './fake-cluster.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -91,7 +91,11 @@ export class ApiFixture {
   readonly handler: Handler;
 
   /** @param served the node that answers, if that is not `control`. */
-  constructor(control: FakeNodeControl = FakeNodeControl.manager(), served: NodeControl = control) {
+  constructor(
+    control: FakeNodeControl = FakeNodeControl.manager(),
+    served: NodeControl = control,
+    parts: Partial<ApiParts> = {},
+  ) {
     this.control = control;
     this.handler = createApi({
       control: served,
@@ -100,6 +104,7 @@ export class ApiFixture {
       log: silentLog,
       random: seededRandom(7),
       product: productFacts,
+      ...parts,
     });
   }
 

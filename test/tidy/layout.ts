@@ -57,6 +57,7 @@ const managerEdge = [
 ];
 const workerPure = ['worker/task', 'worker/routing'];
 const workerRow = [
+  'worker/attachments',
   'worker/journal',
   'worker/logs',
   'worker/executor',

@@ -16,6 +16,7 @@ import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus } from '../../proto/gen/objects.ts';
 import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark } from '../../proto/gen/node.ts';
+import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
 import { EndpointApplier } from './endpoint-applier.ts';
@@ -55,6 +56,8 @@ export interface AgentParts {
   readonly log: Log;
   /** Gives managers the logs of this node's tasks. */
   readonly logs?: LogSource;
+  /** Keeps containers that are not tasks on attachable networks. */
+  readonly attachments?: NodeAttachments;
   /** Opens a channel to some manager. @throws ShoalError `unavailable` when there is none to try. */
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
   /** Adds what the executor cannot know: certificates, levels, warnings. */
@@ -125,6 +128,12 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('description', (signal) => this.#followDescription(signal));
     this.#applier.start(this.#group);
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
+    const { attachments } = this.#parts;
+    if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
+  }
+
+  get attachments(): NodeAttachments | undefined {
+    return this.#parts.attachments;
   }
 
   /** See `EndpointApplier.whenRouted`. */
@@ -273,8 +282,9 @@ export class Agent implements AsyncDisposable {
       },
       sink: this.#sink(),
       ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
-      opened: () => {
+      opened: (open) => {
         this.#session = session;
+        this.attachments?.sessionOpened(channel, open);
         if (this.#description !== undefined) session.describe(this.#description);
         for (const report of this.#tasks.reports())
           if (report.status !== undefined) this.#reporter.push(report.taskId, report.status);

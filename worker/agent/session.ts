@@ -73,8 +73,8 @@ export interface SessionParts {
   readonly sink: SessionSink;
   /** Gives the manager the logs that it asks for; without it there are none. */
   readonly logs?: LogSource;
-  /** The manager has taken the session. */
-  readonly opened: () => void;
+  /** The manager has taken the session. `signal` aborts when the session ends. */
+  readonly opened: (signal: AbortSignal) => void;
 }
 
 /**
@@ -143,7 +143,7 @@ export class Session {
     this.#parts.sink.heard(message);
     if (this.#sessionId !== '') return;
     this.#sessionId = message.sessionId;
-    this.#parts.opened();
+    this.#parts.opened(group.signal);
     group.spawn('heartbeats', (signal) => this.#beat(signal));
     group.spawn('assignments', (signal) =>
       this.#keepStream(signal, () => this.#followAssignments(signal)),

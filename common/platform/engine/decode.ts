@@ -120,7 +120,15 @@ export function readContainerSummary(value: unknown): ContainerSummary {
     Names: textsOf(value, 'Names'),
     State: readStatus(textOf(value, 'State')),
     Labels: textMapOf(value, 'Labels'),
+    FixedAddresses: readFixedAddresses(member(value, 'NetworkSettings')),
   };
+}
+
+function readFixedAddresses(settings: unknown): ContainerSummary['FixedAddresses'] {
+  const all = mapOf(settings, 'Networks', (endpoint) =>
+    textOf(member(endpoint, 'IPAMConfig'), 'IPv4Address'),
+  );
+  return Object.fromEntries(Object.entries(all).filter(([, address]) => address !== ''));
 }
 
 export function readImage(body: unknown): ImageDetails {

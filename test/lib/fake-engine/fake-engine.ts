@@ -308,6 +308,11 @@ export class FakeEngine implements EngineApi {
           Names: [`/${container.name}`],
           State: container.status,
           Labels: container.body.Labels ?? {},
+          FixedAddresses: Object.fromEntries(
+            [...container.networks].flatMap(([name, { IPAMConfig: fixed }]) =>
+              fixed === undefined ? [] : [[name, fixed.IPv4Address]],
+            ),
+          ),
         })),
     );
   }

@@ -1,6 +1,7 @@
 import type {
   ContainerCreateBody,
   ContainerDetails,
+  ContainerSummary,
   EndpointSettings,
   EngineFilters,
   NetworkCreateBody,
@@ -81,7 +82,7 @@ const routes: readonly Route[] = [
   get(/^\/containers\/json$/, async ({ engine, query, signal }) => {
     const found = await engine.listContainers(filtersOf(query), signal);
     const isAll = query.get('all') === '1' || query.get('all') === 'true';
-    return found.filter((container) => isAll || container.State === 'running');
+    return found.filter((container) => isAll || container.State === 'running').map(dockerSummary);
   }),
   get(/^\/containers\/([^/]+)\/json$/, async ({ engine, parts, signal }) =>
     dockerContainer(await engine.inspectContainer(part(parts), signal)),
@@ -240,6 +241,14 @@ function dockerContainer(details: ContainerDetails): unknown {
     Config: { Labels, Image },
     NetworkSettings: { Ports, Networks },
   };
+}
+
+/** A container as `GET /containers/json` nests it. */
+function dockerSummary({ FixedAddresses: fixed, ...rest }: ContainerSummary): unknown {
+  const networks = Object.entries(fixed).map(
+    ([name, address]) => [name, { IPAMConfig: { IPv4Address: address } }] as const,
+  );
+  return { ...rest, NetworkSettings: { Networks: Object.fromEntries(networks) } };
 }
 
 function filtersOf(query: URLSearchParams): EngineFilters {

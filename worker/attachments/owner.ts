@@ -1,0 +1,26 @@
+import type { ContainerSummary } from '../../common/ports/engine-api.ts';
+import type { NodeAttachment } from '../../proto/gen/attachments.ts';
+
+/**
+ * The container whose names an attachment carries; undefined when no container has the address any more.
+ *
+ * Several containers of a node may have the same `--ip`, for example while Compose replaces one. The engine runs only one of them at a time,
+ * and that one comes first.
+ */
+export function ownerOf(
+  { address, spec }: NodeAttachment,
+  engineName: string,
+  containers: readonly ContainerSummary[],
+): ContainerSummary | undefined {
+  const users = containers.filter(({ FixedAddresses }) => FixedAddresses[engineName] === address);
+  return (
+    users.find(({ State }) => State === 'running') ??
+    users.find(({ Id }) => Id === spec?.containerId) ??
+    users[0]
+  );
+}
+
+/** The container's own name. The engine also lists the names of legacy links, as `/parent/alias`. */
+export function nameOf({ Names }: ContainerSummary): string {
+  return Names.map((name) => name.slice(1)).find((name) => !name.includes('/')) ?? '';
+}
