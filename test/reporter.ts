@@ -51,7 +51,13 @@ function reportOf(module: TestModule): FileReport {
     skipped: skipped.length,
     withoutShared: skipped.filter(({ tags }) => tags.includes('shared')).length,
     failures: sources.flatMap(({ name, errors }) =>
-      errors.map(({ stack, message }) => `FAILED ${name}\n${stack ?? message}`),
+      errors.map(
+        ({ stack, message }) => `FAILED ${name}\n${withoutLibraryFrames(stack ?? message)}`,
+      ),
     ),
   };
+}
+
+function withoutLibraryFrames(stack: string): string {
+  return stack.replaceAll(/\n +at .*(?:\/node_modules\/|<anonymous>\)).*/g, '');
 }

@@ -13,7 +13,9 @@ const longOnly = [
   'test/unit/{lib,soak}/**',
   'test/sim/{planted,shrink,determinism,raft-watch,resumed-watch,run-watch}.test.ts',
   'test/integration/testbed/**',
-  // Exhaustive search.
+  // Exhaustive search and fault matrices.
+  'test/integration/consensus/kill.test.ts',
+  'test/integration/node/managers.test.ts',
   'test/sim/raft/search.test.ts',
   // Tests that start engines of their own.
   'test/integration/common/platform/engine/client.test.ts',

@@ -541,18 +541,22 @@ describe('members', () => {
     expect(heardByTwo.goneIds).toEqual([]);
   });
 
-  it('a member whose process is gone is told apart from a silent one', async () => {
-    const heardByTwo = new Hearer();
-    const two = await newTransport(2, heardByTwo);
-    target.update([peerOf(2)], []);
-    target.send(heartbeat(1, 2));
-    await heardByTwo.until(() => heardByTwo.messages.length === 1);
-    const closedMs = performance.now();
-    await two[Symbol.asyncDispose]();
-    await hearer.until(() => hearer.goneIds.length > 0);
-    expect(hearer.goneIds).toEqual([2]);
-    expect(performance.now() - closedMs).toBeLessThan(500);
-  });
+  it(
+    'a member whose process is gone is told apart from a silent one',
+    { tags: ['long'] },
+    async () => {
+      const heardByTwo = new Hearer();
+      const two = await newTransport(2, heardByTwo);
+      target.update([peerOf(2)], []);
+      target.send(heartbeat(1, 2));
+      await heardByTwo.until(() => heardByTwo.messages.length === 1);
+      const closedMs = performance.now();
+      await two[Symbol.asyncDispose]();
+      await hearer.until(() => hearer.goneIds.length > 0);
+      expect(hearer.goneIds).toEqual([2]);
+      expect(performance.now() - closedMs).toBeLessThan(500);
+    },
+  );
 
   it('a snapshot comes whole, beside the messages, or not at all', async () => {
     const heardByTwo = new Hearer();

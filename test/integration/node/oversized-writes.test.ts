@@ -13,7 +13,7 @@ const Labels = { big: 'x'.repeat(300_000) };
 let daemon: MemberDaemon;
 
 beforeAll(async () => {
-  daemon = await MemberDaemon.start('one', '127.0.0.41:24780');
+  daemon = await MemberDaemon.start('one', '127.0.0.81:24780');
 });
 
 afterAll(async () => {
