@@ -8,7 +8,7 @@ const envFileSection = [
   'On `service update` it adds or changes variables and removes none.',
   '',
   '- Each line is `NAME=VALUE`. Blank lines and lines that start with `#` are ignored.',
-  '- The value is everything after the first `=`, including quotes, `#` and spaces. Trailing spaces cause a warning.',
+  '- The value is everything after the first `=`, including quotes, ` # comments` and trailing spaces. These cause a warning.',
   "- A bare `NAME` takes its value from the caller's environment, and is skipped if it is not set there.",
   '- The file is UTF-8, or UTF-16 with a byte order mark. Lines end with LF, CRLF or CR.',
   '- An error names the file and the line, and never prints the line.',

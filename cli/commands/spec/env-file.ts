@@ -59,12 +59,20 @@ export function parseEnvFile(path: string, bytes: Uint8Array): EnvFile {
     const word = line.includes('=') ? line : line.trimEnd();
     const problem = nameProblem(word.split('=', 1)[0] ?? '');
     if (problem !== undefined) throw usageError(`${place}: ${problem}`);
-    if (word !== word.trimEnd()) {
-      warnings.push(`${place}: the value ends with white space, which is kept`);
-    }
+    const kept = keptSyntax(word);
+    if (kept !== undefined) warnings.push(`${place}: the value includes ${kept}`);
     words.push(word);
   }
+  if (words.length === 0) warnings.push(`--env-file ${printable(path)} has no variables`);
   return { words, warnings };
+}
+
+/** Names what a shell or Compose would strip from a value, but this format keeps. */
+function keptSyntax(word: string): string | undefined {
+  if (/^[^=]*=(["']).*\1\s*$/.test(word)) return 'its quotes';
+  if (/\s#/.test(word)) return 'the "#" and the text after it';
+  if (word !== word.trimEnd()) return 'the white space at the end of the line';
+  return undefined;
 }
 
 function nameProblem(name: string): string | undefined {

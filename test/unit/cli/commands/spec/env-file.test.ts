@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 
 import { parseEnvFile } from '../../../../../cli/commands/spec/env-file.ts';
 
-const clean = '# database\nHOST=db\n\n  GREETING=grüß dich # too\nQUOTED="a=b"\nEMPTY=\nBARE\n';
-const words = ['HOST=db', 'GREETING=grüß dich # too', 'QUOTED="a=b"', 'EMPTY=', 'BARE'];
+const clean = '# database\nHOST=db\n\n  GREETING=grüß dich#1\nQUERY=a="b"\nEMPTY=\nBARE\n';
+const words = ['HOST=db', 'GREETING=grüß dich#1', 'QUERY=a="b"', 'EMPTY=', 'BARE'];
 const windows = `\uFEFF${clean.replaceAll('\n', '\r\n')}`;
 
 test.each([
@@ -20,11 +20,20 @@ test.each([
   expect(parseEnvFile('app.env', bytes)).toEqual({ words, warnings: [] });
 });
 
-test('white space after a value is kept, with a warning', () => {
-  expect(parseEnvFile('app.env', Buffer.from('A=1\nB=2 \n'))).toEqual({
-    words: ['A=1', 'B=2 '],
-    warnings: ['--env-file app.env, line 2: the value ends with white space, which is kept'],
+test.each([
+  ['B=2 ', 'the white space at the end of the line'],
+  ['B="2"', 'its quotes'],
+  ['B=2 # two', 'the "#" and the text after it'],
+])('the value of %j is kept as Docker keeps it, with a warning', (line, kept) => {
+  expect(parseEnvFile('app.env', Buffer.from(`A=1\n${line}\n`))).toEqual({
+    words: ['A=1', line],
+    warnings: [`--env-file app.env, line 2: the value includes ${kept}`],
   });
+});
+
+test('an empty file causes a warning', () => {
+  const warnings = ['--env-file app.env has no variables'];
+  expect(parseEnvFile('app.env', new Uint8Array(0))).toEqual({ words: [], warnings });
 });
 
 test.each([
