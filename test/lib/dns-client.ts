@@ -11,6 +11,9 @@ export interface DnsRoute {
   readonly from: string;
 }
 
+/** A loopback address of this test process alone, for a server whose port is fixed. */
+export const ownLoopback = `127.${String(100 + (process.pid >> 16))}.${String((process.pid >> 8) & 255)}.${String(process.pid & 255)}`;
+
 export function queryOf(name: string, type: RecordType = 'A', more: Packet = {}): Buffer {
   return dnsPacket.encode({
     id: 4711,

@@ -51,6 +51,8 @@ type Phase = 'unknown' | 'absent' | 'starting' | 'connected';
 export interface ProxySpawner {
   /** Returns once the process runs; when it listens shows on its socket. Failures are `ShoalError`s of code `unavailable`. */
   spawn(): Promise<void>;
+  /** Called before the proxy process `pid` of another version is asked to stop. Best effort: it never throws. */
+  prepareReplacement?(pid: number): Promise<void>;
 }
 
 export interface ClientDependencies {
@@ -331,7 +333,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
 
   /** Asks a proxy of another version to end: it lets go of socket and ports at once, and of its connections later. */
   async #replace(session: ProxySession, hello: ProxyHello, signal: AbortSignal): Promise<void> {
-    const { clock, log } = this.#dependencies;
+    const { clock, log, spawner } = this.#dependencies;
+    await spawner.prepareReplacement?.(hello.pid);
+    // Only a daemon that goes on to start the successor may stop this proxy.
+    signal.throwIfAborted();
     log.at('warn', 'proxy of another version is replaced', {
       pid: hello.pid,
       protocol: hello.protocol,

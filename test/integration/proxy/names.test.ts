@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
-import { askTcp, askUdp, dataOf, queryOf } from '../../lib/dns-client.ts';
+import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/dns-client.ts';
 import {
   completeUpdate,
   localNode,
@@ -13,19 +13,16 @@ import {
 import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
 
 const never = new AbortController().signal;
-/** The port is fixed, so each test process takes a loopback address of its own. */
-const host = `127.${String(100 + (process.pid >> 16))}.${String((process.pid >> 8) & 255)}.${String(process.pid & 255)}`;
-const route = { host, port: dnsPort, from: '127.50.0.9' };
+const route = { host: ownLoopback, port: dnsPort, from: '127.50.0.9' };
 const client = localServiceOf('client', [route.from]);
 const webAt = (address: string) => serviceOf('web', [memberOf('web.1.a', [address])]);
 const resolveWeb = () => askUdp(route, queryOf('web')).then(dataOf, () => 'refused');
 
 describe('service names in the proxy process', () => {
   it('follow each update, outlast the daemon, and return after a crash of the proxy', async () => {
-    const first = await startProxyDaemon();
-    await using _ = first;
+    await using first = await startProxyDaemon();
     const sink = first.client.namesSink(localNode);
-    await sink.apply(completeUpdate([client, webAt('127.50.0.1')], host), never);
+    await sink.apply(completeUpdate([client, webAt('127.50.0.1')], route.host), never);
     await expect.poll(resolveWeb, { timeout: 15_000 }).toEqual(['127.50.0.1']);
     await sink.apply(newNetworkUpdate({ put: [webAt('127.50.0.2')] }), never);
     expect(await resolveWeb()).toEqual(['127.50.0.2']);

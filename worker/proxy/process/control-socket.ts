@@ -16,6 +16,7 @@ export class ControlSocket implements AsyncDisposable {
   readonly #files: ProxyFiles;
   readonly #listener: StreamListener;
   readonly #inode: number;
+  #isClosed = false;
 
   private constructor(files: ProxyFiles, listener: StreamListener, inode: number) {
     this.#files = files;
@@ -43,6 +44,9 @@ export class ControlSocket implements AsyncDisposable {
 
   /** Lets a successor take the name. Connections that were accepted live on. Harmless when done twice. */
   async [Symbol.asyncDispose](): Promise<void> {
+    // Once the socket is closed, a successor's socket may have the same inode number.
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     if ((await this.state()) === 'ours') await rm(this.#files.socket, { force: true });
     await this.#listener.close();
   }

@@ -3,11 +3,16 @@ import { FileLog } from './file-log.ts';
 import { proxyFiles } from './files.ts';
 import { serveProxy } from './serve.ts';
 
-// Arguments: the proxy's folder in the data root, then the build that it belongs to.
-const [directory = '', build = ''] = process.argv.slice(2);
+// Arguments: the proxy's folder in the data root, the build that it belongs to, and `--compile-only` to fill the compile cache and exit.
+const [directory = '', build = '', flag] = process.argv.slice(2);
 if (directory === '') {
-  process.stderr.write('usage: main DIRECTORY [BUILD]\n');
+  process.stderr.write('usage: main DIRECTORY [BUILD [--compile-only]]\n');
   process.exit(64);
+}
+
+if (flag === '--compile-only') {
+  flushCompileCache();
+  process.exit(0);
 }
 
 startLean();

@@ -1,10 +1,11 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ProxySpawner } from '../client.ts';
 import { proxyFiles, type ProxyFiles } from './files.ts';
+import { pinSocket, unpinSockets } from './socket-pins.ts';
 
 /** The proxy moves bytes that lie outside the collected heap: small heaps keep it small. */
 const nodeFlags = [
@@ -16,6 +17,9 @@ const nodeFlags = [
 
 /** What the kernel takes as the path of a unix socket. */
 const socketPathBytes = 107;
+
+/** How long a run that only fills the compile cache may take. */
+const compileMs = 3_000;
 
 /** Starts proxy processes of this very build, with this very Node. */
 export class ProxyProcess implements ProxySpawner {
@@ -35,19 +39,29 @@ export class ProxyProcess implements ProxySpawner {
       await mkdir(this.files.directory, { recursive: true, mode: 0o700 });
       // What Node itself says of a crash goes to the log too.
       await using output = await open(this.files.log, 'a', 0o600);
-      const child = this.#start(output.fd);
+      const child = this.#start({ detached: true, stdio: ['ignore', output.fd, output.fd] });
       child.unref();
       await once(child, 'spawn');
     } catch (cause) {
       throw new ShoalError('unavailable', 'proxy process cannot be started', { cause });
     }
+    await unpinSockets(this.files);
   }
 
-  #start(outputFd: number): ChildProcess {
+  /** Published ports refuse connections until the successor has started, so its code is compiled while the old process still serves. */
+  async prepareReplacement(pid: number): Promise<void> {
+    await pinSocket(this.files, pid);
+    try {
+      await once(this.#start({ stdio: 'ignore', timeout: compileMs }, '--compile-only'), 'exit');
+    } catch {
+      // `spawn` reports why no process can be started.
+    }
+  }
+
+  #start(options: SpawnOptions, ...flags: readonly string[]): ChildProcess {
     const { directory } = this.files;
-    return spawn(process.execPath, [...nodeFlags, entryPath(), directory, this.#build], {
-      detached: true,
-      stdio: ['ignore', outputFd, outputFd],
+    return spawn(process.execPath, [...nodeFlags, entryPath(), directory, this.#build, ...flags], {
+      ...options,
       // It holds no directory of its starter, and knows nothing of its environment.
       cwd: '/',
       env: { UV_THREADPOOL_SIZE: '1', NODE_COMPILE_CACHE: this.files.cache },
