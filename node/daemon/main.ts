@@ -12,6 +12,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { seededRandom } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
+import { dnsMetrics } from '../../worker/proxy/metrics.ts';
 import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
@@ -127,7 +128,11 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
     traceId: () =>
       traceIds.u32().toString(16).padStart(8, '0') + traceIds.u32().toString(16).padStart(8, '0'),
   });
-  await using metrics = new MetricsListener(daemonMetrics(node, proxy, room), counted);
+  await using metrics = new MetricsListener(
+    daemonMetrics(node, proxy, room),
+    counted,
+    dnsMetrics(proxy, counted, clock),
+  );
   await using group = new TaskGroup();
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.look();

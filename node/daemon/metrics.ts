@@ -22,7 +22,7 @@ export function daemonMetrics(
     },
     {
       name: 'shoal_proxy_running',
-      help: '1 while a proxy process serves the published ports of this node, 0 otherwise.',
+      help: '1 while a proxy process serves the published ports or the service names of this node, 0 otherwise.',
       read: () => (proxy.status().running ? 1 : 0),
     },
     {

@@ -17,11 +17,15 @@ export interface MetricSource {
 export class MetricsListener implements AsyncDisposable {
   readonly #server: http.Server;
   readonly #registry: Registry;
+  readonly #refresh: (() => Promise<void>) | undefined;
 
+  /** @param refresh called before each scrape, for counts that another process holds. */
   constructor(
     sources: readonly MetricSource[],
     metrics: PrometheusMetrics = new PrometheusMetrics(),
+    refresh?: () => Promise<void>,
   ) {
+    this.#refresh = refresh;
     this.#registry = metrics.registry;
     collectDefaultMetrics({ register: this.#registry });
     for (const { name, help, read } of sources) metrics.gauge({ name, help }, read);
@@ -66,6 +70,7 @@ export class MetricsListener implements AsyncDisposable {
       response.writeHead(404).end();
       return;
     }
+    await this.#refresh?.();
     const text = await this.#registry.metrics();
     response.writeHead(200, { 'content-type': this.#registry.contentType }).end(text);
   }

@@ -3,7 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import type { ByteStream } from '../../../../common/ports/net.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { newEndpoint, newEndpointSet, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import {
+  newEndpoint,
+  newEndpointSet,
+  newNetworkUpdate,
+  type EndpointSet,
+} from '../../../../proto/gen/dispatcher.ts';
 import {
   decodeToProxy,
   encodeFromProxy,
@@ -18,6 +23,13 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { MemoryNetwork } from '../../../lib/memory-net.ts';
+import {
+  completeUpdate,
+  localNode,
+  localServiceOf,
+  memberOf,
+  serviceOf,
+} from '../../../lib/network-state.ts';
 import { StreamPeer } from '../../../lib/stream-peer.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 import { VirtualProxyProcess } from '../../../lib/virtual-proxy.ts';
@@ -239,6 +251,60 @@ describe('ProxyClient', () => {
     await expect(applying).rejects.toThrow('no patience');
     await stage.clock.advance(1_000);
     expect(daemon.status()).toMatchObject({ running: true, version: 1 });
+    stage.end();
+  });
+});
+
+describe('the sink for service names', () => {
+  const remote = serviceOf('db', [memberOf('db.1.a', ['127.50.0.1'])]);
+  const local = localServiceOf('web', ['127.50.0.9']);
+
+  function lookup(stage: Stage, name: string): string | undefined {
+    const zone = stage.process.names?.zone;
+    const client = zone?.client('127.50.0.9');
+    return client && zone?.lookup(client, name).kind;
+  }
+
+  it('starts the proxy with the first local member outside the ingress network', async () => {
+    const stage = await new Stage().prepare();
+    const sink = stage.daemon().namesSink(localNode);
+    await stage.during(
+      sink.apply(completeUpdate([remote, localServiceOf('edge', ['127.49.0.9'])]), never),
+    );
+    expect(stage.process.spawned).toBe(0);
+    await stage.during(sink.apply(newNetworkUpdate({ put: [local] }), never));
+    expect([stage.process.spawned, lookup(stage, 'db')]).toEqual([1, 'addresses']);
+    stage.end();
+  });
+
+  it('replaces the records of an adopted proxy with its first update', async () => {
+    const stage = await new Stage().prepare();
+    await stage.during(
+      stage
+        .daemon()
+        .namesSink(localNode)
+        .apply(completeUpdate([remote, local]), never),
+    );
+    stage.end();
+    await stage.clock.advance(1_000);
+    await stage.during(
+      stage
+        .daemon()
+        .namesSink(localNode)
+        .apply(completeUpdate([local]), never),
+    );
+    expect([stage.process.spawned, lookup(stage, 'db')]).toEqual([1, 'forward']);
+    stage.end();
+  });
+
+  it('fails while no proxy can be started, and holds up no change of ports', async () => {
+    const stage = await new Stage().prepare();
+    const daemon = stage.daemon({
+      spawn: () => Promise.reject(new ShoalError('unavailable', 'no memory')),
+    });
+    const applying = daemon.namesSink(localNode).apply(completeUpdate([local]), never);
+    await expect(stage.during(applying)).rejects.toThrow('has not applied the DNS records');
+    expect((await stage.during(daemon.apply(1, [], never))).version).toBe(1);
     stage.end();
   });
 });
