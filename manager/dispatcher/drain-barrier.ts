@@ -73,8 +73,8 @@ export class DrainBarrier {
     if (event.table === Table.nodes) this.#noteNode(event);
     if (event.table === Table.services) this.#noteService(event);
     if (event.table !== Table.tasks) return;
-    const before = event.before as TaskRow | undefined;
-    const after = event.after as TaskRow | undefined;
+    const before = event.before;
+    const after = event.after;
     if (after !== undefined && isTerminal(after)) this.#release(after.id);
     else if (before !== undefined && this.#endsServing(before, after)) {
       this.#hold(before, this.#outOfServiceAt(before, event.revision));

@@ -3,7 +3,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import type { NodeRow, TaskRow } from '../store/rows.ts';
+import type { NodeRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
 
 /**
@@ -49,8 +49,8 @@ export class Feed<Key> {
 export function taskFeed(nodeId: NodeId): Feed<TaskId> {
   return new Feed((event) => {
     if (event.table !== Table.tasks) return undefined;
-    const before = event.before as TaskRow | undefined;
-    const after = event.after as TaskRow | undefined;
+    const before = event.before;
+    const after = event.after;
     if (before?.nodeId !== nodeId && after?.nodeId !== nodeId) return undefined;
     const isNews = before === undefined || after === undefined || concernsNode(before, after);
     return isNews ? (after ?? before)?.id : undefined;
@@ -61,8 +61,8 @@ export function taskFeed(nodeId: NodeId): Feed<TaskId> {
 export function nodeFeed(nodeId: NodeId): Feed<NodeId> {
   return new Feed((event) => {
     if (event.table !== Table.nodes) return undefined;
-    const before = placeOf(event.before as NodeRow | undefined);
-    const after = placeOf(event.after as NodeRow | undefined);
+    const before = placeOf(event.before);
+    const after = placeOf(event.after);
     return event.key === nodeId || before !== after ? nodeId : undefined;
   });
 }

@@ -48,7 +48,9 @@ class Rig {
     };
     const applied = (version) => this.acknowledged.push(version);
     this.applier = new EndpointApplier({
-      ...this,
+      journal: this.journal,
+      clock: this.clock,
+      log: this.log,
       nodeId: 'one',
       server: { apply },
       sinks: [sink],
