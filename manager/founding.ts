@@ -47,7 +47,6 @@ export function foundingSet(founding: Founding): SetRequest {
     actor: { kind: 'node', nodeId },
     reason: 'cluster founded',
     traceId: founding.setId,
-    minLevel: 0,
     reads: [],
     claims: [
       newClaim({ space: 'raft-id', key: String(founding.raftId), owner: nodeId }),

@@ -51,7 +51,6 @@ export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetR
     actor: { kind: 'node', nodeId },
     reason: 'cluster recovered from a lost quorum',
     traceId: setId,
-    minLevel: 1,
     reads: [readOf(lifecycle, cluster.lifecycleVersion)],
     claims: [
       ...others.flatMap((row) => givenUpRaftId(row, cluster.id)),

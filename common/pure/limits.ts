@@ -9,7 +9,7 @@ export const limits = {
   /** Encoded bytes of one change set. */
   setBytes: 262_144,
   /** Encoded bytes of a set that only creates one secret or config. */
-  blobSetBytes: 1_126_400,
+  blobSetBytes: 1_044_480,
   /** A secret's data must be smaller than this many bytes; Docker's limit. */
   secretBytes: 512_000,
   /** A config's data must be smaller than this many bytes; Docker's limit. */
@@ -447,7 +447,8 @@ invariant(
   limits.logBatchBytes + limits.engineLogPieceBytes < limits.rpcMessageBytes,
   'a message must hold a batch and one piece more',
 );
-invariant(2 * limits.setBytes < limits.rpcMessageBytes, 'a set must fit a message to the leader');
+invariant(limits.blobSetBytes < limits.rpcMessageBytes, 'a set must fit a message to the leader');
+invariant(limits.blobSetBytes < limits.snapshotRecordBytes, 'a snapshot must hold the largest row');
 invariant(limits.logRoomMs < limits.rpcUnaryMs, 'a wait for room must end before its call does');
 invariant(limits.deciderChunkOps < limits.setOps, 'a chunk of decisions must fit one set');
 invariant(limits.nodeAttachments < limits.setOps, 'the attachments of a node must fit one set');

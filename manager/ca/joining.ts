@@ -7,7 +7,7 @@ import { asId } from '../../common/pure/ids.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { newClaim, type Op } from '../../proto/gen/changeset.ts';
+import { newClaim, type Op, type Read } from '../../proto/gen/changeset.ts';
 import { newJoinResponse, newRootResponse } from '../../proto/gen/managers.ts';
 import type {
   JoinRequest,
@@ -21,6 +21,7 @@ import { newNode, newNodeLifecycle, newNodeStatus, NodeState } from '../../proto
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import type { ProposerPort, SetRequest } from '../proposer/port.ts';
+import { canManage, tooOldToManage } from '../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../store/ops.ts';
 import { raftIdSpace } from '../store/raft-ids.ts';
 import type { AuthorityRow, ClusterRow, NodeRow } from '../store/rows.ts';
@@ -80,7 +81,7 @@ export class Joining {
     return newRootResponse({ trustRootPem: cluster.lifecycle.trustRootPem });
   }
 
-  /** @throws ShoalError `unauthenticated`, `invalidArgument {field}`, `lostQuorum`, `tooBusy`, `unknownOutcome` */
+  /** @throws ShoalError `unauthenticated`, `invalidArgument {field}`, `levelTooLow`, `lostQuorum`, `tooBusy`, `unknownOutcome` */
   async join(request: JoinRequest, peer: PeerIdentity, signal: AbortSignal): Promise<JoinResponse> {
     await this.#awaitLeader(signal);
     const role = this.#roleOf(request.token);
@@ -160,7 +161,8 @@ export class Joining {
       if (known !== undefined) return this.#requireNode(asId<'node'>(known));
       const id = newNodeId();
       const raftId = node.role === NodeRole.manager ? newRaftId() : 0;
-      await this.#submit(joinSet(node, { id, raftId, setId: newSetId() }), signal);
+      const reads = raftId === 0 ? [] : [this.#requireLevel(node.request.levelMax)];
+      await this.#submit({ ...joinSet(node, { id, raftId, setId: newSetId() }), reads }, signal);
     }
     throw restless();
   }
@@ -175,8 +177,19 @@ export class Joining {
         raftId: this.#parts.newRaftId(),
         managerAddress: given ?? row.lifecycle.managerAddress,
       });
-      return this.#parts.renumber(row, fresh);
+      const change = this.#parts.renumber(row, fresh);
+      return { ...change, reads: [...change.reads, this.#requireLevel(request.levelMax)] };
     });
+  }
+
+  /**
+   * A manager that cannot apply the log would get a vote and then stop. The returned read holds the level until the set takes effect.
+   * @throws ShoalError `levelTooLow`
+   */
+  #requireLevel(levelMax: number): Read {
+    if (!canManage(levelMax, this.#view.level)) throw tooOldToManage();
+    const { id, lifecycleVersion } = this.#cluster().cluster;
+    return readOf({ ...homeOf.clusterLifecycle, key: id }, lifecycleVersion);
   }
 
   /** A node is where it says: it has moved, or is a manager now and was not asked for its port before. */
@@ -200,7 +213,7 @@ export class Joining {
       if (change === undefined) return;
       const id = this.#parts.newSetId();
       const actor = { kind: 'node', nodeId } as const;
-      const set = { ...change, id, term: 0, actor, traceId: id, minLevel: 1 };
+      const set = { ...change, id, term: 0, actor, traceId: id };
       if (await this.#submit(set, signal)) return;
     }
     throw restless();
@@ -308,7 +321,7 @@ interface NewNode {
 function joinSet(
   { request, role, host, managerAddress, key }: NewNode,
   { id, raftId, setId }: { id: NodeId; raftId: number; setId: SetId },
-): SetRequest {
+): Omit<SetRequest, 'reads'> {
   const value = newNode({
     id,
     spec: newNodeSpec({ role, availability: request.availability }),
@@ -323,8 +336,6 @@ function joinSet(
     actor: { kind: 'node', nodeId: id },
     reason: 'node joined',
     traceId: setId,
-    minLevel: 1,
-    reads: [],
     claims: [newClaim({ space: keySpace, key, owner: id }), ...raftClaims],
     ops: [createOp({ kind: 'node', value })],
   };

@@ -6,6 +6,7 @@ import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../proto/gen/specs.ts';
 import { nodeBucket } from '../store/buckets.ts';
+import { canManage, tooOldToManage } from '../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -42,7 +43,7 @@ export interface ManagersSeen {
 /**
  * Gives a node another spec; the membership controller then gives it the role that this asks for.
  * @throws ShoalError `outOfSequence`, `invalidSpec {field}`, `failedPrecondition` where the last manager would go, or the quorum with it, and where the
- *   demotion of a manager that does not answer would be called off
+ *   demotion of a manager that does not answer would be called off; `levelTooLow` where the node is too old to be promoted
  */
 export function updateNodeChange(
   view: StoreView,
@@ -60,6 +61,11 @@ export function updateNodeChange(
       'the node is still being demoted: promote it once it is shown as a worker',
     );
   }
+  // A node that has not described itself yet is promoted later, if it can be.
+  const { description } = row.status;
+  const isPromotion = spec.role === NodeRole.manager && row.spec.role === NodeRole.worker;
+  if (isPromotion && description !== undefined && !canManage(description.levelMax, view.level))
+    throw tooOldToManage();
   const isDemotion = spec.role === NodeRole.worker && row.spec.role === NodeRole.manager;
   const staying = isDemotion ? managersWithout(view, row, canGo) : [];
   const facet = { table: Table.nodes, key: row.id, facet: Facet.spec };

@@ -3,6 +3,7 @@ import type { SetId } from '../../common/pure/ids.ts';
 import type { RequestContext } from '../../common/ports/cluster-api.ts';
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import type { DropReason, ProposerPort, Refusal } from '../proposer/port.ts';
+import { minLevelOf } from '../store/min-level.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** A use case's answer: the change to make, and what to tell the caller once it is made. */
@@ -29,7 +30,7 @@ export interface SubmitParts {
 /**
  * Computes a change and submits it; when what it relies on was or became another, computes it again.
  *
- * @throws what `compute` throws; what `refusal` gives; ShoalError `unknownOutcome`, `tooBusy`, `diskFull`, `lostQuorum`, `conflict`, `limitExceeded`
+ * @throws what `compute` throws; what `refusal` gives; ShoalError `unknownOutcome`, `tooBusy`, `diskFull`, `lostQuorum`, `conflict`, `limitExceeded`, `levelTooLow`
  */
 export async function submitChange<Result>(
   parts: SubmitParts,
@@ -57,7 +58,6 @@ export async function submitAnyway<Result>(
         actor: context.actor,
         reason: change.reason,
         traceId: context.traceId,
-        minLevel: 1,
         reads: change.reads,
         claims: change.claims,
         ops: change.ops,
@@ -84,7 +84,8 @@ async function computeSoundly<Result>(
 ): Promise<Change<Result>> {
   try {
     const change = compute(proposer.view);
-    if (change.needsFreshView !== true) return change;
+    const isLevelReached = minLevelOf(change) <= proposer.view.level;
+    if (change.needsFreshView !== true && isLevelReached) return change;
   } catch (error) {
     if (!isShoalError(error)) throw error;
   }
@@ -115,5 +116,8 @@ function refuseFinal(refusal: Refusal): void {
   if (refusal.kind === 'invalid')
     throw new ShoalError('internal', `the change is not valid: ${refusal.message}`);
   if (refusal.kind === 'level')
-    throw new ShoalError('levelTooLow', 'the cluster is not upgraded far enough for this change');
+    throw new ShoalError(
+      'levelTooLow',
+      'this feature needs a newer version of Shoal on every manager: upgrade all managers, then try again',
+    );
 }

@@ -85,7 +85,7 @@ export class NodeWriter {
     const id = this.#parts.newSetId();
     const actor = { kind: 'node', nodeId } as const;
     const outcome = await this.#parts.proposer.submit(
-      { ...change, id, actor, traceId: id, minLevel: 1, claims: [], ops },
+      { ...change, id, actor, traceId: id, claims: [], ops },
       signal,
     );
     switch (outcome.kind) {

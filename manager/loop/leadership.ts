@@ -5,10 +5,13 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import type { SetOutcome, SetRequest } from '../proposer/port.ts';
 import { ClusterTime } from '../store/cluster-time.ts';
 import type { Decider, Draft } from '../store/decider.ts';
+import type { SetContent } from '../store/evaluate.ts';
 import type { StoreEvent } from '../store/events.ts';
+import { minLevelOf } from '../store/min-level.ts';
 import type { PendingView } from '../store/pending-view.ts';
 import type { Watcher } from '../store/watch.ts';
 import type { AnyRow } from '../store/tables.ts';
@@ -30,8 +33,6 @@ import { WorkQueue, type WorkItem } from './work-queue.ts';
 const sliceStepsMax = 64;
 /** With more than so many scopes queued, a pass over everything waits. */
 const queuedMax = 256;
-/** Level from which sets of controllers can be applied. */
-const controllerLevel = 0;
 
 /** A decider with its place and what its decisions cost. */
 interface Seat {
@@ -162,6 +163,7 @@ export class Leadership {
   #notify(events: readonly StoreEvent[]): void {
     for (const event of events) {
       this.#follow(event);
+      if (raisesLevel(event)) this.#beginPass(0);
       for (const [index, { decider }] of this.#seats.entries()) {
         for (const key of decider.keysOf(event, this.#view)) {
           this.#queue.add({ decider: index, key });
@@ -272,8 +274,11 @@ export class Leadership {
     seat.budget.learn(budget, tookMs);
     metrics.decided(seat.decider.name, tookMs, decision.sets.length);
     for (const draft of stampIds(decision.sets, this.#random)) {
+      const minLevel = minLevelOf(draft);
+      // The pass that follows a rise of the level decides it again.
+      if (minLevel > view.level) continue;
       if (this.#waitsFor(item, draft)) return;
-      this.#propose(item, seat.decider, draft);
+      this.#propose(item, seat.decider, { ...draft, minLevel });
       if (this.#isSliceOver()) await this.#giveTurn(signal);
     }
     if (decision.wakeAtMs !== undefined) this.#queue.addAt(item, decision.wakeAtMs);
@@ -290,14 +295,13 @@ export class Leadership {
     return true;
   }
 
-  #propose(item: WorkItem, decider: Decider, draft: Draft): void {
-    const request: SetRequest = {
+  #propose(item: WorkItem, decider: Decider, draft: Draft & SetContent): void {
+    const request: SetRequest & SetContent = {
       ...draft,
       id: newId(this.#random),
       term: this.#term,
       actor: { kind: 'controller', name: decider.name },
       traceId: newId(this.#random),
-      minLevel: controllerLevel,
     };
     const touched = touchedRows(draft.ops);
     const before = rowsIn(this.#view, touched);
@@ -362,4 +366,8 @@ interface Flight {
 
 function nameOf({ decider, key }: WorkItem): string {
   return `${decider} ${key}`;
+}
+
+function raisesLevel({ table, before, after }: StoreEvent): boolean {
+  return table === Table.clusters && before?.lifecycle.level !== after?.lifecycle.level;
 }

@@ -16,8 +16,6 @@ import { planRole } from './roles.ts';
 
 /** Wait before what did not come about is decided anew, milliseconds. */
 const retryMs = 500;
-/** Level from which sets of this controller can be applied. */
-const controllerLevel = 1;
 
 const changeTypes: Readonly<Record<'add' | 'promote' | 'remove', ChangeType>> = {
   add: 'ConfChangeAddLearnerNode',
@@ -126,7 +124,7 @@ export class Membership {
     const actor = { kind: 'controller', name: 'membership' } as const;
     const { reason, reads, claims, ops } = change;
     const outcome = await proposer.submit(
-      { reason, reads, claims, ops, id, term, actor, traceId: id, minLevel: controllerLevel },
+      { reason, reads, claims, ops, id, term, actor, traceId: id },
       signal,
     );
     return outcome.kind === 'done';

@@ -1,6 +1,8 @@
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
-import { homeOf, putOp, readOf } from '../store/ops.ts';
+import { nodesBucket } from '../store/buckets.ts';
+import { canManage } from '../store/levels.ts';
+import { homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** What is to be written for a decision. */
@@ -17,13 +19,17 @@ export function planLevel(view: StoreView, newest: number): RowChange | undefine
   if (cluster === undefined || view.level >= newest) return undefined;
   const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
   const level = view.level + 1;
-  if (!managers.every(({ status }) => (status.description?.levelMax ?? 0) >= level))
+  if (!managers.every(({ status }) => canManage(status.description?.levelMax, level)))
     return undefined;
   const facet = { ...homeOf.clusterLifecycle, key: cluster.id };
   const value = { ...cluster.lifecycle, level };
   return {
     reason: `level ${level}`,
-    reads: [readOf(facet, cluster.lifecycleVersion)],
+    // An older manager may join meanwhile.
+    reads: [
+      readOf(facet, cluster.lifecycleVersion),
+      readBucket(nodesBucket, view.bucketVersion(nodesBucket)),
+    ],
     claims: [],
     ops: [putOp(facet, { kind: 'clusterLifecycle', value })],
   };

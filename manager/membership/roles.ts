@@ -4,6 +4,7 @@ import { newNodeLifecycle, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ConfState } from '../raft/snapshot.ts';
+import { canManage } from '../store/levels.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -39,7 +40,11 @@ export function planRole(
     if (spec.role === lifecycle.role) continue;
     if (spec.role === NodeRole.worker) {
       if (!belongs(confState, lifecycle.raftId)) return demote(row, clusterId);
-    } else if (status.state === NodeState.nodeReady) return promote(row, freshRaftId);
+    } else if (
+      status.state === NodeState.nodeReady &&
+      canManage(status.description?.levelMax, view.level)
+    )
+      return promote(row, freshRaftId);
   }
   return undefined;
 }

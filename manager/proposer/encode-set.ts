@@ -5,6 +5,7 @@ import { decodeChangeSet, encodeChangeSet, newChangeSet } from '../../proto/gen/
 import type { ChangeSet } from '../../proto/gen/changeset.ts';
 import { Writer } from '../../proto/gen/wire.ts';
 import { findTooNew } from '../store/evaluate.ts';
+import { minLevelOf } from '../store/min-level.ts';
 import type { Refusal, SetRequest } from './port.ts';
 
 export type EncodedSet =
@@ -18,13 +19,15 @@ const wallTag = 48;
  * The bytes of a set, without a wall time; or why no member could apply it.
  *
  * What is let through here ends up in the log of every member: a set that cannot be decoded, or is too new for this very version,
- * would end them all.
+ * would end them all. A set above `clusterLevel` would end the members that are not upgraded yet.
  */
-export function encodeSet(request: SetRequest): EncodedSet {
-  const set = newChangeSet({ ...request, actor: actorName(request.actor) });
+export function encodeSet(request: SetRequest, clusterLevel: number): EncodedSet {
+  const minLevel = minLevelOf(request);
+  const set = newChangeSet({ ...request, minLevel, actor: actorName(request.actor) });
   if (set.id === '') return invalid('a set has no id');
   if (set.ops.length > limits.setOps) return invalid('the set has too many operations');
-  if (findTooNew(set) !== undefined) return { kind: 'refused', refusal: { kind: 'level' } };
+  if (minLevel > clusterLevel || findTooNew(set) !== undefined)
+    return { kind: 'refused', refusal: { kind: 'level' } };
   try {
     return encodeChecked(set);
   } catch (error) {
@@ -35,11 +38,13 @@ export function encodeSet(request: SetRequest): EncodedSet {
 
 /** What another manager encoded, if it is a set that every member can apply and that no controller made. */
 export function checkForwarded(bytes: Uint8Array): ChangeSet | undefined {
-  if (bytes.length > limits.setBytes) return undefined;
+  if (bytes.length > limits.blobSetBytes) return undefined;
   try {
     const set = decodeChangeSet(bytes);
     const isFit = set.id !== '' && set.term === 0 && set.ops.length <= limits.setOps;
-    return isFit && findTooNew(set) === undefined ? set : undefined;
+    return isFit && bytes.length <= bytesMaxOf(set) && findTooNew(set) === undefined
+      ? set
+      : undefined;
   } catch (error) {
     if (!isShoalError(error)) throw error;
     return undefined;
@@ -55,14 +60,22 @@ export function wallStampBytes(wallMs: number): Uint8Array {
 
 function encodeChecked(set: ChangeSet): EncodedSet {
   const bytes = encodeChangeSet(set);
-  if (bytes.length > limits.setBytes) return tooLarge(bytes.length);
+  const bytesMax = bytesMaxOf(set);
+  if (bytes.length > bytesMax) return tooLarge({ bytes: bytes.length, bytesMax });
   // Only a long set can hold more elements than a decoder takes; each is at least a byte.
   if (bytes.length > limits.decodeElements) decodeChangeSet(bytes);
   return { kind: 'encoded', bytes };
 }
 
-function tooLarge(bytes: number): EncodedSet {
-  const message = `the change is too large: ${bytes} bytes, at most ${limits.setBytes}`;
+/** A set that only creates one secret or config may be larger than others. */
+function bytesMaxOf({ ops }: ChangeSet): number {
+  const only = ops.length === 1 ? ops[0]?.op : undefined;
+  const kind = only?.kind === 'create' ? only.value.object?.kind : undefined;
+  return kind === 'secret' || kind === 'config' ? limits.blobSetBytes : limits.setBytes;
+}
+
+function tooLarge({ bytes, bytesMax }: Record<'bytes' | 'bytesMax', number>): EncodedSet {
+  const message = `the change is too large: ${bytes} bytes, at most ${bytesMax}`;
   return { kind: 'refused', refusal: { kind: 'invalid', message, isTooLarge: true } };
 }
 

@@ -4,7 +4,7 @@ import type { SubmitRequest, SubmitResponse } from '../../proto/gen/managers.ts'
 import type { Refusal } from '../store/refusal.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** A set as its author gives it; the proposer stamps wall time and encodes. */
+/** A set as its author gives it; the proposer derives its `minLevel`, stamps wall time and encodes. */
 export interface SetRequest {
   /** Id of the set; a retry after `unknown` carries the same one. */
   readonly id: string;
@@ -13,7 +13,6 @@ export interface SetRequest {
   readonly actor: Actor;
   readonly reason: string;
   readonly traceId: string;
-  readonly minLevel: number;
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
   readonly ops: readonly Op[];

@@ -213,7 +213,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     if (waiting !== undefined) return await awaitSignal(waiting.outcome, signal);
     const dropped = this.#cannotTake(set.term);
     if (dropped !== undefined) return dropped;
-    const encoded = encodeSet(set);
+    const encoded = encodeSet(set, this.view.level);
     if (encoded.kind === 'refused') return encoded;
     const { bytes } = encoded;
     const queued = this.#queue({ id: set.id, bytes, ops: set.ops.length, term: set.term });

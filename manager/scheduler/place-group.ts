@@ -1,7 +1,9 @@
 import { newTaskSpec } from '../../proto/gen/specs.ts';
 import type { Budget } from '../store/decider.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
 import { Candidate } from './candidate.ts';
+import { neededCapabilities } from './filters/capabilities.ts';
 import type { Demand } from './filters/filter.ts';
 import { Pipeline } from './filters/pipeline.ts';
 import { hostPortsOf } from './host-port.ts';
@@ -26,6 +28,7 @@ export interface GroupPlacement {
 
 /** The cluster as the placement of one service sees it. */
 export interface Nodes {
+  readonly view: StoreView;
   /** All nodes, those that are better for tasks of that spec first, made as they are asked for. */
   inOrder(specVersion: number): Iterable<Standing>;
   standingOf(nodeId: string): Standing | undefined;
@@ -40,7 +43,7 @@ export function placeGroup(
 ): GroupPlacement {
   const [first] = tasks.rows();
   if (first === undefined) return { placed: [], explanation: '' };
-  const demand = demandOf(first);
+  const demand = demandOf(nodes.view, first);
   const pipeline = new Pipeline(demand);
   const preferences = demand.spec.placement?.spreadPreferences ?? [];
   const root = arrange(nodes.inOrder(first.revision.version), preferences, {
@@ -61,7 +64,7 @@ export function placeGroup(
 /** Places a task on the node that it was made for, or says why that does not take it. */
 export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
   const standing = nodes.standingOf(task.nodeId);
-  const demand = demandOf(task);
+  const demand = demandOf(nodes.view, task);
   const pipeline = new Pipeline(demand);
   const isFit =
     standing !== undefined &&
@@ -70,11 +73,12 @@ export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
   return { placed: [], explanation: pipeline.explain() };
 }
 
-function demandOf(task: TaskRow): Demand {
+function demandOf(view: StoreView, task: TaskRow): Demand {
   const spec = task.revision.spec;
   return {
     serviceId: task.serviceId,
     spec: spec.task ?? newTaskSpec(),
     hostPorts: hostPortsOf(spec),
+    capabilities: neededCapabilities(view, spec),
   };
 }

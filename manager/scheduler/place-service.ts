@@ -1,6 +1,7 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
 import type { Budget } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
 import { withTasks, type NodeIndex } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import { isBetter, type Standing } from './standing.ts';
@@ -14,6 +15,7 @@ interface Explained {
 /** The service whose tasks are placed, on the nodes of `index`, at a moment of cluster time. */
 interface ServiceScope {
   readonly id: string;
+  readonly view: StoreView;
   readonly index: NodeIndex;
   readonly clusterMs: number;
 }
@@ -72,11 +74,13 @@ function confirmGroup(
 /** The nodes as the index has them, with what this decision has placed on them so far. */
 class PlacedOn implements Nodes {
   readonly placed: Placed[] = [];
+  readonly view: StoreView;
   readonly #service: ServiceScope;
   readonly #tasks = new Map<string, TaskRow[]>();
 
   constructor(service: ServiceScope) {
     this.#service = service;
+    this.view = service.view;
   }
 
   inOrder(specVersion: number): Iterable<Standing> {

@@ -61,7 +61,7 @@ export class Scheduler implements Decider {
     const waiting = index.waitingOf(id);
     if (waiting.length === 0) return noDecision;
     budget.spend(index.nodeCount >> 4);
-    const placement = placeService({ id, index, clusterMs: now.clusterMs }, waiting, budget);
+    const placement = placeService({ id, view, index, clusterMs: now.clusterMs }, waiting, budget);
     const sets = [...draftsOf(placement, now), ...explanationOf(service, placement.unplaced)];
     return { sets, wakeAtMs: undefined, more: placement.unplaced === undefined };
   }

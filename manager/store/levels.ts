@@ -7,7 +7,7 @@ interface Level {
   readonly story: string;
 }
 
-/** Every level that this version can apply, oldest first. Behaviour in apply that differs by level is decided by this list only. */
+/** Every level that this version can apply, oldest first. */
 const levels: readonly Level[] = [
   {
     level: 1,
@@ -30,4 +30,17 @@ export const newestLevel: number = Math.max(...levels.map(({ level }) => level))
 /** Ends the node: it has met what only a newer version can apply, and to skip it would make its state differ. */
 export function failTooNew(what: string): never {
   throw new ShoalError('levelTooLow', 'upgrade this node', { fields: { what } });
+}
+
+/** True when a node that announces `levelMax` can be a manager at `level`. A node that announces none knows the oldest level only. */
+export function canManage(levelMax: number | undefined, level: number): boolean {
+  return Math.max(levelMax ?? 0, oldestLevel) >= level;
+}
+
+/** The error for a node that is too old to become a manager. */
+export function tooOldToManage(): ShoalError {
+  return new ShoalError(
+    'levelTooLow',
+    'the node runs an older version of Shoal than the cluster needs of a manager: upgrade the node first',
+  );
 }

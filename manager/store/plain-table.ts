@@ -28,7 +28,7 @@ interface StoredFacet<Row, Message> extends PlainFacet<Row> {
 
 interface PlainTable<Row extends PlainRow, Message> extends Omit<
   TableDescription<Row, Message>,
-  'facets' | 'create' | 'toMessage' | 'restore'
+  'facets' | 'levelOf' | 'create' | 'toMessage' | 'restore'
 > {
   readonly facets: readonly StoredFacet<Row, Message>[];
 }
@@ -66,6 +66,13 @@ export function plainTable<Row extends PlainRow, Message extends PlainMessage>(
   return {
     ...table,
     facets: facets.map(plainFacet),
+    levelOf: (message) =>
+      Math.max(
+        ...facets.map((facet) => {
+          const value = message[facet.field] as object | undefined;
+          return value === undefined ? 0 : Math.max(facet.level ?? 0, facet.levelOf?.(value) ?? 0);
+        }),
+      ),
     create: (message, at) => rowOf(message, createdStamps(message, at)),
     restore: (message, record) => rowOf(message, restoredStamps(message, record)),
     toMessage: (row) => {

@@ -2,7 +2,7 @@ import { Table } from '../../proto/gen/objects.ts';
 import type { RowChange } from './changes.ts';
 import { contentSum, mix, numberSum, textSum } from './content-sum.ts';
 import type { SpecRevisionRow } from './rows.ts';
-import type { AnyRow } from './tables.ts';
+import { describeTable, type AnyRow } from './tables.ts';
 import { taskSumChange } from './task-sum.ts';
 
 /**
@@ -11,7 +11,10 @@ import { taskSumChange } from './task-sum.ts';
  */
 export function rowSumChange(change: RowChange): number {
   if (change.table === Table.tasks) return taskSumChange(change.before, change.after);
-  const { table, key, before, after } = change;
+  const { table, key } = change;
+  const [before, after] = [change.before, change.after].map(
+    (row) => row && (describeTable(table)?.checksumForm?.(row) ?? row),
+  );
   const place = mix(table, textSum(key));
   return (plainSum(place, after, before) - plainSum(place, before, after)) | 0;
 }

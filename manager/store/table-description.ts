@@ -34,6 +34,8 @@ export interface FacetDescription<Row> {
   readonly kind?: PutValue['kind'];
   /** The cluster level that introduced it, if that is later than the table's. */
   readonly level?: number;
+  /** The cluster level that `value` needs, for a facet whose message has gained fields since. */
+  levelOf?(value: object): number;
   /** True when a put without a value may remove it. */
   readonly isDeletable?: boolean;
   /** The revision that wrote it last; 0 while it is absent. */
@@ -59,6 +61,12 @@ export interface TableDescription<
   readonly kind: CreateObject['kind'];
   /** The cluster level that introduced it. */
   readonly level: number;
+  /** The cluster level from which rows can be created and deleted, if that is later. */
+  readonly createLevel?: number;
+  /** The cluster level that the facets in a create need. */
+  levelOf?(message: Message): number;
+  /** The row as the checksum sees it, for a table whose rows older versions hold in another form. */
+  checksumForm?(row: Row): Row;
   /** True when the table holds at most one row. */
   readonly isSingle?: boolean;
   /** In ascending order of their numbers, which is the order in snapshots. */

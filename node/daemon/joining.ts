@@ -10,6 +10,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { parseJoinToken, rootDigestText } from '../../manager/ca/join-token.ts';
 import { toPem } from '../../manager/ca/pem.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import { newJoinRequest, newRootRequest } from '../../proto/gen/managers.ts';
 import type { JoinResponse } from '../../proto/gen/managers.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
@@ -127,6 +128,7 @@ async function enrolAt(parts: JoinParts, attempt: Attempt, signal: AbortSignal):
     const { plan, key, address } = attempt;
     await using channel = parts.nets.dialJoin(address, trustRootPem);
     const request = newJoinRequest({
+      levelMax: newestLevel,
       token: plan.token,
       publicKey: key.publicKey,
       availability: plan.availability,

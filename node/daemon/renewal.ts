@@ -1,6 +1,7 @@
 import type { RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import { newRenewRequest } from '../../proto/gen/managers.ts';
 import { certificatesClient } from '../../proto/rpc/managers.ts';
 import type { Identity } from '../identity/identity.ts';
@@ -34,7 +35,13 @@ export async function renewCertificate(
   const key = await newNodeKey();
   const { host, port } = readHostPort(identity.advertiseAddress);
   await using channel = dialer.dial(manager);
-  const request = newRenewRequest({ publicKey: key.publicKey, address: host, port, logLost });
+  const request = newRenewRequest({
+    levelMax: newestLevel,
+    publicKey: key.publicKey,
+    address: host,
+    port,
+    logLost,
+  });
   const options = { signal, deadlineMs: limits.rpcUnaryMs };
   const response = await certificatesClient(channel).renew(request, options);
   return readCredentials(response, key, identity.trustRootPem);

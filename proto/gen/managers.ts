@@ -157,6 +157,8 @@ export interface JoinRequest {
   readonly address: string;
   /** Port under which its manager listens, if the token is a manager's; 0 = 2377. */
   readonly port: number;
+  /** The newest cluster level that the caller's manager can apply; 0 from the version that knows level 1 only. */
+  readonly levelMax: number;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -169,6 +171,7 @@ export function newJoinRequest(fields: Partial<JoinRequest> = {}): JoinRequest {
     availability: fields.availability ?? NodeAvailability.active,
     address: fields.address ?? '',
     port: fields.port ?? 0,
+    levelMax: fields.levelMax ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -191,10 +194,11 @@ export function writeJoinRequest(writer: Writer, value: JoinRequest): void {
   if (value.availability !== NodeAvailability.active) writer.int32(24, value.availability, 'JoinRequest.availability');
   if (value.address !== '') writer.string(34, value.address);
   if (value.port !== 0) writer.uint32(40, value.port, 'JoinRequest.port');
+  if (value.levelMax !== 0) writer.uint32(48, value.levelMax, 'JoinRequest.levelMax');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const joinRequestFields: readonly number[] = [1, 2, 3, 4, 5];
+const joinRequestFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readJoinRequest(reader: Reader): JoinRequest {
   const value: Draft<JoinRequest> = {
@@ -203,6 +207,7 @@ export function readJoinRequest(reader: Reader): JoinRequest {
     availability: NodeAvailability.active,
     address: '',
     port: 0,
+    levelMax: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -223,6 +228,9 @@ export function readJoinRequest(reader: Reader): JoinRequest {
       case 40:
         value.port = reader.uint32('port');
         break;
+      case 48:
+        value.levelMax = reader.uint32('levelMax');
+        break;
       default:
         unknown = reader.skip(tag, joinRequestFields, unknown);
     }
@@ -237,6 +245,8 @@ export interface RenewRequest {
   readonly address: string;
   readonly port: number;
   readonly logLost: boolean;
+  /** As in `JoinRequest`. */
+  readonly levelMax: number;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -248,6 +258,7 @@ export function newRenewRequest(fields: Partial<RenewRequest> = {}): RenewReques
     address: fields.address ?? '',
     port: fields.port ?? 0,
     logLost: fields.logLost ?? false,
+    levelMax: fields.levelMax ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -269,10 +280,11 @@ export function writeRenewRequest(writer: Writer, value: RenewRequest): void {
   if (value.address !== '') writer.string(18, value.address);
   if (value.port !== 0) writer.uint32(24, value.port, 'RenewRequest.port');
   if (value.logLost) writer.bool(32, value.logLost);
+  if (value.levelMax !== 0) writer.uint32(40, value.levelMax, 'RenewRequest.levelMax');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const renewRequestFields: readonly number[] = [1, 2, 3, 4];
+const renewRequestFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readRenewRequest(reader: Reader): RenewRequest {
   const value: Draft<RenewRequest> = {
@@ -280,6 +292,7 @@ export function readRenewRequest(reader: Reader): RenewRequest {
     address: '',
     port: 0,
     logLost: false,
+    levelMax: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -296,6 +309,9 @@ export function readRenewRequest(reader: Reader): RenewRequest {
         break;
       case 32:
         value.logLost = reader.bool('logLost');
+        break;
+      case 40:
+        value.levelMax = reader.uint32('levelMax');
         break;
       default:
         unknown = reader.skip(tag, renewRequestFields, unknown);

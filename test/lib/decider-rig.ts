@@ -3,6 +3,7 @@ import type { Decider, Draft } from '../../manager/store/decider.ts';
 import type { TaskRow } from '../../manager/store/rows.ts';
 import { stampIds } from '../../manager/loop/stamp.ts';
 import { RowBudget } from '../../manager/loop/row-budget.ts';
+import { Capability } from '../../common/pure/capabilities.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 import { statusOps } from '../../manager/controlapi/service-update.ts';
 import { requestedRollback } from '../../manager/orchestrator/update/update-status.ts';
@@ -124,6 +125,7 @@ export class DeciderRig {
         description: newNodeDescription({
           hostname: id,
           engineAvailable: true,
+          capabilities: Object.values(Capability),
           nanoCpus: 4_000_000_000,
           memoryBytes: 1024 * 1024 * 1024,
           ...description,

@@ -20,6 +20,7 @@ import { laterIncarnation } from '../../manager/recovering.ts';
 import { OwnAddress } from '../../node/daemon/own-address.ts';
 import { IdentityFile } from '../../node/identity/identity.ts';
 import { KeptIdentity } from '../../node/identity/kept-identity.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import type { ManagerAddress } from '../../proto/gen/dispatcher.ts';
 import { newJoinRequest } from '../../proto/gen/managers.ts';
 import { joiningClient } from '../../proto/rpc/managers.ts';
@@ -144,7 +145,12 @@ export class ManagerGroup {
     const [via = 1] = this.living;
     const channel = this.#dial(number, () => via, 'anyone');
     const publicKey = Buffer.concat([Buffer.from(keyHead, 'hex'), Buffer.alloc(64, number)]);
-    const request = newJoinRequest({ token: managerToken, publicKey, address: hostOf(number) });
+    const request = newJoinRequest({
+      levelMax: newestLevel,
+      token: managerToken,
+      publicKey,
+      address: hostOf(number),
+    });
     const joined = joiningClient(channel).join(request, { signal: new AbortController().signal });
     const { nodeId, raftId, managers, incarnation } = await this.#run(joined);
     const member = {

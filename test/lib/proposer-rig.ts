@@ -101,7 +101,6 @@ export class ProposerRig implements AsyncDisposable {
       actor: { kind: 'user', name: 'test' },
       reason: 'test',
       traceId: '',
-      minLevel: 0,
       reads: [],
       claims: [newClaim({ space: 'key', key: `k${this.#sets}`, owner: 'me' })],
       ops: [],

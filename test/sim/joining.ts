@@ -1,6 +1,7 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import { newJoinRequest, newRenewRequest, type JoinResponse } from '../../proto/gen/managers.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { certificatesClient, joiningClient } from '../../proto/rpc/managers.ts';
@@ -39,7 +40,12 @@ export async function joinCluster(
   signal: AbortSignal,
 ): Promise<Identity> {
   const { address, token, keyNumber } = node;
-  const request = newJoinRequest({ token, publicKey: publicKey(keyNumber), address });
+  const request = newJoinRequest({
+    levelMax: newestLevel,
+    token,
+    publicKey: publicKey(keyNumber),
+    address,
+  });
   const response = await joiningClient(channel).join(request, { signal });
   const place = `${address}:2377`;
   return {
@@ -66,7 +72,13 @@ export async function renewIdentity(
     throw new ShoalError('unavailable', 'no other manager of the swarm is known');
   const [address = ''] = identity.advertiseAddress.split(':');
   await using channel = dialer.dial(manager);
-  const request = newRenewRequest({ publicKey: publicKey(0), address, port: 2377, logLost });
+  const request = newRenewRequest({
+    levelMax: newestLevel,
+    publicKey: publicKey(0),
+    address,
+    port: 2377,
+    logLost,
+  });
   const options = { signal, deadlineMs: limits.rpcUnaryMs };
   const response = await certificatesClient(channel).renew(request, options);
   return { ...credentialsOf(response), certificatePem: '', privateKeyPem: '' };

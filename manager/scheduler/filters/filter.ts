@@ -1,3 +1,4 @@
+import type { Capability } from '../../../common/pure/capabilities.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import type { PortConfig } from '../../../proto/gen/specs.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -8,6 +9,7 @@ export interface Demand {
   readonly spec: TaskSpec;
   /** Host-mode ports with a fixed number. */
   readonly hostPorts: readonly PortConfig[];
+  readonly capabilities: readonly Capability[];
 }
 
 /** A node with what is left of it, as far as this decision has come. */

@@ -1,3 +1,4 @@
+import { capabilityFilter } from './capabilities.ts';
 import { constraintsFilter } from './constraints.ts';
 import type { Demand, Filter, Offer } from './filter.ts';
 import { hostPortsFilter } from './host-ports.ts';
@@ -20,6 +21,7 @@ export class Pipeline {
       resourcesFilter,
       constraintsFilter(demand.spec.placement?.constraints ?? []),
       platformFilter,
+      ...demand.capabilities.map(capabilityFilter),
       hostPortsFilter,
       maxReplicasFilter,
     ];

@@ -1,5 +1,5 @@
 import { Facet, type Network } from '../../../proto/gen/objects.ts';
-import { newNetworkSpec } from '../../../proto/gen/specs.ts';
+import { newNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NetworkRow } from '../rows.ts';
@@ -8,6 +8,8 @@ import type { TableDescription } from '../table-description.ts';
 export const networks: TableDescription<NetworkRow, Network> = plainTable({
   kind: 'network',
   level: 1,
+  // At level 1 the only network is the ingress network that the cluster was founded with.
+  createLevel: 2,
   facets: [
     {
       facet: Facet.spec,
@@ -16,6 +18,7 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newNetworkSpec,
+      levelOf: ({ ipRange }: NetworkSpec) => (ipRange === '' ? 1 : 2),
     },
     {
       facet: Facet.network,

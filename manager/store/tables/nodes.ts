@@ -1,4 +1,12 @@
-import { Facet, newNodeLifecycle, newNodeStatus, type Node } from '../../../proto/gen/objects.ts';
+import {
+  encodeNodeDescription,
+  Facet,
+  newNodeDescription,
+  newNodeLifecycle,
+  newNodeStatus,
+  type Node,
+  type NodeDescription,
+} from '../../../proto/gen/objects.ts';
 import { newNodeSpec } from '../../../proto/gen/specs.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NodeRow } from '../rows.ts';
@@ -42,4 +50,37 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       empty: newNodeLifecycle,
     },
   ],
+  checksumForm: (row) => {
+    const { description } = row.status;
+    if (description === undefined) return row;
+    return { ...row, status: { ...row.status, description: asLevelOneHoldsIt(description) } };
+  },
 });
+
+/** The fields that the description had at level 1, at their defaults. */
+const levelOneFields = {
+  hostname: '',
+  platform: undefined,
+  nanoCpus: 0,
+  memoryBytes: 0,
+  engineVersion: '',
+  engineLabels: new Map<string, string>(),
+  plugins: [],
+  trustRootPem: '',
+  issuerSubject: new Uint8Array(),
+  issuerPublicKey: new Uint8Array(),
+  engineAvailable: false,
+  levelMin: 0,
+  levelMax: 0,
+  warnings: [],
+} satisfies Partial<NodeDescription>;
+
+/**
+ * An upgraded node reports its whole description at any cluster level. A manager of level 1 keeps the newer fields as `unknown` bytes and
+ * hashes those, so every version hashes them that way.
+ */
+function asLevelOneHoldsIt(description: NodeDescription): NodeDescription {
+  const known = Object.entries(description).filter(([name]) => name in levelOneFields);
+  const unknown = encodeNodeDescription({ ...description, ...levelOneFields });
+  return newNodeDescription({ ...Object.fromEntries(known), unknown });
+}

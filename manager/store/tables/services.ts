@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newService, type Service } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { portsKey, referencesOf } from '../buckets.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
@@ -17,6 +17,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       kind: 'serviceSpec',
       version: (row) => row.current.version,
       put: putServiceSpec,
+      levelOf: specLevel,
     },
     plainFacet({
       facet: Facet.placement,
@@ -39,6 +40,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       isDeletable: true,
     }),
   ],
+  levelOf: ({ spec }) => (spec === undefined ? 1 : specLevel(spec)),
   references: (row) => referencesOf(row.current.spec),
   keys: (row) => (publishesPorts(row) ? [portsKey] : []),
   create(message, at) {
@@ -99,6 +101,15 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
     previous: service.current,
     updatedAtMs: at.clusterMs,
   };
+}
+
+/** Managers of level 1 refuse networks and ingress ports other than TCP, and would ignore secrets and configs. */
+function specLevel(spec: ServiceSpec): number {
+  const hasNewPort = spec.endpoint?.ports.some(
+    ({ publishMode, protocol }) =>
+      publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
+  );
+  return hasNewPort === true || referencesOf(spec).length > 0 ? 2 : 1;
 }
 
 /** True when the service has published ports, or its spec asks for some. */

@@ -28,7 +28,7 @@ class YesProposer implements ProposerPort {
   readonly #outbox = new Outbox();
 
   async submit(set: SetRequest, signal: AbortSignal): Promise<SetOutcome> {
-    const encoded = encodeSet(set);
+    const encoded = encodeSet(set, 1);
     if (encoded.kind === 'refused') return encoded;
     const { id, term, ops } = set;
     const waiting = { id, term, bytes: encoded.bytes, ops: ops.length, sinceMs: 0 };

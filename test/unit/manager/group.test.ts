@@ -5,7 +5,7 @@ import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { newServiceSpec } from '../../../proto/gen/specs.ts';
+import { newSecretSpec, newServiceSpec } from '../../../proto/gen/specs.ts';
 import { spec } from '../../lib/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager-group.ts';
 
@@ -217,3 +217,22 @@ test.each(Array.from({ length: 12 }, (_, at) => at + 1))(
     await group.end();
   },
 );
+
+test('a config of 1000 KB with large labels is created through a follower', async () => {
+  const group = await ManagerGroup.of(3);
+  const leader = await group.untilLeader();
+  const follower = group.living.find((number) => number !== leader) ?? 0;
+  const labels = new Map([['note', 'n'.repeat(16_300)]]);
+  const input = {
+    spec: newSecretSpec({ name: 'large', labels }),
+    data: new Uint8Array(1000 * 1024 - 1).fill(7),
+  };
+  const created = group.manager(follower).api.files.config.create(context, input);
+  await settled(group);
+  await created;
+  const sizes = group.living.map(
+    (number) => group.manager(number).view.configs()[0]?.content.data.length,
+  );
+  expect(sizes).toEqual(Array(3).fill(input.data.length));
+  await group.end();
+});

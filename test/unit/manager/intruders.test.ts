@@ -174,6 +174,8 @@ describe('what a node says of itself', () => {
     const { view } = group.manager(1);
     const others = (): unknown => view.nodes().filter(({ id }) => id !== thief);
     const sessionId = await session(thief);
+    // The allocator gives the new nodes their tunnel addresses first.
+    await group.clock.advance(100);
     const [before, row] = [others(), view.node(asId(thief))];
     const description = newNodeDescription({ hostname: victim, levelMin: 99, levelMax: 99 });
     const request = newDescribeRequest({ sessionId, description });

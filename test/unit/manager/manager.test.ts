@@ -36,7 +36,7 @@ function snapshotPieces(): {
 } {
   const store = new Store();
   const founding = simFounding(nodeId, seededRandom(1), drawOptions(1));
-  const encoded = encodeSet(foundingSet(founding));
+  const encoded = encodeSet(foundingSet(founding), 1);
   if (encoded.kind === 'refused') throw new Error('the founding set is refused');
   const data = encodeBatch(newBatch({ sets: [decodeChangeSet(encoded.bytes)] }));
   store.apply({ index: 1, term: 1, data });

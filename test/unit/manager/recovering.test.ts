@@ -38,7 +38,6 @@ async function founded(second = manager('n2', 2), owners = ['n1', 'n2', 'n3']) {
     {
       ...base,
       id: 'founding',
-      minLevel: 0,
       reads: [],
       claims: owners.map((owner, at) => newClaim({ space: 'raft-id', key: String(at + 1), owner })),
       ops: [
@@ -79,7 +78,7 @@ test('the cluster begins another incarnation with one manager', async () => {
   expect(
     (
       await proposer.submit(
-        { ...base, id: 'x', minLevel: 1, reads: [], claims: [], ops: [manager('n4', 4)] },
+        { ...base, id: 'x', reads: [], claims: [], ops: [manager('n4', 4)] },
         signal,
       )
     ).kind,

@@ -561,3 +561,36 @@ describe('a node that renews', () => {
     expect(await failure(renew('node-1', { logLost: true }))).toBe(code);
   });
 });
+
+describe('a node that is too old for the level of the cluster', () => {
+  function raiseLevel(): void {
+    const value = newClusterLifecycle({ level: 2 });
+    proposer.fixture.change({ ops: [putValue('c', { kind: 'clusterLifecycle', value })] });
+  }
+
+  test('joins as a worker, but not as a manager', async () => {
+    raiseLevel();
+    await expect(join({ token: managerToken })).rejects.toThrow('upgrade the node first');
+    expect(proposer.view.nodes()).toEqual([]);
+    expect(await join()).toMatchObject({ role: NodeRole.worker });
+    expect(await join({ token: managerToken, publicKey: keyOf(3), levelMax: 2 })).toMatchObject({
+      role: NodeRole.manager,
+    });
+  });
+
+  test('is refused when the level rises during its join', async () => {
+    const submit = proposer.submit.bind(proposer);
+    proposer.submit = (...call) => {
+      raiseLevel();
+      return submit(...call);
+    };
+    await expect(join({ token: managerToken })).rejects.toMatchObject({ code: 'levelTooLow' });
+    expect(proposer.view.nodes()).toEqual([]);
+  });
+
+  test('does not come back as a new member', async () => {
+    const { nodeId: id } = await join({ token: managerToken });
+    raiseLevel();
+    await expect(renew(id, { logLost: true })).rejects.toMatchObject({ code: 'levelTooLow' });
+  });
+});

@@ -3,12 +3,20 @@
 import { describe, expect, test } from 'vitest';
 import { actorName } from '../../../../common/ports/identity.ts';
 import { noDecision, type Decider } from '../../../../manager/store/decider.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
 import { taskError } from '../../../../manager/store/task-state.ts';
-import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  newNodeTunnel,
+  NodeState,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { newWorld } from '../../../lib/decider-history.ts';
 import { parseServiceSpec } from '../../../lib/decider-words.ts';
 import { allDeciders, LoopBench } from '../../../lib/loop-bench.ts';
+import { putValue } from '../../../lib/store-fixture.ts';
 
 const assigned = TaskState.assigned;
 const wanted = TaskState.running;
@@ -81,6 +89,32 @@ describe('one leadership', () => {
     const steps = bench.turns.map((sets, index) => sets - (bench.turns[index - 1] ?? 0));
     expect(bench.proposer.sets.length).toBeGreaterThan(64);
     expect(Math.max(...steps)).toBeLessThanOrEqual(64);
+    await bench.stop();
+  });
+
+  test('a set above the level of the cluster waits until the level rises', async () => {
+    const bench = new LoopBench();
+    bench.rig.node('n1');
+    const value = newNodeTunnel({ address: '10.255.0.1/16' });
+    const ops = [putValue('n1', { kind: 'nodeTunnel', value })];
+    let calls = 0;
+    const tunnels: Decider = {
+      name: 'tunnels',
+      follower: undefined,
+      keysOf: () => [],
+      allKeys: () => [['cluster']],
+      decide: () => {
+        calls += 1;
+        return { ...noDecision, sets: [{ reason: 'tunnel', reads: [], claims: [], ops }] };
+      },
+    };
+    bench.lead([tunnels]);
+    await bench.clock.advance(20_000);
+    expect([calls, bench.proposer.sets.length]).toEqual([1, 0]);
+    const cluster = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 2 }) });
+    bench.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value: cluster })] });
+    await bench.clock.advance(100);
+    expect(bench.rig.view.nodes()[0]?.tunnel).toEqual(value);
     await bench.stop();
   });
 

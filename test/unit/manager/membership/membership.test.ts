@@ -27,7 +27,11 @@ import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const term = 4;
 const retryMs = 500;
-const ready = newNodeStatus({ state: NodeState.nodeReady, address: '10.0.0.5' });
+const ready = newNodeStatus({
+  state: NodeState.nodeReady,
+  address: '10.0.0.5',
+  description: newNodeDescription({ levelMax: newestLevel }),
+});
 
 type Outcome = 'committed' | 'dropped' | 'noRoom' | 'unknown';
 

@@ -46,6 +46,12 @@ test('one manager cannot, or has not said so: all wait for it', () => {
   expect(planLevel(fixture.view, next)).toBeUndefined();
 });
 
+test('an older manager that joins meanwhile keeps the level', () => {
+  const { reads = [] } = planLevel(fixture.view, next) ?? {};
+  node('two', NodeRole.manager, newestLevel);
+  expect(fixture.apply({ reads }).outcome.kind).toBe('refused');
+});
+
 test('this version knows no further one: nothing is raised', () => {
   expect(planLevel(fixture.view, newestLevel)).toBeUndefined();
 });

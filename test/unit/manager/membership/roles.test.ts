@@ -7,6 +7,8 @@ import { removedRaftIds, raftIdSpace } from '../../../../manager/store/raft-ids.
 import { newClaim } from '../../../../proto/gen/changeset.ts';
 import {
   newCluster,
+  newClusterLifecycle,
+  newNodeDescription,
   newNodeLifecycle,
   newNodeStatus,
   NodeState,
@@ -74,6 +76,22 @@ describe('a node to be promoted', () => {
     );
     expect(fixture.view.claimOwner(raftIdSpace, '99')).toBe('w');
     expect(plan()).toBeUndefined();
+  });
+
+  test('waits until it is upgraded to the level of the cluster', () => {
+    const lifecycle = newClusterLifecycle({ level: 2 });
+    fixture.change({ ops: [putValue('c', { kind: 'clusterLifecycle', value: lifecycle })] });
+    node('w', { wanted: manager, is: worker });
+    const planAt = (levelMax: number): RoleChange | undefined => {
+      const value = newNodeStatus({
+        state: NodeState.nodeReady,
+        description: newNodeDescription({ levelMax }),
+      });
+      fixture.change({ ops: [putValue('w', { kind: 'nodeStatus', value })] });
+      return plan();
+    };
+    expect(planAt(1)).toBeUndefined();
+    expect(planAt(2)?.nodeId).toBe('w');
   });
 
   test('of IPv6 has its address in brackets', () => {

@@ -38,7 +38,6 @@ class Life {
           actor: { kind: 'user', name: 'test' },
           reason: 'test',
           traceId: '',
-          minLevel: 0,
           reads: [],
           claims: [newClaim({ space: 'key', key, owner: 'me' })],
           ops: [],

@@ -5,7 +5,7 @@ import { decodeBatch, encodeBatch, newBatch } from '../../../../proto/gen/change
 import { Table, newNode } from '../../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { Leadership } from '../../../../manager/consensus/port.ts';
-import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts';
 import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
 import { ProposerRig } from '../../../lib/proposer-rig.ts';
@@ -220,7 +220,8 @@ describe('proposing', () => {
   it('what no member could apply is refused before it is in the log', async () => {
     await using rig = new ProposerRig();
     const noId = rig.submit({ id: '' });
-    const tooNew = rig.submit({ minLevel: 99 });
+    const tooNew = rig.submit({ reads: [readBucket('volumes', 0)] });
+    const aboveLevel = rig.submit({ ops: [deleteOp(Table.secrets, 's')] });
     const node = newNode({ id: 'n' });
     const ops = Array.from({ length: limits.setOps + 1 }, () =>
       createOp({ kind: 'node', value: node }),
@@ -232,7 +233,8 @@ describe('proposing', () => {
     const negative = createOp({ kind: 'node', value: newNode({ id: 'n', createdAtMs: -1 }) });
     const unfit = rig.submit({ ops: [negative] });
     await rig.clock.settle();
-    expect(tooNew.outcome).toEqual({ kind: 'refused', refusal: { kind: 'level' } });
+    for (const { outcome } of [tooNew, aboveLevel])
+      expect(outcome).toEqual({ kind: 'refused', refusal: { kind: 'level' } });
     for (const { outcome } of [noId, tooMany, tooLarge, unfit]) {
       expect(outcome).toMatchObject({ kind: 'refused', refusal: { kind: 'invalid' } });
     }

@@ -77,6 +77,7 @@ function pickFor(view: StoreView, task: TaskRow, placedOn: ReadonlyMap<string, s
     serviceId,
     spec: spec.task ?? newTaskSpec(),
     hostPorts: hostPortsOf(spec),
+    capabilities: [],
   };
   const pipeline = new Pipeline(demand);
   const offers = view.nodes().map((row) => offerOf(view, row, { serviceId, placedOn }));

@@ -1,0 +1,45 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { StoreView } from '../../store/view.ts';
+import { countNodes, type Filter } from './filter.ts';
+
+const features: Readonly<Record<Capability, string>> = {
+  secrets: 'secrets and configs',
+  networks: 'service networks',
+  overlay: 'overlay networks',
+  labels: 'shoal.* labels',
+};
+
+/** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
+export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly Capability[] {
+  const { container, networks = [] } = spec.task ?? {};
+  const needed: Capability[] = [];
+  if ((container?.secrets.length ?? 0) + (container?.configs.length ?? 0) > 0)
+    needed.push(Capability.secrets);
+  if (networks.length > 0) needed.push(Capability.networks);
+  const drivers = networks.map(({ target }) => view.network(asId<'network'>(target))?.spec.driver);
+  if (drivers.includes('') || drivers.includes('overlay')) needed.push(Capability.overlay);
+  // At level 1 these labels have no meaning, and managers that are not upgraded yet place such tasks on any node.
+  const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
+  if (view.level >= 2 && labels.some((name) => name.startsWith('shoal.')))
+    needed.push(Capability.labels);
+  return needed;
+}
+
+/** The node announces `capability`. */
+export function capabilityFilter(capability: Capability): Filter {
+  /** The first reason that a refused node gave. A node without one runs an older version. */
+  let reason = '';
+  return {
+    isDynamic: false,
+    check: (_demand, { row }) => {
+      const { description } = row.status;
+      if (description?.capabilities.includes(capability) === true) return true;
+      if (capability === Capability.overlay) reason ||= description?.overlayError ?? '';
+      return false;
+    },
+    explain: (nodes) =>
+      `${features[capability]} not supported on ${countNodes(nodes)}: ${reason || 'upgrade Shoal there'}`,
+  };
+}

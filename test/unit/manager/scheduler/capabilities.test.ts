@@ -1,0 +1,111 @@
+// The scheduler places a task only on a node that announces what the task needs, and explains what is missing.
+import { beforeEach, expect, test } from 'vitest';
+import { asId } from '../../../../common/pure/ids.ts';
+import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
+import { isPlaced } from '../../../../manager/store/task-state.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  newNetwork,
+  newTaskDesired,
+  newTaskNetwork,
+  newTaskPlacement,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
+import {
+  newContainerSpec,
+  newEndpointSpec,
+  newFileReference,
+  newNetworkAttachmentConfig,
+  newNetworkSpec,
+  newPortConfig,
+  newTaskSpec,
+  type ContainerSpec,
+  type ServiceSpec,
+} from '../../../../proto/gen/specs.ts';
+import { DeciderRig } from '../../../lib/decider-rig.ts';
+
+const labels = new Map([['shoal.probe', 'x']]);
+const files = [newFileReference({ id: 'x' })];
+let rig: DeciderRig;
+
+beforeEach(() => {
+  rig = new DeciderRig();
+  rig.node('n1', { description: { capabilities: [] } });
+  for (const driver of ['overlay', 'bridge']) {
+    const value = newNetwork({ id: driver, spec: newNetworkSpec({ driver }) });
+    rig.fixture.change({ ops: [createOp({ kind: 'network', value })] });
+  }
+});
+
+function raiseLevel(): void {
+  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 2 }) });
+  rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+}
+
+function withContainer(fields: Partial<ContainerSpec>): Partial<ServiceSpec> {
+  return { task: newTaskSpec({ container: newContainerSpec(fields) }) };
+}
+
+function on(target: string): Partial<ServiceSpec> {
+  return { task: newTaskSpec({ networks: [newNetworkAttachmentConfig({ target })] }) };
+}
+
+/** One task that waits for the scheduler. A global service's task names its node. */
+function wait(spec: Partial<ServiceSpec>, nodeId = ''): void {
+  rig.service('web', spec);
+  rig.fixture.task('t', {
+    serviceId: 'web',
+    desired: newTaskDesired({ state: TaskState.running }),
+    network: newTaskNetwork({ allocatedAtMs: 1 }),
+    placement: newTaskPlacement({ nodeId }),
+  });
+}
+
+function schedule(): string | undefined {
+  rig.converge([new Scheduler()]);
+  const task = rig.view.task(asId('t'));
+  if (task !== undefined && isPlaced(task)) return 'placed';
+  return task?.explanation || rig.view.service(asId('web'))?.placement?.unplaced[0]?.explanation;
+}
+
+test.each([
+  ['secrets and configs', withContainer({ secrets: files }), 'secrets'],
+  ['secrets and configs', withContainer({ configs: files }), 'secrets'],
+  ['service networks', on('bridge'), 'networks'],
+  ['shoal.* labels', { labels }, 'labels'],
+  ['shoal.* labels', withContainer({ labels }), 'labels'],
+])('a task with %s waits until a node announces them', (feature, spec, capability) => {
+  raiseLevel();
+  wait(spec);
+  expect(schedule()).toBe(
+    `no suitable node (${feature} not supported on 1 node: upgrade Shoal there)`,
+  );
+  const watcher = rig.fixture.store.watch(undefined, () => undefined);
+  rig.nodeDescription('n1', { capabilities: [capability] });
+  const take = watcher.take();
+  const events = take.kind === 'events' ? take.events : [];
+  expect(events.flatMap((event) => new Scheduler().keysOf(event, rig.view))).toEqual([
+    'service/web',
+  ]);
+  expect(schedule()).toBe('placed');
+});
+
+test.each(['', 'n1'])(
+  'a task on an overlay network shows the error of the node (made for node "%s")',
+  (nodeId) => {
+    rig.nodeDescription('n1', { capabilities: ['networks'], overlayError: 'nft is not installed' });
+    wait(on('overlay'), nodeId);
+    expect(schedule()).toBe(
+      'no suitable node (overlay networks not supported on 1 node: nft is not installed)',
+    );
+    rig.nodeDescription('n1', { capabilities: ['networks', 'overlay'] });
+    expect(schedule()).toBe('placed');
+  },
+);
+
+test('at level 1 published ports and shoal.* labels need nothing', () => {
+  wait({ labels, endpoint: newEndpointSpec({ ports: [newPortConfig({ targetPort: 80 })] }) });
+  expect(schedule()).toBe('placed');
+});
