@@ -16,7 +16,7 @@ export const predefinedNetworks: readonly NetworkRow[] = Object.entries(predefin
       labels: new Map([['com.docker.swarm.predefined', 'true']]),
     }),
     allocation: undefined,
-    specVersion: 0,
+    specVersion: 1,
     networkVersion: 0,
     rowVersion: 0,
     unknown: undefined,

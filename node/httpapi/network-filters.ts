@@ -15,7 +15,8 @@ export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolea
     anyOf('driver', (value) => value === (spec.driver || 'overlay')) &&
     anyOf('scope', (value) => value === 'swarm') &&
     anyOf('type', (value) => value === 'custom') &&
-    anyOf('dangling', (value) => value !== 'true' && value !== '1') &&
+    // As in swarm mode, a list does not say what uses a cluster network.
+    anyOf('dangling', (value) => value === 'true' || value === '1') &&
     hasLabels(spec.labels, filters.get('label') ?? [])
   );
 }

@@ -8,6 +8,7 @@ import type { EngineHttp, EngineRequest, EngineResponse } from '../../node/httpa
 import type { Caller, Handler, Response } from '../../node/httpapi/http.ts';
 import type { ApiParts, ProductFacts } from '../../node/httpapi/parts.ts';
 import { requestTarget } from '../../node/httpapi/target.ts';
+import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { FakeNodeControl } from './fake-cluster.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
@@ -89,6 +90,7 @@ export class ApiFixture {
   readonly engine: FakeEngineHttp = new FakeEngineHttp();
   readonly clock: VirtualClock = new VirtualClock();
   readonly handler: Handler;
+  nodeNetworks: readonly NodeNetwork[] = [];
 
   /** @param served the node that answers, if that is not `control`. */
   constructor(
@@ -103,6 +105,7 @@ export class ApiFixture {
       clock: this.clock,
       log: silentLog,
       random: seededRandom(7),
+      nodeNetworks: () => this.nodeNetworks,
       product: productFacts,
       ...parts,
     });

@@ -27,7 +27,8 @@ const unusableRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0
  */
 export function checkNetworkSpec(spec: NetworkSpec): void {
   if (reservedNames.has(spec.name)) {
-    const message = `${spec.name} is a pre-defined network and cannot be created`;
+    // Docker's text, with its trailing space.
+    const message = `operation is not permitted on predefined ${spec.name} network `;
     throw new ShoalError('permissionDenied', message);
   }
   checkName(spec.name);

@@ -1,3 +1,4 @@
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import type { NetworkAllocation } from '../../../proto/gen/objects.ts';
@@ -48,7 +49,11 @@ export function writeNetworkResource(network: ShownNetwork): JsonRecord {
     Driver: spec.driver || defaultDriver,
     EnableIPv4: true,
     EnableIPv6: spec.ipv6Enabled,
-    IPAM: { Driver: 'default', Options: null, Config: omitNone(ipamConfigs(network)) ?? [] },
+    IPAM: {
+      Driver: isOverlay(spec) ? 'default' : '',
+      Options: null,
+      Config: omitNone(ipamConfigs(network)) ?? [],
+    },
     Internal: spec.internal,
     Attachable: spec.attachable,
     Ingress: spec.ingress,
@@ -63,24 +68,34 @@ export function writeNetworkResource(network: ShownNetwork): JsonRecord {
 /** A network as tasks show what they are attached to. */
 export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
+  const ipamDriver = isOverlay(spec) ? { Name: 'default' } : {};
+  const configs = omitNone(ipamConfigs(network));
   return {
     ...writeMeta(network.meta),
     Spec: {
       Name: omit.text(spec.name),
       Labels: textRecord(spec.labels),
-      DriverConfiguration: spec.driver === '' ? {} : { Name: spec.driver },
+      DriverConfiguration: {
+        Name: omit.text(spec.driver),
+        Options: omit.emptyMap(spec.driverOptions),
+      },
       IPv6Enabled: omit.no(spec.ipv6Enabled),
       Internal: omit.no(spec.internal),
       Attachable: omit.no(spec.attachable),
       Ingress: omit.no(spec.ingress),
-      IPAMOptions: { Driver: {}, Configs: omitNone(specConfigs(spec)) },
+      IPAMOptions: isOverlay(spec)
+        ? {
+            Driver: spec.ingress ? {} : ipamDriver,
+            Configs: spec.subnet === '' ? undefined : configs,
+          }
+        : undefined,
       Scope: 'swarm',
     },
     DriverState: {
       Name: spec.driver || defaultDriver,
       Options: omit.emptyMap(driverOptions(spec, allocation)),
     },
-    IPAMOptions: { Driver: { Name: 'default' }, Configs: omitNone(ipamConfigs(network)) },
+    IPAMOptions: { Driver: ipamDriver, Configs: configs },
   };
 }
 

@@ -44,7 +44,7 @@ describe('networks', () => {
     ['{"scope":["swarm"],"driver":["bridge"]}', 0],
     ['{"scope":["swarm"],"name":["gres"]}', 1],
     ['{"scope":["swarm"],"label":["x"]}', 0],
-    ['{"scope":["swarm"],"dangling":["true"]}', 0],
+    ['{"scope":["swarm"],"dangling":["false"]}', 0],
     ['{"scope":["swarm"],"type":["builtin"]}', 0],
   ])('filter %s needs no engine and finds %i', async (filters, count) => {
     api.engine.isDown = true;

@@ -1,0 +1,105 @@
+// Shows how the engine's bridges stand behind the cluster's networks in lists, inspect and prune, on managers and workers.
+import { describe, expect, test } from 'vitest';
+
+import { pruneFilter } from '../../../../node/httpapi/network-filters.ts';
+import { newNodeNetwork } from '../../../../proto/gen/dispatcher.ts';
+import { newNetworkSpec } from '../../../../proto/gen/specs.ts';
+import { ApiFixture } from '../../../lib/api-fixture.ts';
+import { fakeNetworkId } from '../../../lib/fake-cluster.ts';
+
+const containers = { c1: { Name: 'web.1.x', IPv4Address: '10.0.0.3/24' } };
+
+function withBridge() {
+  const api = new ApiFixture();
+  const bridge = { Name: 'shoal_x', Id: 'b1', Labels: { 'shoal.network.id': fakeNetworkId } };
+  api.engine.json('/networks', [{ Name: 'mine', Id: 'm', Labels: null }, bridge]);
+  api.engine.json('/networks/b1', { ...bridge, Containers: containers });
+  return api;
+}
+
+test('a manager hides the bridge and shows its containers under the cluster network', async () => {
+  const api = withBridge();
+  expect((await api.ask('GET', '/networks')).json).toMatchObject([
+    { Name: 'mine' },
+    { Name: 'ingress' },
+  ]);
+  expect((await api.ask('GET', '/networks/ingress')).json).toMatchObject({
+    Containers: containers,
+  });
+});
+
+test('a worker shows the networks that have a bridge on it', async () => {
+  const api = withBridge();
+  const facts = api.control.facts();
+  api.control.facts = () => ({ ...facts, controlAvailable: false });
+  api.nodeNetworks = [
+    newNodeNetwork({ id: fakeNetworkId, name: 'front', subnet: '10.0.0.0/24', attachable: true }),
+    newNodeNetwork({ id: 'other', name: 'elsewhere' }),
+  ];
+  const front = {
+    Name: 'front',
+    Id: fakeNetworkId,
+    Scope: 'swarm',
+    Driver: 'overlay',
+    Attachable: true,
+  };
+  expect((await api.ask('GET', '/networks')).json).toMatchObject([{ Name: 'mine' }, front]);
+  expect((await api.ask('GET', '/networks/front')).json).toMatchObject({
+    ...front,
+    Containers: containers,
+  });
+  expect(await api.passesThrough('GET', '/networks/elsewhere')).toBe(true);
+});
+
+test.each([
+  [{ IPAM: { Driver: 'dhcp' } }, 'IPAM.Driver'],
+  [{ IPAM: { Config: [{ Subnet: '10.1.0.0/24' }, { Subnet: '10.2.0.0/24' }] } }, 'more than one'],
+  [{ IPAM: { Config: [{ AuxiliaryAddresses: { a: '10.1.0.9' } }] } }, 'AuxiliaryAddresses'],
+  [{ ConfigFrom: { Network: 'c' } }, 'ConfigFrom'],
+])('creating a network with %j is refused, not ignored', async (fields, text) => {
+  const body = { Name: 'n', Driver: 'overlay', ...fields };
+  const answer = await new ApiFixture().ask('POST', '/networks/create', { body });
+  expect([answer.status, answer.text]).toEqual([501, expect.stringContaining(text)]);
+});
+
+describe('prune', () => {
+  test.each([
+    ['{}', ['shoal.network.id']],
+    ['{"label!":["keep"]}', ['keep']],
+  ])('with filters %s has the engine spare %j, and names no bridge', async (filters, spared) => {
+    const api = withBridge();
+    api.engine.json('/networks/prune', { NetworksDeleted: ['mine', 'shoal_x'] });
+    const { json } = await api.ask(
+      'POST',
+      `/networks/prune?filters=${encodeURIComponent(filters)}`,
+    );
+    expect(json).toEqual({ NetworksDeleted: ['mine'] });
+    const sent = new URL(api.engine.requests.at(-1)?.path ?? '', 'http://engine');
+    expect(JSON.parse(sent.searchParams.get('filters') ?? '')).toEqual({ 'label!': spared });
+  });
+
+  const hourMs = 3_600_000;
+  const network = {
+    meta: { id: 'n', version: 1, createdAtMs: 25 * hourMs, updatedAtMs: 0 },
+    spec: newNetworkSpec({ labels: new Map([['keep', 'yes']]) }),
+    allocation: undefined,
+  };
+  const isPruned = (name: string, value: string) =>
+    pruneFilter(new Map([[name, [value]]]), 27 * hourMs)(network);
+
+  test.each([
+    ['until', '1h30m', true],
+    ['until', '2h30m', false],
+    ['until', '90001', true],
+    ['until', '1970-01-02', false],
+    ['until', '1970-01-02T02:00', true],
+    ['label!', 'keep=yes', false],
+    ['label!', 'keep=no', true],
+  ])('with %s=%s takes a network that is two hours old: %s', (name, value, expected) => {
+    expect(isPruned(name, value)).toBe(expected);
+  });
+
+  test('refuses a time that it cannot read', () => {
+    expect(() => isPruned('until', '1h soon')).toThrow('is not a time');
+  });
+});
