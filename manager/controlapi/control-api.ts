@@ -17,6 +17,7 @@ import type {
   ServiceView,
   TaskView,
 } from '../../common/ports/cluster-api.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { SecretApis } from '../../common/ports/secret-api.ts';
 import {
   NodeRole,
@@ -72,6 +73,8 @@ export interface ControlApiParts extends ManagersSeen {
 export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly #parts: ControlApiParts;
+  /** Resolves when every `createNetwork` so far has ended. */
+  #networkCreates: Promise<void> = Promise.resolve();
 
   constructor(parts: ControlApiParts) {
     this.#parts = parts;
@@ -210,9 +213,15 @@ export class ControlApi implements ClusterApi {
     return networkView(findNetwork(this.#parts.proposer.view, ref));
   }
 
+  /** One at a time: concurrent creates would choose the same subnet, and all but one would have to try again. */
   createNetwork(context: RequestContext, spec: NetworkSpec): Promise<string> {
     const id = asId<'network'>(this.#parts.newServiceId());
-    return submitChange(this.#parts, context, (view) => createNetworkChange(view, id, spec));
+    const earlier = this.#networkCreates;
+    const created = awaitSignal(earlier, context.signal).then(() =>
+      submitChange(this.#parts, context, (view) => createNetworkChange(view, id, spec)),
+    );
+    this.#networkCreates = Promise.allSettled([earlier, created]).then(() => undefined);
+    return created;
   }
 
   removeNetwork(context: RequestContext, ref: string): Promise<void> {

@@ -124,6 +124,11 @@ describe('a new network', () => {
     expect(await subnetOfNew('b')).toBe('10.219.4.0/24');
   });
 
+  test('gets a subnet of its own among many that are created at once', async () => {
+    const names = Array.from({ length: 20 }, (_, index) => `n${String(index)}`);
+    expect(new Set(await Promise.all(names.map(subnetOfNew))).size).toBe(20);
+  });
+
   test("is refused when the user's pool is used up", async () => {
     found(['10.0.0.0/23']);
     addNode('n1', '192.168.0.1', '10.0.0.2/32');
