@@ -6,11 +6,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { callSocket } from '../../../deploy/quickstart/socket-http.ts';
 import type { Dockerd } from '../../integration/lib/dockerd.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
 const shoalProgram = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
-const answerLimitMs = 30_000;
+const answerLimitMs = 120_000;
 
 /** A real `shoal daemon` in the namespaces of a private engine. */
 export class ShoalNode implements AsyncDisposable {
@@ -62,7 +63,7 @@ export class ShoalNode implements AsyncDisposable {
     const daemon = this.spawnDaemon(options);
     this.#daemon = daemon;
     const deadlineMs = performance.now() + answerLimitMs;
-    while ((await this.shoal('status')).code !== 0) {
+    while (!(await this.#answers())) {
       if (daemon.exitCode !== null || performance.now() > deadlineMs)
         throw new Error(this.#complaint());
       await sleep(50);
@@ -149,6 +150,17 @@ export class ShoalNode implements AsyncDisposable {
     await rm(this.directory, { recursive: true, force: true });
   }
 
+  /** Pings first, because each `shoal status` starts a process that competes with the starting daemon for the CPU. */
+  async #answers(): Promise<boolean> {
+    const { socketPath } = this;
+    try {
+      await callSocket({ socketPath, method: 'GET', path: '/_ping', limitMs: 5000 });
+    } catch {
+      return false;
+    }
+    return (await this.shoal('status')).code === 0;
+  }
+
   /** Whatever a failed test left; a proxy ends by itself after the swarm was left. Its arguments are hidden by its title. */
   async #endProxy(): Promise<void> {
     const pid = await this.proxyPid().catch(() => 0);
@@ -185,11 +197,12 @@ export async function eventually<T>(
   limitMs = 30_000,
 ): Promise<T> {
   const deadlineMs = performance.now() + limitMs;
-  for (;;) {
+  // A look often starts a process, so a long wait looks less often.
+  for (let pauseMs = 20; ; pauseMs = Math.min(pauseMs * 1.5, 200)) {
     const seen = await look();
     if (seen !== undefined) return seen;
     if (performance.now() > deadlineMs)
       throw new Error(`not within ${String(limitMs)} ms: ${what}`);
-    await sleep(20);
+    await sleep(pauseMs);
   }
 }
