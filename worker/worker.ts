@@ -1,7 +1,9 @@
 import type { Clock } from '../common/ports/clock.ts';
+import type { Commands } from '../common/ports/commands.ts';
 import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { Log } from '../common/ports/log.ts';
+import type { Metrics } from '../common/ports/metrics.ts';
 import type { RpcChannel } from '../common/ports/rpc.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
 import { Capability } from '../common/pure/capabilities.ts';
@@ -27,6 +29,7 @@ export interface WorkerParts {
   readonly nodeId: NodeId;
   readonly hostname: string;
   readonly engine: EngineApi;
+  readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
   readonly disk: Disk;
@@ -36,6 +39,7 @@ export interface WorkerParts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
+  readonly metrics?: Metrics | undefined;
   /** The interface of this machine whose network a subnet overlaps. */
   readonly overlapping: (subnet: string) => string | undefined;
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
@@ -51,7 +55,11 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { nodeId, hostname, engine, clock, log } = parts;
   const random = parts.random.fork('worker');
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
-  const networks = new NodeNetworks(engine, parts.overlapping);
+  const statusChanged = (): void => {
+    agent.describeAgain();
+  };
+  const networks = new NodeNetworks({ ...parts, statusChanged });
+  await networks.probe(new AbortController().signal);
   const executor = new DockerExecutor({
     engine,
     files: parts.files,
@@ -64,13 +72,17 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   });
   const agent: Agent = new Agent({
     nodeId,
-    networkSinks: [parts.serviceNames.namesSink(nodeId)],
+    networkSinks: [networks, parts.serviceNames.namesSink(nodeId)],
+    dataPlane: networks,
     executor,
     secrets: new TaskSecrets(parts.files, log),
     endpointServer: {
       apply: (version, sets, signal) =>
         parts.publishedPorts.apply(version, nearest(sets, nodeId), signal),
-      drained: (taskId, signal) => parts.publishedPorts.drained(taskId, signal),
+      drained: async (taskId, signal) => {
+        await parts.publishedPorts.drained(taskId, signal);
+        await networks.drained(taskId, signal);
+      },
     },
     journal,
     clock,
@@ -91,10 +103,15 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       log,
     }),
     connect: parts.connect,
-    describe: (description) => parts.describe({ ...description, capabilities }),
+    describe: (description) => parts.describe({ ...description, ...features(networks) }),
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
   });
   agent.start();
   return agent;
+}
+
+function features({ overlayError, localIngressOnly }: NodeNetworks): Partial<NodeDescription> {
+  const overlay = overlayError === '' ? [Capability.overlay] : [];
+  return { capabilities: [...capabilities, ...overlay], overlayError, localIngressOnly };
 }

@@ -330,6 +330,8 @@ export interface IpamConfig {
   /** CIDR. */
   readonly Subnet: string;
   readonly Gateway: string;
+  /** CIDR from which the engine chooses addresses by itself. */
+  readonly IPRange?: string;
 }
 
 export interface NetworkCreateBody {
@@ -337,6 +339,7 @@ export interface NetworkCreateBody {
   readonly Driver: string;
   /** Engines before 25 only refuse a taken name when this is true. */
   readonly CheckDuplicate: true;
+  readonly Internal?: boolean;
   readonly IPAM: { readonly Driver: 'default'; readonly Config: readonly IpamConfig[] };
   readonly Options: StringMap;
   readonly Labels: StringMap;

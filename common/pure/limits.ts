@@ -340,6 +340,17 @@ export const limits = {
   engineQuietMs: 10_000,
   /** How long a container that left a network has time to end, which is why most leave. */
   engineSettleMs: 1000,
+  /** How long `ip`, `nft` and their like may run, and how much they may print. */
+  commandMs: 20_000,
+  commandOutputBytes: 268_435_456,
+  /** How often a node compares the kernel's network state with the desired one. */
+  networkReconcileMs: 30_000,
+  /** The shortest pause between two such passes. */
+  networkPassGapMs: 100,
+  /** How long a bridge is not removed after a container has asked for it. Also the pause after a failed pass. */
+  bridgeSpareMs: 3000,
+  /** How often the connections of a draining task are counted. */
+  connectionPollMs: 250,
   /** First and longest pause between attempts to reach an engine that is gone. */
   engineBackoffMs: 100,
   engineBackoffMsMax: 10_000,

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 
+import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { protectedRange, type HostNetworkLike } from '../../common/pure/host-networks.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -353,7 +354,7 @@ interface MachineSubnet {
 function machineSubnets(interfaces: Interfaces): readonly MachineSubnet[] {
   const subnets: MachineSubnet[] = [];
   for (const [name, addresses] of Object.entries(interfaces)) {
-    if (name.startsWith('shoal')) continue;
+    if (isShoalDevice(name)) continue;
     for (const { cidr, address } of addresses ?? []) {
       const subnet = parseIpv4(address) === undefined ? undefined : parseCidr(cidr ?? '');
       if (subnet !== undefined) subnets.push({ name, subnet });

@@ -13,6 +13,7 @@ import { seededRandom } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
 import { dnsMetrics } from '../../worker/proxy/metrics.ts';
+import { ProcessCommands } from '../../worker/network/kernel/process-commands.ts';
 import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
@@ -98,6 +99,7 @@ async function serve(config: DaemonConfig, log: Log, stop: StopSignals): Promise
     disk,
     room,
     engine,
+    commands: new ProcessCommands(process.env['PATH']),
     publishedPorts: proxy,
     serviceNames: proxy,
     nets: new GrpcNets(counted),

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterApi, ClusterEvent, RequestContext } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
@@ -59,6 +60,7 @@ export interface NodeParts {
   readonly disk: Disk;
   readonly room: DiskWatch;
   readonly engine: EngineApi;
+  readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
   readonly nets: ClusterNets;
@@ -441,7 +443,7 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#endRoles();
     await this.#parts.publishedPorts.stop(proxyLeaveGraceMs, never);
     if (this.#identity !== undefined)
-      await sweepNode(this.#parts.engine, this.#identity.current.nodeId, this.#parts.log, never);
+      await sweepNode(this.#parts, this.#identity.current.nodeId, never);
     if (this.#identity !== undefined)
       await new TmpfsFiles(this.#identity.current.nodeId).removeAll();
     await this.#forget();

@@ -1,6 +1,7 @@
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterApi, ClusterEvent } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
@@ -48,6 +49,7 @@ export interface RolesParts {
   readonly disk: Disk;
   readonly room: DiskWatch;
   readonly engine: EngineApi;
+  readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
   readonly clock: Clock;
@@ -164,6 +166,7 @@ export class Roles implements AsyncDisposable {
     const { failures } = this.#parts.publishedPorts.status();
     return [
       ...(warning === undefined ? [] : [warning]),
+      ...(this.#agent?.warnings ?? []),
       ...failures.map(
         ({ port, protocol, error }) =>
           `published port ${port}/${protocol} cannot be served on this node: ${error}`,
@@ -394,6 +397,8 @@ export class Roles implements AsyncDisposable {
       nodeId,
       hostname: this.#parts.hostname,
       engine,
+      commands: this.#parts.commands,
+      metrics: this.#parts.metrics,
       publishedPorts: this.#parts.publishedPorts,
       serviceNames: this.#parts.serviceNames,
       disk,

@@ -1,18 +1,27 @@
+import type { Commands } from '../../common/ports/commands.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import { NodeNetworks } from '../../worker/network/node-networks.ts';
+import { Bridges } from '../../worker/network/bridges.ts';
+import { removeKernelState } from '../../worker/network/kernel-removal.ts';
+import { KernelTools } from '../../worker/network/kernel-tools.ts';
+import { probeOverlay } from '../../worker/network/probe.ts';
+
+interface SweepParts {
+  readonly engine: EngineApi;
+  readonly commands: Commands;
+  readonly log: Log;
+}
 
 /**
- * Removes from the engine what the swarm made on this node: containers by label, then networks that nothing uses. A container that the engine does not let
- * go is logged.
- * @throws ShoalError `engineUnavailable` when the engine is gone before all of it is: nobody else would look for the rest
+ * Removes what the swarm made on this node: containers by label, then networks that nothing uses, then the kernel's state. A container that the
+ * engine refuses to remove is logged.
+ * @throws ShoalError `engineUnavailable` when the engine is lost meanwhile, `unavailable` when a command fails; a later sweep removes the rest
  */
 export async function sweepNode(
-  engine: EngineApi,
+  { engine, commands, log }: SweepParts,
   nodeId: NodeId,
-  log: Log,
   signal: AbortSignal,
 ): Promise<void> {
   const containers = await engine.listContainers(
@@ -22,7 +31,9 @@ export async function sweepNode(
   await Promise.all(
     containers.map((container) => removeContainer(engine, container.Id, log, signal)),
   );
-  await new NodeNetworks(engine).removeUnused(signal);
+  await new Bridges(engine, nodeId).removeUnused(signal);
+  if ((await probeOverlay(commands, signal)) === '')
+    await removeKernelState(new KernelTools(commands), nodeId, signal);
 }
 
 async function removeContainer(

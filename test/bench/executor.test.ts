@@ -15,10 +15,10 @@ import { newTaskAddress } from '../../proto/gen/objects.ts';
 import { newContainerSpec, newTaskSpec } from '../../proto/gen/specs.ts';
 import { containerBody } from '../../worker/executor/docker/container-body.ts';
 import { DockerExecutor } from '../../worker/executor/docker/docker-executor.ts';
-import { NodeNetworks } from '../../worker/network/node-networks.ts';
 import { startDockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { KeptLog } from '../lib/kept-log.ts';
+import { plainNetworks } from '../lib/plain-networks.ts';
 import { MemoryFiles } from '../lib/memory-files.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
@@ -52,7 +52,7 @@ describe('executor against the engine', () => {
     const executor = new DockerExecutor({
       files: new MemoryFiles(),
       engine,
-      networks: new NodeNetworks(engine),
+      networks: plainNetworks(engine, new NodeClock()),
       clock: new NodeClock(),
       random: seededRandom(1),
       log: new KeptLog(),

@@ -7,11 +7,13 @@ import { newContainerSpec, newTaskSpec } from '../../proto/gen/specs.ts';
 import type { ContainerSpec } from '../../proto/gen/specs.ts';
 import type { ExecutorEvent } from '../../worker/executor/contract.ts';
 import { DockerExecutor } from '../../worker/executor/docker/docker-executor.ts';
-import { NodeNetworks } from '../../worker/network/node-networks.ts';
+import type { NodeNetworks } from '../../worker/network/node-networks.ts';
 import { drive } from './drive.ts';
 import { FakeEngine } from './fake-engine/fake-engine.ts';
 import { fakeWebImage, webImage } from './fake-engine/web-image.ts';
+import { FakeKernel } from './fake-kernel/fake-kernel.ts';
 import { KeptLog } from './kept-log.ts';
+import { plainNetworks } from './plain-networks.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { MemoryFiles } from './memory-files.ts';
 
@@ -34,6 +36,9 @@ export function silent(): void {
 export interface ExecutorWorld {
   readonly clock: VirtualClock;
   readonly engine: FakeEngine;
+  readonly kernel: FakeKernel;
+  /** Of `executor`. They take overlay networks once they are probed. */
+  readonly networks: NodeNetworks;
   readonly executor: DockerExecutor;
   /** Makes the executor of another daemon. */
   readonly makeExecutor: () => DockerExecutor;
@@ -46,24 +51,27 @@ export interface ExecutorWorld {
 export function makeWorld(): ExecutorWorld {
   const clock = new VirtualClock();
   const engine = new FakeEngine({ clock, random: seededRandom(1), images: [fakeWebImage()] });
-  const makeExecutor = (): DockerExecutor =>
+  const kernel = new FakeKernel({ engine });
+  const newNetworks = (): NodeNetworks => plainNetworks(engine, clock, { commands: kernel });
+  const makeExecutor = (networks = newNetworks()): DockerExecutor =>
     new DockerExecutor({
       files: new MemoryFiles(),
       engine,
-      networks: new NodeNetworks(engine),
+      networks,
       clock,
       random: seededRandom(2),
       log: new KeptLog(),
       nodeId: 'node1',
       hostname: 'alpha',
     });
-  const executor = makeExecutor();
+  const networks = newNetworks();
+  const executor = makeExecutor(networks);
   const run = <T>(call: Promise<T>): Promise<T> => drive(clock, call);
   const launch = async (assignment: Assignment): Promise<void> => {
     await run(executor.prepare(assignment, silent, signal));
     await run(executor.start(assignment, signal));
   };
-  return { clock, engine, executor, makeExecutor, run, launch };
+  return { clock, engine, kernel, networks, executor, makeExecutor, run, launch };
 }
 
 export function assignmentOf(

@@ -1,4 +1,5 @@
 import type { ByteStream, Net } from '../../common/ports/net.ts';
+import type { Commands } from '../../common/ports/commands.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
@@ -107,6 +108,9 @@ export class Daemon {
   readonly #unfinished: UnfinishedMark;
   readonly #streams = new Set<ByteStream>();
   readonly #engine: EngineApi;
+  readonly #commands: Commands = {
+    run: (command, signal) => this.life.hold(this.#parts.node.kernel.run(command, signal)),
+  };
   readonly #proxy: PublishedPorts;
   readonly #serviceNames: ServiceNames;
   /** Ends what its roles wait for. */
@@ -249,7 +253,12 @@ export class Daemon {
     await this.#endRoles();
     await this.#proxy.stop(proxyLeaveGraceMs, never);
     const identity = this.#identity?.current;
-    if (identity !== undefined) await sweepNode(this.#engine, identity.nodeId, this.#log, never);
+    if (identity !== undefined)
+      await sweepNode(
+        { engine: this.#engine, commands: this.#commands, log: this.#log },
+        identity.nodeId,
+        never,
+      );
     await this.#forget();
   }
 
@@ -423,6 +432,7 @@ export class Daemon {
       nodeId: identity.current.nodeId,
       hostname: node.name,
       engine: this.#engine,
+      commands: this.#commands,
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,

@@ -1,6 +1,7 @@
 import { asId, type NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { FakeEngine } from '../lib/fake-engine/fake-engine.ts';
+import { FakeKernel } from '../lib/fake-kernel/fake-kernel.ts';
 import { MemoryDisk } from '../lib/memory-disk.ts';
 import type { MemoryNetwork } from '../lib/memory-net.ts';
 import { VirtualProxyProcess } from '../lib/virtual-proxy.ts';
@@ -31,6 +32,7 @@ export class SimNode implements Machine {
   nodeId: NodeId = asId('');
   readonly random: Random;
   readonly engine: FakeEngine;
+  readonly kernel: FakeKernel;
   readonly proxy: VirtualProxyProcess;
   readonly link: NodeLink;
   disk: MemoryDisk;
@@ -73,6 +75,7 @@ export class SimNode implements Machine {
       images: simImages,
       faults: engineFaults(options),
     });
+    this.kernel = new FakeKernel({ engine: this.engine, address: this.address });
     parts.hosts.follow(this.engine);
     const diskRandom = this.random.fork('disk');
     const latency = this.random.fork('disk latency');
@@ -110,6 +113,7 @@ export class SimNode implements Machine {
     this.#network.stopHost(this.name);
     void this.proxy.kill();
     this.engine.stop();
+    this.kernel.reboot();
   }
 
   /** Without power, and without anything that it ever had. */

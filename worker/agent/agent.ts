@@ -50,6 +50,11 @@ export interface AgentParts {
   readonly endpointServer: EndpointServer;
   /** The kernel's data plane and the DNS server. */
   readonly networkSinks: readonly NetworkSink[];
+  /** Reconciles the node's networks for as long as the agent runs. */
+  readonly dataPlane?: {
+    readonly warnings: readonly string[];
+    run(signal: AbortSignal): Promise<void>;
+  };
   readonly journal: Journal;
   readonly clock: Clock;
   readonly random: Random;
@@ -127,6 +132,7 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('engine events', (signal) => this.#followEngine(signal));
     this.#group.spawn('description', (signal) => this.#followDescription(signal));
     this.#applier.start(this.#group);
+    this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments } = this.#parts;
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
@@ -152,6 +158,11 @@ export class Agent implements AsyncDisposable {
     const ofTasks = [...assignments.values()].flatMap(({ networks }) => networks);
     const all = [...ofTasks, ...(topology?.networks ?? [])];
     return [...new Map(all.map((network) => [network.id, network])).values()];
+  }
+
+  /** For `docker info`. */
+  get warnings(): readonly string[] {
+    return this.#parts.dataPlane?.warnings ?? [];
   }
 
   /** Sends the managers a fresh description of the node. */

@@ -5,14 +5,16 @@ export interface TaskNetworks {
   /** The name that the network has on the engine. */
   engineName(network: NodeNetwork): string;
   /**
-   * Makes sure that the network is there.
-   * @throws ShoalError `engineRefused` when another network has its name or its subnet.
+   * Makes sure that the network exists on this node.
+   * @throws ShoalError `engineRefused` when it cannot be set up, as when another network has its name or its subnet
    */
   ensure(network: NodeNetwork, signal: AbortSignal): Promise<void>;
-  /** Forgets what is known to be there: the engine may be another one, or someone removed a network. */
+  /** Called after every start of a container on these networks. */
+  containerStarted(networks: readonly NodeNetwork[], signal: AbortSignal): Promise<void>;
+  /** Called when a container has stopped or is removed. */
+  containerEnded(): void;
+  /** Called when the engine has restarted or has removed a network. */
   forget(): void;
   /** The cluster's id of the engine's network `engineId`; undefined when it is not one of the cluster's. */
   idOf(engineId: string, signal: AbortSignal): Promise<string | undefined>;
-  /** Removes every network of the cluster that no container uses. For a node that leaves. */
-  removeUnused(signal: AbortSignal): Promise<void>;
 }

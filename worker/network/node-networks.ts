@@ -1,194 +1,298 @@
-import type {
-  EngineApi,
-  NetworkCreateBody,
-  NetworkDetails,
-} from '../../common/ports/engine-api.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Commands } from '../../common/ports/commands.ts';
+import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { Log } from '../../common/ports/log.ts';
+import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
+import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
-import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import type {
+  EndpointSet,
+  NetworkUpdate,
+  NodeNetwork,
+  Topology,
+} from '../../proto/gen/dispatcher.ts';
+import { overlayMtu } from '../routing/kernel/node-plan.ts';
+import { vipBackendAddresses } from '../routing/kernel/desired-entries.ts';
+import { engineName } from './bridge-body.ts';
+import { BridgeKeeper } from './bridge-keeper.ts';
+import { Bridges } from './bridges.ts';
+import { Flows } from './flows.ts';
+import { KernelState } from './kernel-state.ts';
+import { KernelTools } from './kernel-tools.ts';
+import { repairCounter } from './metrics.ts';
+import { probeOverlay } from './probe.ts';
+import { StaleState } from './stale-state.ts';
 
-/** Label that marks a network of the engine as this cluster network's part on the node. */
-const networkIdLabel = 'shoal.network.id';
+export interface NodeNetworksParts {
+  readonly nodeId: string;
+  readonly engine: EngineApi;
+  readonly commands: Commands;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics?: Metrics | undefined;
+  /** The network of this host that a subnet would shadow, if any. */
+  readonly overlapping: (subnet: string) => string | undefined;
+  /** Called when `overlayError` or `localIngressOnly` has changed. */
+  readonly statusChanged: () => void;
+}
 
-/** Containers that an error names. */
-const shownContainers = 5;
-
-/** Leaves room for the VXLAN header, so that a network need not be made anew when a second node joins. */
-const mtuBytes = 1450;
-
-/**
- * The cluster's networks as bridges of the local engine, made when the first task needs them.
- *
- * While a cluster is one node, the engine's own masquerade stays on: it touches only what leaves the bridge, so tasks reach the outside
- * and the node reaches tasks. Addresses between nodes need it off; that comes together with the rules which replace it.
- */
-export class NodeNetworks {
-  readonly #engine: EngineApi;
-  readonly #overlapping: (subnet: string) => string | undefined;
+/** The node's data plane: the cluster's networks as bridges of the engine, and the kernel state that joins them to other nodes. */
+export class NodeNetworks implements NetworkSink {
+  readonly #parts: NodeNetworksParts;
+  readonly #bridges: Bridges;
+  readonly #keeper: BridgeKeeper;
+  readonly #kernel: KernelState;
+  readonly #stale: StaleState;
   readonly #making = new SingleFlight<void>();
-  /** Ids of the networks known to be there. */
-  readonly #present = new Set<string>();
-  /** Network id by the engine's id. */
-  readonly #idByEngineId = new Map<string, string>();
+  /** Ids of the networks whose bridge and kernel state are known to be set up. */
+  readonly #ready = new Set<string>();
+  readonly #kicked = new Wakeup();
+  readonly #sets = new Map<string, EndpointSet>();
+  #topology: Topology | undefined;
+  #hasUpdate = false;
+  #overlayError = 'the host has not been probed yet';
+  /** Why the last reconcile pass failed, or empty. */
+  #failure = '';
+  #reportedStatus = '';
+  #isSyncDue = true;
 
-  /** @param overlapping the interface of this machine whose network a subnet overlaps; none does when absent */
-  constructor(
-    engine: EngineApi,
-    overlapping: (subnet: string) => string | undefined = () => undefined,
-  ) {
-    this.#engine = engine;
-    this.#overlapping = overlapping;
-  }
-
-  /** The name that the network has on the engine; the engine's own `ingress` would clash without the prefix. */
-  engineName(network: NodeNetwork): string {
-    return `shoal_${network.name}`;
-  }
-
-  /**
-   * Makes sure that the network is there; those who need it at the same time share the work.
-   * @throws ShoalError `engineRefused` when another network, of the engine or of the machine, has its name or its subnet.
-   */
-  async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
-    if (this.#present.has(network.id)) return;
-    await this.#making.run(
-      network.id,
-      async (shared) => {
-        await this.#make(network, shared);
-        this.#present.add(network.id);
+  constructor(parts: NodeNetworksParts) {
+    const { nodeId, engine, commands, clock, log } = parts;
+    const tools = new KernelTools(commands);
+    const countRepairs = repairCounter(parts.metrics ?? noMetrics);
+    this.#parts = parts;
+    this.#bridges = new Bridges(engine, nodeId, parts.overlapping);
+    this.#keeper = new BridgeKeeper({
+      nodeId,
+      clock,
+      bridges: this.#bridges,
+      topology: () => this.#topology,
+      sets: () => this.#sets.values(),
+      isRouted: () => this.#isCapable,
+      mtuBytes: async (signal) =>
+        overlayMtu(nodeId, this.#topology, this.#isCapable ? await tools.links(signal) : []),
+      removing: (networkId) => {
+        this.#ready.delete(networkId);
+        this.#isSyncDue = true;
       },
-      signal,
+      restored: () => {
+        countRepairs('bridge', 1);
+        this.#isSyncDue = true;
+      },
+    });
+    this.#stale = new StaleState({
+      commands,
+      log,
+      containerPids: async (networkId, signal) => {
+        const bridge = this.#keeper.known.get(networkId);
+        return bridge === undefined ? [] : await this.#bridges.containerPids(bridge, signal);
+      },
+    });
+    this.#kernel = new KernelState({
+      nodeId,
+      tools,
+      log,
+      countRepairs,
+      desired: () => ({
+        topology: this.#topology,
+        sets: this.#sets,
+        bridged: [...this.#keeper.known.values()].map(({ network }) => network),
+        isComplete: this.#hasUpdate && this.#keeper.isListed,
+      }),
+      changed: (changes, plan) => {
+        this.#stale.note(changes, plan);
+      },
+    });
+  }
+
+  /** Why this node cannot run overlay networks, or empty. */
+  get overlayError(): string {
+    return this.#overlayError;
+  }
+
+  /** True when other nodes cannot reach this node's ingress addresses. */
+  get localIngressOnly(): boolean {
+    const bridges = this.#keeper.known.values();
+    return (
+      !this.#isCapable || bridges.some(({ network, isRouted }) => network.ingress && !isRouted)
     );
   }
 
-  /** Forgets what is known to be there: the engine may be another one, or someone removed a network. */
+  /** For `docker info`. */
+  get warnings(): readonly string[] {
+    if (!this.#isCapable) return [`this node cannot run overlay networks: ${this.#overlayError}`];
+    return this.#failure === '' ? [] : [`overlay networks are not up to date: ${this.#failure}`];
+  }
+
+  get #isCapable(): boolean {
+    return this.#overlayError === '';
+  }
+
+  /** Finds out whether the host has what overlay networks need. Until then the node acts as if it had not. */
+  async probe(signal: AbortSignal): Promise<void> {
+    const before = this.#overlayError;
+    this.#overlayError = await probeOverlay(this.#parts.commands, signal);
+    if (this.#overlayError === before || this.#isCapable) return;
+    this.#parts.log.at('warn', 'this node cannot run overlay networks', {
+      reason: this.#overlayError,
+    });
+  }
+
+  /** Reconciles at once, after changes, and periodically, until `signal` aborts. Kernel state and bridges stay when it ends. */
+  async run(signal: AbortSignal): Promise<void> {
+    await using group = new TaskGroup(signal);
+    group.spawn('stale flows and ARP entries', (inner) => this.#stale.run(inner));
+    group.spawn('network reconciliation', (inner) => this.#keepReconciling(inner));
+    await group.settle();
+  }
+
+  async apply(update: NetworkUpdate, signal: AbortSignal): Promise<void> {
+    const isWhole = update.complete || update.topology !== undefined;
+    if (update.complete) this.#sets.clear();
+    if (isWhole) this.#topology = update.topology;
+    for (const serviceId of update.remove) this.#sets.delete(serviceId);
+    for (const set of update.put) this.#sets.set(set.serviceId, set);
+    this.#hasUpdate = true;
+    if (isWhole || update.remove.length > 0) this.#kicked.notify();
+    if (!this.#isCapable) return;
+    const changed = [...update.remove, ...update.put.map(({ serviceId }) => serviceId)];
+    await (isWhole ? this.#kernel.sync(signal) : this.#kernel.update(changed, signal));
+  }
+
+  /** The name that the network has on the engine. */
+  engineName(network: NodeNetwork): string {
+    return engineName(network);
+  }
+
+  /**
+   * Makes sure that the network's bridge and its kernel state exist. Concurrent callers share the work.
+   * @throws ShoalError `engineRefused` with the cause when the network cannot be set up on this node; `engineUnavailable`
+   */
+  async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    if (network.predefined) return;
+    this.#keeper.touch(network.id);
+    if (this.#ready.has(network.id)) return;
+    await this.#making.run(network.id, (shared) => this.#setUp(network, shared), signal);
+  }
+
+  /** To be called after every start of a container on the networks, and after connecting a running one. A failure is repaired later. */
+  async containerStarted(networks: readonly NodeNetwork[], signal: AbortSignal): Promise<void> {
+    if (!this.#isCapable) return;
+    try {
+      for (const { id } of networks) await this.#kernel.enableHairpin(id, signal);
+    } catch (error) {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      this.#isSyncDue = true;
+      this.#kicked.notify();
+    }
+  }
+
+  /** To be called when a container has stopped or is removed: a bridge may be waiting for that. */
+  containerEnded(): void {
+    if (this.#keeper.hasObsolete) this.#kicked.notify();
+  }
+
+  /** To be called when the engine has restarted or has removed a network. */
   forget(): void {
-    this.#present.clear();
-    this.#idByEngineId.clear();
+    this.#ready.clear();
+    this.#isSyncDue = true;
+    this.#kicked.notify();
   }
 
   /** The cluster's id of the engine's network `engineId`; undefined when it is not one of the cluster's. */
   async idOf(engineId: string, signal: AbortSignal): Promise<string | undefined> {
-    if (!this.#idByEngineId.has(engineId)) {
-      for (const network of await this.#engine.listNetworks({ label: [networkIdLabel] }, signal)) {
-        this.#idByEngineId.set(network.Id, network.Labels[networkIdLabel] ?? '');
+    const isIt = (bridge: { readonly engineId: string }): boolean => bridge.engineId === engineId;
+    const found =
+      this.#keeper.known.values().find(isIt) ?? (await this.#bridges.list(signal)).find(isIt);
+    return found?.network.id;
+  }
+
+  /**
+   * Resolves when no TCP connection is established to the task on a network where its service has a VIP. The caller's node translates the VIP,
+   * so connections to the task's own address count too.
+   * @throws ShoalError when `conntrack` fails
+   */
+  async drained(taskId: string, signal: AbortSignal): Promise<void> {
+    const { commands, clock } = this.#parts;
+    const { plan } = this.#kernel;
+    if (plan === undefined) return;
+    const flows = new Flows(commands);
+    for (const address of vipBackendAddresses(this.#sets.values(), taskId, plan)) {
+      while (await flows.hasConnections(address, signal))
+        await clock.sleep(limits.connectionPollMs, signal);
+    }
+  }
+
+  async #setUp(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    const isOverlay = network.localDriver === '';
+    try {
+      if (isOverlay && !network.ingress && !this.#isCapable)
+        throw new ShoalError('failedPrecondition', this.#overlayError);
+      await this.#keeper.ensure(network, signal);
+      if (isOverlay && this.#isCapable) await this.#kernel.sync(signal);
+      this.#ready.add(network.id);
+    } catch (cause) {
+      if (!isShoalError(cause) || cause.code.startsWith('engine') || signal.aborted) throw cause;
+      const message = `network ${network.name} cannot be set up on this node: ${cause.message}`;
+      throw new ShoalError('engineRefused', message, { cause });
+    } finally {
+      this.#kicked.notify();
+    }
+  }
+
+  async #keepReconciling(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    let periodEndsAtMs = clock.nowMs() + limits.networkReconcileMs;
+    while (!signal.aborted) {
+      if (clock.nowMs() >= periodEndsAtMs) {
+        periodEndsAtMs = clock.nowMs() + limits.networkReconcileMs;
+        if (!this.#isCapable) await this.probe(signal);
+        this.#isSyncDue = true;
       }
-    }
-    return this.#idByEngineId.get(engineId);
-  }
-
-  /** Removes every network of the cluster that no container uses. For a node that leaves. */
-  async removeUnused(signal: AbortSignal): Promise<void> {
-    this.forget();
-    for (const network of await this.#engine.listNetworks({ label: [networkIdLabel] }, signal)) {
-      try {
-        await this.#engine.removeNetwork(network.Id, signal);
-      } catch (error) {
-        if (isShoalError(error, 'engineUnavailable') || !isShoalError(error)) throw error;
-      }
+      const isSettled = await this.#reconcile(signal);
+      this.#reportStatus();
+      await clock.sleep(limits.networkPassGapMs, signal);
+      const durationMs = isSettled
+        ? Math.max(0, periodEndsAtMs - clock.nowMs())
+        : limits.bridgeSpareMs;
+      await withDeadline({ clock, durationMs, signal }, (inner) => this.#kicked.wait(inner));
     }
   }
 
-  async #make(network: NodeNetwork, signal: AbortSignal): Promise<void> {
-    const body = networkBody(this.engineName(network), network);
-    const found = await this.#find(body.Name, signal);
-    if (found !== undefined) {
-      if (isSame(found, network)) return;
-      await this.#removeStale(found, signal);
+  /** @returns false when the pass should be repeated soon */
+  async #reconcile(signal: AbortSignal): Promise<boolean> {
+    const wasListed = this.#keeper.isListed;
+    let failure: ShoalError | undefined;
+    const noteFailure = (error: unknown): false => {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      // The executor reports a lost engine, and calls `forget` when it is back.
+      if (error.code !== 'engineUnavailable') failure = error;
+      return false;
+    };
+    const isSpared = await this.#keeper.reconcile(signal).catch(noteFailure);
+    if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#keeper.isListed)) {
+      this.#isSyncDue = false;
+      await this.#kernel.sync(signal).catch(noteFailure);
     }
-    this.#checkSubnet(network);
-    try {
-      await this.#engine.createNetwork(body, signal);
-    } catch (error) {
-      if (!isShoalError(error, 'conflict')) throw explained(error, network);
-      const other = await this.#find(body.Name, signal);
-      if (other === undefined || !isSame(other, network)) throw refusal(error.message, error);
-    }
+    this.#noteFailure(failure);
+    return failure === undefined && !isSpared;
   }
 
-  /** The engine looks at its own networks only: a bridge over the machine's would cut the machine off from its neighbours. */
-  #checkSubnet({ name, subnet }: NodeNetwork): void {
-    const taken = this.#overlapping(subnet);
-    if (taken === undefined) return;
-    throw refusal(
-      `network ${name} (${subnet}) overlaps the network of ${taken} on this machine: keep the service off this node, or begin the swarm with another --default-addr-pool`,
-    );
+  #noteFailure(error: ShoalError | undefined): void {
+    if (error !== undefined) this.#isSyncDue = true;
+    if (error !== undefined && error.message !== this.#failure)
+      this.#parts.log.at('warn', 'cannot reconcile overlay networks; retrying', { error });
+    this.#failure = error?.message ?? '';
   }
 
-  async #find(name: string, signal: AbortSignal): Promise<NetworkDetails | undefined> {
-    try {
-      return await this.#engine.inspectNetwork(name, signal);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return undefined;
-      throw error;
-    }
+  #reportStatus(): void {
+    const status = `${this.localIngressOnly} ${this.#overlayError}`;
+    if (status !== this.#reportedStatus) this.#parts.statusChanged();
+    this.#reportedStatus = status;
   }
-
-  /** What an earlier cluster of this node left behind may go; what is someone else's may not. */
-  async #removeStale(found: NetworkDetails, signal: AbortSignal): Promise<void> {
-    if (!Object.hasOwn(found.Labels, networkIdLabel)) {
-      throw refusal(
-        `network ${found.Name} exists on the engine and is not a network of this cluster`,
-      );
-    }
-    try {
-      await this.#engine.removeNetwork(found.Id, signal);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return;
-      if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
-      throw refusal(leftover(found), error);
-    }
-  }
-}
-
-/** What an earlier cluster of this node left running, and what to do about it. */
-function leftover({ Name: name, Containers: containers }: NetworkDetails): string {
-  const names = Object.values(containers).map((container) => container.Name);
-  const shown = names.slice(0, shownContainers).join(' ');
-  const more = names.length > shownContainers ? ` and ${names.length - shownContainers} more` : '';
-  return (
-    `network ${name} of an earlier cluster is still used by ${shown}${more}: ` +
-    `remove them with "docker rm -f $(docker ps -aq --filter network=${name})"`
-  );
-}
-
-function networkBody(name: string, network: NodeNetwork): NetworkCreateBody {
-  return {
-    Name: name,
-    Driver: 'bridge',
-    CheckDuplicate: true,
-    IPAM: {
-      Driver: 'default',
-      Config: [{ Subnet: network.subnet, Gateway: network.gateway }],
-    },
-    Options: {
-      'com.docker.network.bridge.name': bridgeName(network.id),
-      'com.docker.network.driver.mtu': String(mtuBytes),
-    },
-    Labels: { [networkIdLabel]: network.id },
-  };
-}
-
-/** Name of the kernel's device: 15 characters, its limit. */
-function bridgeName(networkId: string): string {
-  return `shoal${networkId.slice(0, 10)}`;
-}
-
-function isSame(found: NetworkDetails, network: NodeNetwork): boolean {
-  const config = found.IPAM.Config[0];
-  return (
-    found.Labels[networkIdLabel] === network.id &&
-    config?.Subnet === network.subnet &&
-    config.Gateway === network.gateway
-  );
-}
-
-/** The engine says "Pool overlaps …" without saying whose; people need to know which. */
-function explained(error: unknown, network: NodeNetwork): unknown {
-  if (!isShoalError(error, 'engineRefused')) return error;
-  return refusal(`network ${network.name} (${network.subnet}): ${error.message}`, error);
-}
-
-function refusal(message: string, cause?: unknown): ShoalError {
-  return new ShoalError('engineRefused', message, { cause });
 }

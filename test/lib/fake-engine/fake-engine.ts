@@ -482,6 +482,7 @@ function matchesContainer(container: FakeContainer, filters: EngineFilters): boo
     if (key === 'name') return values.some((value) => `/${container.name}`.includes(value));
     if (key === 'id') return values.some((value) => container.id.startsWith(value));
     if (key === 'status') return values.includes(container.status);
+    if (key === 'network') return values.some((value) => container.networks.has(value));
     return true;
   });
 }

@@ -18,6 +18,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { mountBody } from './mount-body.ts';
 import { taskLabels, taskName } from './names.ts';
+import type { Attachment } from './task-attachments.ts';
 import { expandTemplate, type TemplateContext } from './template.ts';
 
 /** What a task's container takes from the node it runs on. */
@@ -25,14 +26,6 @@ export interface NodeFacts {
   readonly nodeId: string;
   readonly hostname: string;
   readonly platform: Platform | undefined;
-}
-
-/** A network of the engine that a container joins, with the address it gets there. */
-export interface Attachment {
-  readonly networkName: string;
-  /** IPv4, without prefix length. */
-  readonly address: string;
-  readonly aliases: readonly string[];
 }
 
 /**
@@ -66,6 +59,7 @@ export function containerBody(
       context,
       ports: assignment.hostPorts,
       networkName: first?.networkName,
+      nameserver: attachments.find(({ nameserver }) => nameserver !== undefined)?.nameserver,
     }),
     ...(first === undefined
       ? {}
@@ -78,7 +72,7 @@ export function containerBody(
 /** How a container is attached to one network. */
 export function endpointSettings(attachment: Attachment): EndpointSettings {
   return {
-    IPAMConfig: { IPv4Address: attachment.address },
+    ...(attachment.address === '' ? {} : { IPAMConfig: { IPv4Address: attachment.address } }),
     ...(attachment.aliases.length === 0 ? {} : { Aliases: attachment.aliases }),
   };
 }
@@ -130,6 +124,8 @@ interface HostParts {
   readonly context: TemplateContext;
   readonly ports: readonly PortConfig[];
   readonly networkName: string | undefined;
+  /** The node's DNS server, which forwards to the spec's servers. */
+  readonly nameserver: string | undefined;
 }
 
 /** The container never restarts by itself: that is the orchestrator's decision. */
@@ -153,7 +149,7 @@ function hostConfig(task: TaskSpec, container: ContainerSpec, parts: HostParts):
     ReadonlyRootfs: container.readOnly,
     ...(container.init === undefined ? {} : { Init: container.init }),
     Isolation: container.isolation === '' ? 'default' : container.isolation,
-    Dns: container.dns?.nameservers ?? [],
+    Dns: parts.nameserver === undefined ? (container.dns?.nameservers ?? []) : [parts.nameserver],
     DnsSearch: container.dns?.search ?? [],
     DnsOptions: container.dns?.options ?? [],
     ExtraHosts: container.hosts.flatMap(extraHosts),

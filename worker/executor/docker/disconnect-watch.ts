@@ -27,15 +27,13 @@ export class DisconnectWatch {
     this.#parts = parts;
   }
 
-  /** Takes the engine's network events as they come. */
-  async read(stream: AsyncIterable<EngineEvent>): Promise<void> {
-    for await (const { Actor: actor } of stream) {
-      const containerId = actor.Attributes['container'] ?? '';
-      const taskId = this.#parts.table.taskOf(containerId);
-      if (taskId === undefined) continue;
-      this.#left.set(containerId, this.#parts.table.changes(taskId));
-      this.#someLeft.notify();
-    }
+  /** Takes a `disconnect` event of the engine. */
+  note({ Actor: actor }: EngineEvent): void {
+    const containerId = actor.Attributes['container'] ?? '';
+    const taskId = this.#parts.table.taskOf(containerId);
+    if (taskId === undefined) return;
+    this.#left.set(containerId, this.#parts.table.changes(taskId));
+    this.#someLeft.notify();
   }
 
   /** Tells the queue of those who stay away from their network, until `signal` aborts. */

@@ -16,7 +16,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ContainerView, Executor, ExecutorEvent } from '../contract.ts';
 import type { TaskNetworks } from '../networks.ts';
-import { containerBody, endpointSettings, type Attachment } from './container-body.ts';
+import { containerBody, endpointSettings } from './container-body.ts';
 import { ContainerTable } from './container-table.ts';
 import { containerView } from './container-view.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
@@ -26,6 +26,7 @@ import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
 import { taskLabels, taskName } from './names.ts';
+import { attachmentsOf } from './task-attachments.ts';
 
 /** Patience with `/info`, milliseconds. */
 const infoDeadlineMs = 1_000;
@@ -136,6 +137,7 @@ export class DockerExecutor implements Executor {
       for (const network of assignment.networks) await this.#networks.ensure(network, signal);
       await this.#startOnce(assignment, name, signal).catch(rethrowAsRefusal);
     }
+    await this.#networks.containerStarted(assignment.networks, signal);
   }
 
   async inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined> {
@@ -185,7 +187,7 @@ export class DockerExecutor implements Executor {
       {
         ...this.#parts,
         table: this.#table,
-        onConnected: () => {
+        onNetworksChanged: () => {
           this.#networks.forget();
         },
       },
@@ -226,11 +228,6 @@ export class DockerExecutor implements Executor {
     const reason = await this.#platforms.mismatch(details.Image, architecture, signal);
     if (reason === '') return view;
     return { ...view, error: `task: non-zero exit (${view.exitCode}): ${reason}` };
-  }
-
-  /** Removes the cluster's networks from the engine, as far as no container uses them. For a node that leaves. */
-  async removeNetworks(signal: AbortSignal): Promise<void> {
-    await this.#networks.removeUnused(signal);
   }
 
   /** One create; the name is the task's, so a second attempt finds what the first one made. */
@@ -327,26 +324,9 @@ export class DockerExecutor implements Executor {
       this.#table.remove(taskId, containerId);
     } finally {
       this.#table.touch(taskId);
+      this.#networks.containerEnded();
     }
   }
-}
-
-/** The task's addresses on networks of the engine. */
-function attachmentsOf(assignment: Assignment, networks: TaskNetworks): readonly Attachment[] {
-  return assignment.addresses.map(({ networkId, address }) => {
-    const network = assignment.networks.find((candidate) => candidate.id === networkId);
-    if (network === undefined) {
-      throw new ShoalError('engineRefused', 'a network of the task is not known on this node', {
-        fields: { networkId },
-      });
-    }
-    const config = assignment.spec?.networks.find((candidate) => candidate.target === networkId);
-    return {
-      networkName: networks.engineName(network),
-      address: address.split('/')[0] ?? '',
-      aliases: config?.aliases ?? [],
-    };
-  });
 }
 
 /** Wrong state or a taken name: for the task that is a refusal like any other. */
@@ -364,5 +344,5 @@ function isNoSuchImage(error: unknown): boolean {
 }
 
 function isNoSuchNetwork(error: unknown): boolean {
-  return isShoalError(error, 'notFound') && /^network .* not found$/.test(error.message);
+  return isShoalError(error, 'notFound') && /\bnetwork \S+ not found$/.test(error.message);
 }

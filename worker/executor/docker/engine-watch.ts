@@ -38,8 +38,8 @@ export interface EngineWatchParts {
   readonly log: Log;
   readonly nodeId: string;
   readonly table: ContainerTable;
-  /** Another engine may be there now: what was known of it is to be forgotten. */
-  readonly onConnected: () => void;
+  /** Called when the engine has removed a network, or may be another one now. */
+  readonly onNetworksChanged: () => void;
 }
 
 /** Follows the engine's events, keeps the table, and tells a queue; for as long as its signal lives, whatever the engine does. */
@@ -84,7 +84,7 @@ export class EngineWatch {
     );
     // Events of networks carry no labels of containers: all come.
     const networkStream = await engine.events(
-      { sinceMs, filters: { type: ['network'], event: ['disconnect'] } },
+      { sinceMs, filters: { type: ['network'], event: ['disconnect', 'destroy'] } },
       group.signal,
     );
     table.beginListing();
@@ -92,7 +92,7 @@ export class EngineWatch {
     this.#connected();
     const disconnects = new DisconnectWatch({ clock, table, queue: this.#queue });
     group.spawn('engine events', () => this.#read(stream));
-    group.spawn('engine network events', () => disconnects.read(networkStream));
+    group.spawn('engine network events', () => this.#readNetworks(networkStream, disconnects));
     group.spawn('disconnected containers', (inner) => disconnects.tell(inner));
     group.spawn('engine pings', (inner) => this.#ping(inner));
     await group.settle();
@@ -101,13 +101,23 @@ export class EngineWatch {
 
   #connected(): void {
     this.#connectedAtMs = this.#parts.clock.nowMs();
-    this.#parts.onConnected();
+    this.#parts.onNetworksChanged();
     this.#tellAvailable(true);
     this.#queue.push({ kind: 'resync' });
   }
 
   async #read(stream: AsyncIterable<EngineEvent>): Promise<void> {
     for await (const event of stream) this.#note(event);
+  }
+
+  async #readNetworks(
+    stream: AsyncIterable<EngineEvent>,
+    disconnects: DisconnectWatch,
+  ): Promise<void> {
+    for await (const event of stream) {
+      if (event.Action === 'destroy') this.#parts.onNetworksChanged();
+      else disconnects.note(event);
+    }
   }
 
   #note(event: EngineEvent): void {

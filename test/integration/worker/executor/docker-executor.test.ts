@@ -23,8 +23,9 @@ import {
 } from '../../../../proto/gen/specs.ts';
 import type { ContainerView, ExecutorEvent } from '../../../../worker/executor/contract.ts';
 import { DockerExecutor } from '../../../../worker/executor/docker/docker-executor.ts';
-import { NodeNetworks } from '../../../../worker/network/node-networks.ts';
+import { Bridges } from '../../../../worker/network/bridges.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
+import { plainNetworks } from '../../../lib/plain-networks.ts';
 import { startDockerd, type Dockerd } from '../../lib/dockerd.ts';
 import { loadTestImage, testImage } from '../../lib/test-image.ts';
 import { MemoryFiles } from '../../../lib/memory-files.ts';
@@ -49,7 +50,7 @@ function makeExecutor(): DockerExecutor {
   return new DockerExecutor({
     files: new MemoryFiles(),
     engine,
-    networks: new NodeNetworks(engine),
+    networks: plainNetworks(engine, new NodeClock()),
     clock: new NodeClock(),
     random: seededRandom(1),
     log: new KeptLog(),
@@ -288,7 +289,7 @@ describe('an engine that is killed', () => {
     await comes({ kind: 'container', taskId: 'kept' });
     expect(await until('kept', ({ state }) => state === 'running')).toMatchObject({ exitCode: 0 });
     await next.remove('kept', signal);
-    await next.removeNetworks(signal);
+    await new Bridges(engine, 'node1').removeUnused(signal);
     expect(await engine.listNetworks({ label: ['shoal.network.id'] }, signal)).toEqual([]);
     ending.abort(new Error('test is over'));
     await reading;

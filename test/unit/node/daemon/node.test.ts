@@ -9,6 +9,7 @@ import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { Proxy } from '../../../../worker/proxy/proxy.ts';
 import { FakeManagers } from '../../../lib/fake-cluster-net.ts';
 import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
+import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { MemoryNetwork } from '../../../lib/memory-net.ts';
@@ -31,6 +32,7 @@ async function newNode(disk: MemoryDisk, managers: FakeManagers): Promise<Node> 
     disk,
     room: new DiskWatch({ disk, clock, log, path: '/root' }),
     engine: new FakeEngine({ clock, random, hostname: 'n1' }),
+    commands: new FakeKernel(),
     publishedPorts: new Proxy({
       net: new MemoryNetwork({ clock }).host('n1'),
       clock,

@@ -7,6 +7,7 @@ import { drive } from '../../../lib/drive.ts';
 import { unreachable } from '../../../lib/fake-engine/failure.ts';
 import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
 import { fakeWebImage, webImage } from '../../../lib/fake-engine/web-image.ts';
+import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
@@ -30,7 +31,14 @@ test('an engine that restarts meanwhile fails the sweep, and the next one takes 
   const random = seededRandom(1);
   const engine = new RestartingEngine({ clock, random, images: [fakeWebImage()] });
   const sweep = (): Promise<void> =>
-    drive(clock, sweepNode(engine, asId<'node'>('n1'), new KeptLog(), signal));
+    drive(
+      clock,
+      sweepNode(
+        { engine, commands: new FakeKernel(), log: new KeptLog() },
+        asId<'node'>('n1'),
+        signal,
+      ),
+    );
   for (const [name, node] of Object.entries({ one: 'n1', two: 'n1', other: 'n2' })) {
     const Labels = { 'com.docker.swarm.node.id': node };
     await drive(clock, engine.createContainer(name, { Image: webImage, Labels }, signal));

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { DockerExecutor } from '../../../../../worker/executor/docker/docker-executor.ts';
-import { NodeNetworks } from '../../../../../worker/network/node-networks.ts';
 import { FakeEngine } from '../../../../lib/fake-engine/fake-engine.ts';
 import { KeptLog } from '../../../../lib/kept-log.ts';
+import { plainNetworks } from '../../../../lib/plain-networks.ts';
 import { VirtualClock } from '../../../../lib/virtual-clock.ts';
 import { MemoryFiles } from '../../../../lib/memory-files.ts';
 
@@ -15,7 +15,7 @@ it('asks an engine whose stream ends at once ever more rarely, and one that was 
   const executor = new DockerExecutor({
     files: new MemoryFiles(),
     engine,
-    networks: new NodeNetworks(engine),
+    networks: plainNetworks(engine, clock),
     clock,
     random: seededRandom(2),
     log: new KeptLog(),

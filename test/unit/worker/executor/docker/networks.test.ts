@@ -4,7 +4,7 @@ import { limits } from '../../../../../common/pure/limits.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { newNodeNetwork } from '../../../../../proto/gen/dispatcher.ts';
 import { newTaskAddress } from '../../../../../proto/gen/objects.ts';
-import { NodeNetworks } from '../../../../../worker/network/node-networks.ts';
+import { Bridges } from '../../../../../worker/network/bridges.ts';
 import {
   assignmentOf,
   failureOf,
@@ -15,6 +15,7 @@ import {
   signal,
   silent,
 } from '../../../../lib/executor-world.ts';
+import { plainNetworks } from '../../../../lib/plain-networks.ts';
 
 describe('networks', () => {
   it('that vanished are made again when a container is to start', async () => {
@@ -27,7 +28,8 @@ describe('networks', () => {
   });
 
   it('that a container has not joined when its daemon ends are joined by the next one', async () => {
-    const { executor, makeExecutor, engine, run, launch } = makeWorld();
+    const { executor, makeExecutor, engine, run, launch, networks } = makeWorld();
+    await networks.probe(signal);
     const backend = newNodeNetwork({
       id: 'backend0000000000000000id',
       name: 'backend',
@@ -51,10 +53,10 @@ describe('networks', () => {
   });
 
   it('are not laid over a network that the machine itself is on', async () => {
-    const { engine } = makeWorld();
-    const networks = new NodeNetworks(engine, (subnet) =>
-      subnet === ingress.subnet ? 'eth0' : undefined,
-    );
+    const { engine, clock } = makeWorld();
+    const networks = plainNetworks(engine, clock, {
+      overlapping: (subnet) => (subnet === ingress.subnet ? 'eth0' : undefined),
+    });
     await expect(networks.ensure(ingress, signal)).rejects.toThrow('overlaps the network of eth0');
     expect(engine.networks().map(({ name }) => name)).not.toContain('shoal_ingress');
   });
@@ -93,8 +95,9 @@ describe('networks', () => {
     expect(named()).toContain('shoal_ingress');
     expect(engine.networks().find(({ name }) => name === 'shoal_ingress')?.labels).toEqual({
       'shoal.network.id': ingress.id,
+      'shoal.node.id': 'node1',
     });
-    await run(executor.removeNetworks(signal));
+    await run(new Bridges(engine, 'node1').removeUnused(signal));
     expect(named()).not.toContain('shoal_ingress');
   });
 

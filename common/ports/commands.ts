@@ -1,0 +1,34 @@
+/** The programs through which a node reads and changes the kernel's network state. */
+export type Program =
+  | 'bridge'
+  | 'conntrack'
+  | 'ip'
+  | 'iptables'
+  | 'modprobe'
+  | 'nft'
+  | 'nsenter'
+  | 'sysctl';
+
+export interface Command {
+  readonly program: Program;
+  /** Passed as they are: no shell sees them. */
+  readonly args: readonly string[];
+  /** Standard input. */
+  readonly input?: string;
+}
+
+export interface CommandResult {
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs programs in the node's network namespace. */
+export interface Commands {
+  /**
+   * Resolves when the program has exited, whatever its exit code.
+   * @throws ShoalError `notFound` when the program is not installed; `unavailable` when it could not start or was killed, as after
+   * `limits.commandMs`; the signal's reason
+   */
+  run(command: Command, signal: AbortSignal): Promise<CommandResult>;
+}

@@ -1,0 +1,215 @@
+// The data plane on two real hosts with real engines. The test plays the dispatcher. Its steps build on each other.
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { dnsPort } from '../../../../common/pure/data-plane.ts';
+import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
+import type { NetworkMember, NetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
+import { newPortConfig } from '../../../../proto/gen/specs.ts';
+import { runCommand } from '../../../e2e/lib/clients.ts';
+import { signal } from '../../../lib/executor-world.ts';
+import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
+import { outsideAddress } from '../../testbed/network.ts';
+import { Testbed } from '../../testbed/testbed.ts';
+import { askUdp, get, PlaneHost, serve } from './plane-host.ts';
+
+const ingress = overlay('ingress', 49, { ingress: true });
+const front = overlay('front', 50);
+const back = overlay('back', 51);
+const vault = overlay('vault', 52, { internal: true });
+const all = [ingress, front, back, vault];
+
+const web1 = memberOf(1, 11, [ingress, front]);
+const web2 = memberOf(2, 12, [ingress, front]);
+const client = memberOf(1, 21, [front]);
+const other = memberOf(1, 31, [back]);
+const vault1 = memberOf(1, 41, [vault]);
+const vault2 = memberOf(2, 42, [vault]);
+const web = { ...serviceOf(200, [front], [web1, web2]), ports: [newPortConfig({})] };
+const sets = [
+  web,
+  serviceOf(201, [front], [client]),
+  serviceOf(202, [back], [other]),
+  serviceOf(203, [vault], [vault1, vault2]),
+  serviceOf(204, [front], []),
+];
+const complete = { complete: true, topology: topologyOf(all), put: sets };
+
+const dump = `ip -o link | cut -d: -f2; ip route show table all | grep -v fe80; ip rule; nft list tables | grep shoal || true; iptables -S DOCKER-USER`;
+const soon = { timeout: 20_000, interval: 200 };
+
+let bed: Testbed;
+let one: PlaneHost;
+let two: PlaneHost;
+let before: string;
+const inside = new Map<string, readonly string[]>();
+
+function from({ id }: NetworkMember): readonly string[] {
+  return inside.get(id) ?? ['false'];
+}
+
+async function apply(update: Partial<NetworkUpdate>): Promise<void> {
+  for (const { networks } of [one, two]) await networks.apply(newNetworkUpdate(update), signal);
+}
+
+async function launch(member: NetworkMember): Promise<void> {
+  const networks = all.filter(({ id }) => member.addresses.some((own) => own.networkId === id));
+  const host = member.nodeId === 'node1' ? one : two;
+  inside.set(member.id, await host.launch(bed.image, member, networks));
+}
+
+async function answers(member: NetworkMember, target: string): Promise<string[]> {
+  const seen = new Set<string>();
+  for (let round = 0; round < 30; round += 1) seen.add(await get(from(member), target));
+  return [...seen].toSorted();
+}
+
+describe('the data plane', { timeout: 90_000 }, () => {
+  beforeAll(async () => {
+    bed = await Testbed.start({ hosts: 2, withDaemons: false });
+    one = await new PlaneHost(bed.host(1)).start();
+    two = await new PlaneHost(bed.host(2)).start();
+    for (const host of [one, two]) await host.sh('ip link set eth0 mtu 1400');
+    before = await one.sh(dump);
+  }, 180_000);
+
+  afterAll(async () => {
+    await one?.[Symbol.asyncDispose]();
+    await two?.[Symbol.asyncDispose]();
+    await bed?.[Symbol.asyncDispose]();
+  }, 120_000);
+
+  test('leaves the kernel alone until the node has a bridge', async () => {
+    expect(one.networks.overlayError).toBe('');
+    await apply(complete);
+    expect(await one.sh(dump)).toBe(before);
+  });
+
+  test('carries traffic between nodes, in packets that fit the underlay', async () => {
+    for (const member of [web1, web2, client, other, vault1, vault2]) await launch(member);
+    expect(await get(from(client), '10.50.0.12')).toBe('t12');
+    expect(await get(from(client), '10.50.0.12/slow?ms=1')).toHaveLength(100_000);
+    expect(await get(from(vault1), '10.52.0.42')).toBe('t42');
+    expect(await get(one.host.engine.inside, '10.49.0.11')).toBe('t11');
+    expect(await get(one.host.engine.inside, '10.49.0.12')).toBe('t12');
+    const shown = await runCommand([...from(web1), 'sh', '-c', 'ip route; ip link'], {});
+    expect(shown.stdout).toContain('default via 10.49.0.1');
+    expect(shown.stdout).toContain('mtu 1350');
+  });
+
+  test('balances a VIP over both nodes, also for a backend itself', async () => {
+    expect(await answers(client, '10.50.0.200')).toEqual(['t11', 't12']);
+    expect(await answers(web1, '10.50.0.200')).toEqual(['t11', 't12']);
+    expect(await answers(vault1, '10.52.0.203')).toEqual(['t41', 't42']);
+    expect(await get(from(client), '10.50.0.204')).toBe('refused');
+  });
+
+  test('isolates networks from each other and from the LAN', async () => {
+    await runCommand(
+      [...bed.outside, 'ip', 'route', 'add', '10.50.0.0/24', 'via', '10.99.0.1'],
+      {},
+    );
+    const results = await Promise.all([
+      get(from(other), '10.50.0.11', 1),
+      get(from(other), '10.50.0.12', 1),
+      get(from(other), '10.50.0.200', 1),
+      get(from(web1), '10.49.0.12', 1),
+      get(bed.outside, '10.50.0.11', 1),
+      get(bed.outside, '10.50.0.200', 1),
+    ]);
+    expect(results).toEqual(results.map(() => 'timeout'));
+  });
+
+  test('masquerades outbound traffic, except from an internal network', async () => {
+    using _outside = await serve(bed.outside, 'outside', [outsideAddress, 8080]);
+    using _host = await serve(one.host.engine.inside, 'host', ['0.0.0.0', 8080]);
+    expect(await get(from(client), `${outsideAddress}:8080`)).toBe('outside 10.99.0.1');
+    expect(await get(from(web2), `${outsideAddress}:8080`)).toBe('outside 10.99.0.2');
+    expect(await get(from(client), '10.50.0.1:8080')).toBe('host 10.50.0.21');
+    expect(await get(from(vault1), `${outsideAddress}:8080`, 1)).toMatch(/timeout|refused/);
+    expect(await get(from(vault1), '10.52.0.1:8080', 1)).toBe('timeout');
+  });
+
+  test('leads port 53 of a gateway to the DNS port, for local containers only', async () => {
+    using _dns = await serve(one.host.engine.inside, 'dns', ['10.200.0.1', dnsPort]);
+    expect(await askUdp(from(client), '10.50.0.1', 53)).toBe('dns 10.50.0.21');
+    expect(await askUdp(from(vault1), '10.52.0.1', 53)).toBe('dns 10.52.0.41');
+    expect(await get(from(client), '10.50.0.1:53')).toBe('dns 10.50.0.21');
+    expect(await askUdp(two.host.engine.inside, '10.200.0.1', dnsPort)).toBe('timeout');
+  });
+
+  test('drops VXLAN from a host that is no peer', async () => {
+    using _host = await serve(one.host.engine.inside, 'host', ['10.200.0.1', 8080]);
+    const received = (): Promise<string> => one.sh('ip -s link show shvx | sed -n "/RX/{n;p}"');
+    expect(await get(two.host.engine.inside, '10.200.0.1:8080')).toBe('host 10.200.0.2');
+    await one.networks.apply(newNetworkUpdate({ topology: topologyOf(all, 1) }), signal);
+    const count = await received();
+    expect(await get(two.host.engine.inside, '10.200.0.1:8080', 1)).toBe('timeout');
+    expect(await received()).toBe(count);
+    await apply(complete);
+  });
+
+  test('moves a UDP flow off a removed backend, and lets a TCP connection finish', async () => {
+    using _first = await serve(from(web1), 'first', ['0.0.0.0', 5000]);
+    using _second = await serve(from(web2), 'second', ['0.0.0.0', 5000]);
+    await apply({ put: [{ ...web, members: [{ ...web1, serving: false }, web2] }] });
+    expect(await askUdp(from(client), '10.50.0.200', 5000)).toBe('second 10.50.0.21');
+    const download = get(from(client), '10.50.0.200/slow?ms=4000', 30);
+    const established = 'conntrack -L -p tcp --state ESTABLISHED --reply-src 10.50.0.12';
+    await expect.poll(() => two.sh(established), soon).not.toBe('');
+    await apply({ put: [{ ...web, members: [web1, { ...web2, serving: false }] }] });
+    await expect.poll(() => askUdp(from(client), '10.50.0.200', 5000), soon).toMatch(/^first/);
+    await two.networks.drained('t12', signal);
+    await two.executor.stop('t12', 0, signal);
+    expect(await download).toHaveLength(100_000);
+  });
+
+  test('follows an address that moves to another node', async () => {
+    expect(await get(from(client), '10.50.0.11')).toBe('t11');
+    await one.executor.remove('t11', signal);
+    const moved = { ...web1, id: 'moved', nodeId: 'node2' };
+    await apply({ put: [{ ...web, members: [] }] });
+    complete.put = [{ ...web, members: [moved] }, ...sets.slice(1)];
+    await apply({ put: complete.put });
+    await launch(moved);
+    expect(await get(from(client), '10.50.0.11', 3)).toBe('moved');
+  });
+
+  test('is adopted by the next daemon without a write', async () => {
+    expect([...one.repairs, ...two.repairs]).toEqual([]);
+    await one[Symbol.asyncDispose]();
+    one = await new PlaneHost(bed.host(1)).start();
+    await one.networks.apply(newNetworkUpdate(complete), signal);
+    await one.networks.ensure(front, signal);
+    const writes = one.ran.filter(
+      ({ args }) => !args.includes('-c') && args.some((arg) => /^-(f|batch|I|D)$|=/.test(arg)),
+    );
+    expect(writes).toEqual([]);
+  });
+
+  test('repairs what others remove', async () => {
+    await one.sh(`nft flush chain ip shoal overlay; ip link set shvx down; iptables -F DOCKER-USER
+      iptables -D FORWARD -j DOCKER-USER; sysctl -w net.ipv4.conf.shb-front000000.proxy_arp=0`);
+    await one.executor.remove('t31', signal);
+    await one.host.dockerOfEngine('network', 'prune', '-f');
+    await expect.poll(() => one.repairs.has('bridge'), soon).toBe(true);
+    await expect.poll(() => get(from(client), '10.50.0.200', 1), soon).toBe('moved');
+    await launch(other);
+    expect(await get(from(other), '10.51.0.202')).toBe('t31');
+  });
+
+  test('removes the bridge of a removed network after its last container', async () => {
+    const topology = topologyOf([ingress, front, vault]);
+    await apply({ topology, remove: ['service202'] });
+    expect(await one.sh('ip link')).toContain('shb-back');
+    await one.executor.remove('t31', signal);
+    await expect
+      .poll(() => one.sh(`${dump}; nft list ruleset`), soon)
+      .not.toMatch(/shb-back|10\.51\./);
+  });
+
+  test('leaves no trace when the node leaves', async () => {
+    await one.leave();
+    const withoutReturn = (text: string): string => text.replace('-A DOCKER-USER -j RETURN\n', '');
+    expect(withoutReturn(await one.sh(dump))).toBe(withoutReturn(before));
+  });
+});

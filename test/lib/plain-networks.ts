@@ -1,0 +1,23 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { EngineApi } from '../../common/ports/engine-api.ts';
+import { NodeNetworks, type NodeNetworksParts } from '../../worker/network/node-networks.ts';
+import { FakeKernel } from './fake-kernel/fake-kernel.ts';
+import { KeptLog } from './kept-log.ts';
+
+/** The networks of node `node1`. Until they are probed they use the engine only, as on a host without the kernel parts. */
+export function plainNetworks(
+  engine: EngineApi,
+  clock: Clock,
+  parts: Partial<NodeNetworksParts> = {},
+): NodeNetworks {
+  return new NodeNetworks({
+    nodeId: 'node1',
+    engine,
+    commands: new FakeKernel(),
+    clock,
+    log: new KeptLog(),
+    overlapping: () => undefined,
+    statusChanged: () => undefined,
+    ...parts,
+  });
+}

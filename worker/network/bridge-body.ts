@@ -1,0 +1,106 @@
+// How a cluster network is represented on the node's engine.
+import type { NetworkCreateBody, NetworkDetails } from '../../common/ports/engine-api.ts';
+import { localBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { newNodeNetwork, type NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import { routedBridgeName, vxlanOverheadBytes } from '../routing/kernel/node-plan.ts';
+
+/** Marks a network of the engine as a cluster network's part on this node. */
+export const networkIdLabel = 'shoal.network.id';
+
+/** The node that created it. An ingress bridge of release 1 lacks it. */
+export const nodeIdLabel = 'shoal.node.id';
+
+/** `internal` or `local`; absent on other networks. */
+const kindLabel = 'shoal.network.kind';
+
+const nameOption = 'com.docker.network.bridge.name';
+const mtuOption = 'com.docker.network.driver.mtu';
+const ingressName = 'shoal_ingress';
+const namePrefix = 'shoal_net_';
+
+/** The smallest MTU that IPv4 allows. */
+const mtuBytesMin = 68;
+
+/** How this node creates bridges. */
+export interface BridgeStyle {
+  /** False on a node without the kernel parts: the engine then masquerades, and only the node itself reaches the bridge. */
+  readonly isRouted: boolean;
+  readonly mtuBytes: number;
+}
+
+/** A cluster network that exists on the engine. */
+export interface Bridge {
+  readonly engineId: string;
+  /** As far as the engine knows it. */
+  readonly network: NodeNetwork;
+  /** Empty when the network does not say. */
+  readonly owner: string;
+  readonly isRouted: boolean;
+}
+
+/** The network's name on the engine. A container's default route goes to the network whose name sorts first, which must be ingress. */
+export function engineName(network: NodeNetwork): string {
+  if (network.predefined) return network.name;
+  return network.ingress ? ingressName : `${namePrefix}${network.name}`;
+}
+
+export function networkBody(
+  network: NodeNetwork,
+  nodeId: string,
+  style: BridgeStyle,
+): NetworkCreateBody {
+  const { id, subnet, gateway, localDriver } = network;
+  const isLocal = localDriver !== '';
+  const kind = isLocal ? 'local' : network.internal ? 'internal' : undefined;
+  // With only the gateway to give out, the engine cannot hand a container an address that belongs to a task elsewhere.
+  const range = !isLocal && style.isRouted ? { IPRange: `${gateway}/32` } : {};
+  return {
+    Name: engineName(network),
+    Driver: isLocal ? localDriver : 'bridge',
+    CheckDuplicate: true,
+    Internal: network.internal,
+    IPAM: {
+      Driver: 'default',
+      Config: subnet === '' ? [] : [{ Subnet: subnet, Gateway: gateway, ...range }],
+    },
+    Options: isLocal ? Object.fromEntries(network.driverOptions) : bridgeOptions(network, style),
+    Labels: {
+      [networkIdLabel]: id,
+      [nodeIdLabel]: nodeId,
+      ...(kind === undefined ? {} : { [kindLabel]: kind }),
+    },
+  };
+}
+
+export function readBridge(found: NetworkDetails): Bridge {
+  const { Labels: labels } = found;
+  const id = labels[networkIdLabel] ?? '';
+  const isIngress = found.Name === ingressName;
+  const network = newNodeNetwork({
+    id,
+    name: isIngress ? 'ingress' : found.Name.slice(namePrefix.length),
+    subnet: found.IPAM.Config[0]?.Subnet ?? '',
+    gateway: found.IPAM.Config[0]?.Gateway ?? '',
+    ingress: isIngress,
+    internal: labels[kindLabel] === 'internal',
+    localDriver: labels[kindLabel] === 'local' ? found.Driver : '',
+  });
+  const isRouted = found.Options[nameOption] === routedBridgeName(id);
+  return { engineId: found.Id, network, owner: labels[nodeIdLabel] ?? '', isRouted };
+}
+
+function bridgeOptions(network: NodeNetwork, style: BridgeStyle): Record<string, string> {
+  // As in swarm mode, the option gives the MTU of the underlay.
+  const askedBytes = Number(network.driverOptions.get(mtuOption)) - vxlanOverheadBytes;
+  const isAsked = Number.isInteger(askedBytes) && askedBytes >= mtuBytesMin;
+  const mtu = { [mtuOption]: String(isAsked ? askedBytes : style.mtuBytes) };
+  if (!style.isRouted)
+    return { ...mtu, [nameOption]: `${localBridgePrefix}${network.id.slice(0, 10)}` };
+  return {
+    ...mtu,
+    [nameOption]: routedBridgeName(network.id),
+    'com.docker.network.bridge.enable_ip_masquerade': 'false',
+    // The second device is reserved for encrypted traffic: an option cannot be added to an existing bridge.
+    'com.docker.network.bridge.trusted_host_interfaces': `${tunnelDevice}:${tunnelDevice}e`,
+  };
+}

@@ -1,0 +1,145 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { limits } from '../../common/pure/limits.ts';
+import type { EndpointSet, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
+import type { Bridge, BridgeStyle } from './bridge-body.ts';
+import type { Bridges } from './bridges.ts';
+import { Serial } from './serial.ts';
+
+export interface BridgeKeeperParts {
+  readonly nodeId: string;
+  readonly bridges: Bridges;
+  readonly clock: Clock;
+  readonly topology: () => Topology | undefined;
+  readonly sets: () => Iterable<EndpointSet>;
+  readonly isRouted: () => boolean;
+  /** The default MTU of a new bridge. */
+  readonly mtuBytes: (signal: AbortSignal) => Promise<number>;
+  /** Called before a bridge is removed. */
+  readonly removing: (networkId: string) => void;
+  /** Called when a bridge that something else removed has been created again. */
+  readonly restored: () => void;
+}
+
+/** Decides which bridges the node has: creates each on first need, restores those that are pruned, and removes those that are obsolete. */
+export class BridgeKeeper {
+  readonly #parts: BridgeKeeperParts;
+  readonly #serial = new Serial();
+  /** This node's bridges by network id. */
+  readonly #known = new Map<string, Bridge>();
+  /** When each was last asked for, on the clock's `nowMs`. */
+  readonly #usedAtMs = new Map<string, number>();
+  #isListed = false;
+
+  constructor(parts: BridgeKeeperParts) {
+    this.#parts = parts;
+  }
+
+  get known(): ReadonlyMap<string, Bridge> {
+    return this.#known;
+  }
+
+  /** True once `known` includes the bridges that an earlier daemon created. */
+  get isListed(): boolean {
+    return this.#isListed;
+  }
+
+  /** True when a bridge waits for its last container to go. */
+  get hasObsolete(): boolean {
+    return this.#known.values().some((bridge) => this.#isObsolete(bridge));
+  }
+
+  /** Keeps the network's bridge for a moment, because a container is about to be created on it. */
+  touch(networkId: string): void {
+    this.#usedAtMs.set(networkId, this.#parts.clock.nowMs());
+  }
+
+  async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    await this.#serial.run(() => this.#create(network, signal), signal);
+    this.touch(network.id);
+  }
+
+  /** Compares the bridges with the engine. @returns true when an obsolete bridge was spared only because it was just asked for */
+  async reconcile(signal: AbortSignal): Promise<boolean> {
+    return await this.#serial.run(async () => {
+      const missing = await this.#list(signal);
+      let isSpared = false;
+      for (const bridge of this.#known.values().toArray()) {
+        if (!this.#isObsolete(bridge)) continue;
+        if (this.#isRecent(bridge.network.id)) isSpared = true;
+        else if (await this.#remove(bridge, signal)) await this.#restore(bridge, signal);
+      }
+      for (const bridge of missing) if (await this.#restore(bridge, signal)) this.#parts.restored();
+      return isSpared;
+    }, signal);
+  }
+
+  /** Updates `known`. @returns the bridges that are gone from the engine */
+  async #list(signal: AbortSignal): Promise<Bridge[]> {
+    const listed = await this.#parts.bridges.list(signal);
+    const missing = new Map(this.#known);
+    for (const bridge of listed) {
+      const { id } = bridge.network;
+      const isOwn = bridge.owner === this.#parts.nodeId || this.#inTopology(id) !== undefined;
+      if (missing.delete(id) || isOwn || bridge.owner === '') this.#known.set(id, bridge);
+    }
+    for (const id of missing.keys()) this.#known.delete(id);
+    for (const id of this.#usedAtMs.keys()) if (!this.#isRecent(id)) this.#usedAtMs.delete(id);
+    this.#isListed = true;
+    return [...missing.values()];
+  }
+
+  /** A bridge of the wrong style is obsolete too: it is replaced once it is empty. */
+  #isObsolete({ network, isRouted }: Bridge): boolean {
+    if (network.localDriver !== '') return true;
+    if (this.#parts.topology() === undefined) return false;
+    if (this.#inTopology(network.id) === undefined) return true;
+    return isRouted !== this.#parts.isRouted() || !this.#isNeeded(network);
+  }
+
+  #isNeeded(network: NodeNetwork): boolean {
+    if (!network.ingress) return true;
+    for (const { ports } of this.#parts.sets()) if (ports.length > 0) return true;
+    return false;
+  }
+
+  async #remove(bridge: Bridge, signal: AbortSignal): Promise<boolean> {
+    const { bridges, removing } = this.#parts;
+    const { id } = bridge.network;
+    if ((await bridges.isInUse(bridge, signal)) || this.#isRecent(id)) return false;
+    removing(id);
+    if (!(await bridges.remove(bridge, signal))) return false;
+    this.#known.delete(id);
+    return true;
+  }
+
+  /** A stopped container starts again only if its network exists. @returns false when the network needs no bridge */
+  async #restore({ network: { id } }: Bridge, signal: AbortSignal): Promise<boolean> {
+    const network = this.#inTopology(id);
+    if (network === undefined || !this.#isNeeded(network)) return false;
+    if (!network.ingress && !this.#parts.isRouted()) return false;
+    const bridge = await this.#parts.bridges.create(network, await this.#style(signal), signal);
+    this.#known.set(id, bridge);
+    return true;
+  }
+
+  async #create(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    const bridge = await this.#parts.bridges.ensure(network, await this.#style(signal), signal);
+    // It has replaced any bridge of a removed network that had its name or subnet.
+    for (const [id, { network: other }] of this.#known)
+      if (other.subnet !== '' && other.subnet === network.subnet) this.#known.delete(id);
+    this.#known.set(network.id, bridge);
+  }
+
+  async #style(signal: AbortSignal): Promise<BridgeStyle> {
+    return { isRouted: this.#parts.isRouted(), mtuBytes: await this.#parts.mtuBytes(signal) };
+  }
+
+  #isRecent(networkId: string): boolean {
+    const usedAtMs = this.#usedAtMs.get(networkId) ?? Number.NEGATIVE_INFINITY;
+    return this.#parts.clock.nowMs() - usedAtMs < limits.bridgeSpareMs;
+  }
+
+  #inTopology(networkId: string): NodeNetwork | undefined {
+    return this.#parts.topology()?.networks.find(({ id }) => id === networkId);
+  }
+}

@@ -1,0 +1,173 @@
+import type { EngineApi, NetworkDetails } from '../../common/ports/engine-api.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
+import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import {
+  engineName,
+  networkBody,
+  networkIdLabel,
+  readBridge,
+  type Bridge,
+  type BridgeStyle,
+} from './bridge-body.ts';
+
+/** Containers that an error names. */
+const shownContainers = 5;
+
+/** Creates, lists and removes the cluster's networks on the node's engine. Holds no state. */
+export class Bridges {
+  readonly #engine: EngineApi;
+  readonly #nodeId: string;
+  readonly #overlapping: (subnet: string) => string | undefined;
+
+  /** @param overlapping the network of this host that a subnet would shadow, if any */
+  constructor(
+    engine: EngineApi,
+    nodeId: string,
+    overlapping: (subnet: string) => string | undefined = () => undefined,
+  ) {
+    this.#engine = engine;
+    this.#nodeId = nodeId;
+    this.#overlapping = overlapping;
+  }
+
+  /** Those of other nodes and of earlier clusters too. */
+  async list(signal: AbortSignal): Promise<Bridge[]> {
+    return (await this.#engine.listNetworks({ label: [networkIdLabel] }, signal)).map(readBridge);
+  }
+
+  /**
+   * Returns the network's bridge, and creates it if there is none.
+   * @throws ShoalError `engineRefused` when another network, of the engine or of the host, has its name or its subnet
+   */
+  async ensure(network: NodeNetwork, style: BridgeStyle, signal: AbortSignal): Promise<Bridge> {
+    const found = await this.#find(engineName(network), signal);
+    if (found !== undefined) {
+      if (isSame(found, network)) return readBridge(found);
+      await this.#removeStale(found, signal);
+    }
+    if (network.localDriver === '') {
+      this.#checkSubnet(network);
+      await this.#freeSubnet(network, signal);
+    }
+    return await this.create(network, style, signal);
+  }
+
+  /** Creates the bridge without the checks of `ensure`: for one that existed a moment ago. */
+  async create(network: NodeNetwork, style: BridgeStyle, signal: AbortSignal): Promise<Bridge> {
+    const body = networkBody(network, this.#nodeId, style);
+    try {
+      await this.#engine.createNetwork(body, signal);
+    } catch (error) {
+      if (!isShoalError(error, 'conflict')) throw explained(error, network);
+    }
+    const made = await this.#find(body.Name, signal);
+    if (made !== undefined && isSame(made, network)) return readBridge(made);
+    throw refusal(`network ${body.Name} was replaced or removed on the engine during its creation`);
+  }
+
+  /** @returns false when the engine refuses, as it does while a container runs on the bridge */
+  async remove({ engineId }: Bridge, signal: AbortSignal): Promise<boolean> {
+    try {
+      await this.#engine.removeNetwork(engineId, signal);
+      return true;
+    } catch (error) {
+      if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      return error.code === 'notFound';
+    }
+  }
+
+  /** Removes every bridge on which no container runs, except those of other nodes. For a node that leaves. */
+  async removeUnused(signal: AbortSignal): Promise<void> {
+    for (const bridge of await this.list(signal))
+      if (bridge.owner === '' || bridge.owner === this.#nodeId) await this.remove(bridge, signal);
+  }
+
+  /** True when a container on the bridge runs or is about to. */
+  async isInUse({ network }: Bridge, signal: AbortSignal): Promise<boolean> {
+    const containers = await this.#engine.listContainers(
+      { network: [engineName(network)] },
+      signal,
+    );
+    return containers.some(({ State: state }) => state !== 'exited' && state !== 'dead');
+  }
+
+  /** The process ids of the containers that run on the bridge. */
+  async containerPids({ engineId }: Bridge, signal: AbortSignal): Promise<number[]> {
+    const pids: number[] = [];
+    for (const id of Object.keys((await this.#find(engineId, signal))?.Containers ?? {})) {
+      try {
+        pids.push((await this.#engine.inspectContainer(id, signal)).State.Pid);
+      } catch (error) {
+        if (!isShoalError(error, 'notFound')) throw error;
+      }
+    }
+    return pids.filter((pid) => pid > 0);
+  }
+
+  /** The engine checks only its own networks: a bridge over a network of the host would cut the host off from it. */
+  #checkSubnet({ name, subnet }: NodeNetwork): void {
+    const taken = this.#overlapping(subnet);
+    if (taken === undefined) return;
+    throw refusal(
+      `network ${name} (${subnet}) overlaps the network of ${taken} on this machine: keep the service off this node, or begin the swarm with another --default-addr-pool`,
+    );
+  }
+
+  /** Subnets are unique in a cluster, so a bridge that overlaps this one belongs to a removed network. */
+  async #freeSubnet({ id, subnet }: NodeNetwork, signal: AbortSignal): Promise<void> {
+    const wanted = parseCidr(subnet);
+    for (const bridge of await this.list(signal)) {
+      const other = parseCidr(bridge.network.subnet);
+      if (wanted === undefined || other === undefined || bridge.network.id === id) continue;
+      if (bridge.network.localDriver === '' && subnetsOverlap(wanted, other))
+        await this.remove(bridge, signal);
+    }
+  }
+
+  async #find(name: string, signal: AbortSignal): Promise<NetworkDetails | undefined> {
+    try {
+      return await this.#engine.inspectNetwork(name, signal);
+    } catch (error) {
+      if (isShoalError(error, 'notFound')) return undefined;
+      throw error;
+    }
+  }
+
+  /** A bridge of a removed network or an earlier cluster may go; a user's network may not. */
+  async #removeStale(found: NetworkDetails, signal: AbortSignal): Promise<void> {
+    if (!Object.hasOwn(found.Labels, networkIdLabel)) {
+      throw refusal(
+        `network ${found.Name} exists on the engine and is not a network of this cluster`,
+      );
+    }
+    if (!(await this.remove(readBridge(found), signal))) throw refusal(leftover(found));
+  }
+}
+
+/** What an earlier cluster of this node left running, and what to do about it. */
+function leftover({ Name: name, Containers: containers }: NetworkDetails): string {
+  const names = Object.values(containers).map((container) => container.Name);
+  const shown = names.slice(0, shownContainers).join(' ');
+  const more = names.length > shownContainers ? ` and ${names.length - shownContainers} more` : '';
+  return (
+    `network ${name} of an earlier cluster is still used by ${shown}${more}: ` +
+    `remove them with "docker rm -f $(docker ps -aq --filter network=${name})"`
+  );
+}
+
+function isSame(found: NetworkDetails, network: NodeNetwork): boolean {
+  const { id, subnet, gateway } = readBridge(found).network;
+  if (id !== network.id) return false;
+  return network.localDriver !== '' || (subnet === network.subnet && gateway === network.gateway);
+}
+
+/** The engine says "Pool overlaps …" without naming the network. */
+function explained(error: unknown, { name, subnet }: NodeNetwork): unknown {
+  if (!isShoalError(error) || error.code === 'engineUnavailable') return error;
+  return refusal(`network ${name}${subnet === '' ? '' : ` (${subnet})`}: ${error.message}`, error);
+}
+
+function refusal(message: string, cause?: unknown): ShoalError {
+  return new ShoalError('engineRefused', message, { cause });
+}

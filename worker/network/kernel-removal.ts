@@ -1,0 +1,26 @@
+import { tunnelDevice } from '../../common/pure/data-plane.ts';
+import { acceptRuleRemovals } from '../routing/kernel/accept-rule.ts';
+import { ownerAlias } from '../routing/kernel/ip-script.ts';
+import { nftTable } from '../routing/kernel/nft-table.ts';
+import { plainId } from '../routing/kernel/node-plan.ts';
+import type { KernelTools } from './kernel-tools.ts';
+
+/**
+ * Removes the node's iptables rule, VXLAN device and nftables table. What another node in the same namespace owns stays.
+ * @throws ShoalError when a command fails; a later call removes the rest
+ */
+export async function removeKernelState(
+  tools: KernelTools,
+  nodeId: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const [links, table] = await Promise.all([tools.links(signal), tools.table(signal)]);
+  const alias = ownerAlias(plainId(nodeId));
+  const ownsDevice = links.some((link) => link.name === tunnelDevice && link.alias === alias);
+  const ownsTable = table?.owner === plainId(nodeId);
+  if (!ownsDevice && !ownsTable) return;
+  for (const args of acceptRuleRemovals(await tools.iptables(['-S'], signal)))
+    await tools.iptables(args, signal);
+  if (ownsDevice) await tools.script('ip', [`link del dev ${tunnelDevice}`], signal);
+  if (ownsTable) await tools.script('nft', [`delete table ${nftTable}`], signal);
+}

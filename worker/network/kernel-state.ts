@@ -1,0 +1,248 @@
+import type { Log } from '../../common/ports/log.ts';
+import { routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import type { EndpointSet, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
+import { acceptRuleCalls, hasUserChain } from '../routing/kernel/accept-rule.ts';
+import { nodeEntries, serviceEntries } from '../routing/kernel/desired-entries.ts';
+import { diffEntries, EntryLedger, type Change } from '../routing/kernel/entries.ts';
+import type { Link } from '../routing/kernel/ip-listing.ts';
+import {
+  fdbLines,
+  hairpinLines,
+  linkLines,
+  plannedSysctls,
+  routeLines,
+} from '../routing/kernel/ip-script.ts';
+import type { TableListing } from '../routing/kernel/nft-listing.ts';
+import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
+import { planNode, type NodePlan } from '../routing/kernel/node-plan.ts';
+import { removeKernelState } from './kernel-removal.ts';
+import type { KernelTools } from './kernel-tools.ts';
+import type { CountRepairs } from './metrics.ts';
+import { bridgeNetfilterSetting } from './probe.ts';
+import { Serial } from './serial.ts';
+
+/** What the kernel's state is derived from. */
+export interface DesiredState {
+  readonly topology: Topology | undefined;
+  /** By service id. */
+  readonly sets: ReadonlyMap<string, EndpointSet>;
+  /** The networks of this node's bridges on the engine. */
+  readonly bridged: readonly NodeNetwork[];
+  /** False while sets or bridges are not known yet, as just after a restart. Nothing is deleted then. */
+  readonly isComplete: boolean;
+}
+
+export interface KernelStateParts {
+  readonly nodeId: string;
+  readonly tools: KernelTools;
+  readonly log: Log;
+  readonly desired: () => DesiredState;
+  readonly countRepairs: CountRepairs;
+  /** Called with the changes that the kernel has taken. */
+  readonly changed: (changes: readonly Change[], plan: NodePlan) => void;
+}
+
+/** The ledger's owner of the entries that belong to no service. */
+const nodeOwner = '';
+
+/**
+ * Keeps the VXLAN device, routes, nftables table and iptables rule of one node. They exist only while one of the node's bridges exists in this
+ * network namespace. Calls run one at a time, and throw a `ShoalError` when a command fails.
+ */
+export class KernelState {
+  readonly #parts: KernelStateParts;
+  readonly #serial = new Serial();
+  /** Undefined while the kernel's state is not known: before the first `sync`, and after a failure. */
+  #plan: NodePlan | undefined;
+  #ledger = new EntryLedger();
+  #hadUserChain = false;
+  /** True while the kernel is known to hold nothing of this node. */
+  #isRemoved = false;
+
+  constructor(parts: KernelStateParts) {
+    this.#parts = parts;
+  }
+
+  /** The plan that the kernel follows, if that is known. */
+  get plan(): NodePlan | undefined {
+    return this.#plan;
+  }
+
+  /** Reads the kernel's state and writes what differs. */
+  async sync(signal: AbortSignal): Promise<void> {
+    await this.#exclusive((plan) => this.#sync(plan, signal), signal);
+  }
+
+  /** Writes what has changed for some services, without reading the kernel. */
+  async update(serviceIds: readonly string[], signal: AbortSignal): Promise<void> {
+    await this.#exclusive(async (plan) => {
+      if (plan === undefined) return await this.#sync(plan, signal);
+      const { sets } = this.#parts.desired();
+      const owners = serviceIds.map((id) => {
+        const set = sets.get(id);
+        return [id, set === undefined ? [] : serviceEntries(set, plan)] as const;
+      });
+      try {
+        await this.#write(this.#ledger.replace(new Map(owners)), [], plan, signal);
+        return plan;
+      } catch (error) {
+        if (!isShoalError(error) || signal.aborted) throw error;
+        // Something else has changed the kernel's state.
+        return await this.#sync(plan, signal);
+      }
+    }, signal);
+  }
+
+  /** Turns hairpin mode on for the ports of a network's bridge. */
+  async enableHairpin(networkId: string, signal: AbortSignal): Promise<void> {
+    if (this.#plan === undefined) return await this.sync(signal);
+    const plan = this.#plan;
+    const network = plan.networks.get(networkId);
+    if (network === undefined || network.isIngress) return;
+    await this.#hairpin(plan, await this.#parts.tools.links(signal, network.bridge), signal);
+  }
+
+  async #exclusive(
+    work: (plan: NodePlan | undefined) => Promise<NodePlan>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#serial.run(async () => {
+      try {
+        this.#plan = await work(this.#plan);
+      } catch (error) {
+        this.#plan = undefined;
+        throw error;
+      }
+    }, signal);
+  }
+
+  async #sync(previous: NodePlan | undefined, signal: AbortSignal): Promise<NodePlan> {
+    const { nodeId, tools } = this.#parts;
+    const links = await tools.links(signal);
+    const desired = this.#parts.desired();
+    const plan = planNode({ nodeId, ...desired, links });
+    const ledger = new EntryLedger();
+    const services = [...desired.sets].map(([id, set]) => [id, serviceEntries(set, plan)] as const);
+    ledger.replace(new Map([[nodeOwner, nodeEntries(plan)], ...services]));
+    if (plan.networks.size === 0) {
+      if (desired.isComplete) await this.#removeOnce(signal);
+    } else {
+      // With unchanged input, whatever differs was changed by something else.
+      const isRepair =
+        previous?.networks.size === plan.networks.size &&
+        JSON.stringify(previous.tunnel) === JSON.stringify(plan.tunnel) &&
+        diffEntries(this.#ledger.entries(), ledger.entries()).length === 0;
+      const count: CountRepairs = isRepair ? this.#parts.countRepairs : () => undefined;
+      await this.#converge({ plan, ledger, links, mayDelete: desired.isComplete, count }, signal);
+    }
+    this.#ledger = ledger;
+    return plan;
+  }
+
+  async #removeOnce(signal: AbortSignal): Promise<void> {
+    if (!this.#isRemoved) await removeKernelState(this.#parts.tools, this.#parts.nodeId, signal);
+    this.#isRemoved = true;
+  }
+
+  async #converge(pass: Pass, signal: AbortSignal): Promise<void> {
+    const { tools } = this.#parts;
+    const { plan, links, mayDelete, count } = pass;
+    const table = await tools.table(signal);
+    requireOwnership(plan, table, links);
+    this.#isRemoved = false;
+    const keepsTunnel = plan.tunnel === undefined && !mayDelete;
+    const lines = linkLines(
+      plan,
+      links.filter(({ name }) => !keepsTunnel || name !== tunnelDevice),
+    );
+    await tools.script('ip', lines, signal);
+    count('link', lines.length + (await this.#hairpin(plan, links, signal)));
+    count('sysctl', await this.#setSysctls(plan, signal));
+    const isTableKept = table?.isIntact === true && table.owner === plan.nodeId;
+    const actual = [
+      ...(isTableKept ? table.entries : []),
+      ...(plan.tunnel === undefined ? [] : await tools.tunnelEntries(signal)),
+    ];
+    const changes = diffEntries(actual, pass.ledger.entries()).filter(
+      ({ after }) => mayDelete || after !== undefined,
+    );
+    await this.#write(changes, isTableKept ? [] : emptyTableLines(plan.nodeId), plan, signal);
+    const routes = routeLines(changes).length + fdbLines(changes).length;
+    count('route', routes);
+    count('nft', isTableKept ? changes.length - routes : 1);
+    count('iptables', await this.#placeAcceptRule(signal));
+  }
+
+  /** Routes go first, so that no VIP leads to a backend without a route. */
+  async #write(
+    changes: readonly Change[],
+    tableLines: readonly string[],
+    plan: NodePlan,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { tools, changed } = this.#parts;
+    await tools.script('bridge', fdbLines(changes), signal);
+    await tools.script('ip', routeLines(changes), signal);
+    await tools.script('nft', [...tableLines, ...nftLines(changes)], signal);
+    changed(changes, plan);
+  }
+
+  async #hairpin(plan: NodePlan, links: readonly Link[], signal: AbortSignal): Promise<number> {
+    const lines = hairpinLines(plan, links);
+    await this.#parts.tools.bestEffort(lines, signal);
+    return lines.length;
+  }
+
+  async #setSysctls(plan: NodePlan, signal: AbortSignal): Promise<number> {
+    const { tools } = this.#parts;
+    const planned = plannedSysctls(plan);
+    const actual = await tools.sysctls([bridgeNetfilterSetting, ...planned.keys()], signal);
+    if (!actual.has(bridgeNetfilterSetting))
+      await tools.output('modprobe', ['br_netfilter'], signal);
+    const wrong = [...planned].filter(([name, value]) => actual.get(name) !== value);
+    const assignments = wrong.map(([name, value]) => `${name}=${value}`);
+    // `-e`: the engine may have removed a bridge meanwhile.
+    if (wrong.length > 0) await tools.output('sysctl', ['-e', '-w', ...assignments], signal);
+    return wrong.length;
+  }
+
+  async #placeAcceptRule(signal: AbortSignal): Promise<number> {
+    const { tools, log } = this.#parts;
+    const listing = await tools.iptables(['-S'], signal);
+    if (this.#hadUserChain && !hasUserChain(listing))
+      log.at('warn', 'the iptables rules of the Docker Engine are gone; restart the engine');
+    this.#hadUserChain = hasUserChain(listing);
+    const calls = acceptRuleCalls(listing);
+    for (const args of calls) await tools.iptables(args, signal);
+    return calls.length;
+  }
+}
+
+/** One comparison of the kernel with the plan. */
+interface Pass {
+  readonly plan: NodePlan;
+  readonly ledger: EntryLedger;
+  readonly links: readonly Link[];
+  readonly mayDelete: boolean;
+  readonly count: CountRepairs;
+}
+
+/** The table of another node is taken over only when no container uses that node's bridges. */
+function requireOwnership(
+  plan: NodePlan,
+  table: TableListing | undefined,
+  links: readonly Link[],
+): void {
+  if (table === undefined || table.owner === '' || table.owner === plan.nodeId) return;
+  const own = new Set(plan.networks.values().map(({ bridge }) => bridge));
+  const used = links.find(
+    ({ master }) => master.startsWith(routedBridgePrefix) && !own.has(master),
+  );
+  if (used === undefined) return;
+  throw new ShoalError(
+    'failedPrecondition',
+    `containers of another Shoal node run on bridge ${used.master} of this host: stop them, or run one daemon per host`,
+    { fields: { owner: table.owner } },
+  );
+}

@@ -1,0 +1,91 @@
+import type { Command, Commands, Program } from '../../common/ports/commands.ts';
+import { tunnelDevice } from '../../common/pure/data-plane.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import type { Entry } from '../routing/kernel/entries.ts';
+import { readDeviceEntries, readLinks, type Link } from '../routing/kernel/ip-listing.ts';
+import { readTable, type TableListing } from '../routing/kernel/nft-listing.ts';
+import { nftTable } from '../routing/kernel/nft-table.ts';
+
+/** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
+export class KernelTools {
+  readonly #commands: Commands;
+
+  constructor(commands: Commands) {
+    this.#commands = commands;
+  }
+
+  /** @param bridge lists only the ports of this bridge */
+  async links(signal: AbortSignal, bridge?: string): Promise<Link[]> {
+    const filter = bridge === undefined ? [] : ['master', bridge];
+    return readLinks(await this.output('ip', ['-j', '-d', 'address', 'show', ...filter], signal));
+  }
+
+  /** The routes, neighbours and forwarding entries of the VXLAN device. */
+  async tunnelEntries(signal: AbortSignal): Promise<Entry[]> {
+    const show = ['show', 'dev', tunnelDevice];
+    const [routes, neighbours, fdb] = await Promise.all([
+      this.output('ip', ['-j', '-4', 'route', ...show], signal),
+      this.output('ip', ['-j', '-4', 'neigh', ...show, 'nud', 'permanent'], signal),
+      this.output('bridge', ['-j', 'fdb', ...show], signal),
+    ]);
+    return [
+      ...readDeviceEntries('route', routes),
+      ...readDeviceEntries('neighbour', neighbours),
+      ...readDeviceEntries('fdb', fdb),
+    ];
+  }
+
+  /** Undefined when there is no table. */
+  async table(signal: AbortSignal): Promise<TableListing | undefined> {
+    const args = ['-j', 'list', 'table', ...nftTable.split(' ')];
+    const { exitCode, stdout, stderr } = await this.#commands.run({ program: 'nft', args }, signal);
+    if (exitCode === 0) return readTable(stdout);
+    if (stderr.includes('No such file or directory')) return undefined;
+    throw commandError('nft', stderr);
+  }
+
+  /** The values of those settings that exist. */
+  async sysctls(names: readonly string[], signal: AbortSignal): Promise<Map<string, string>> {
+    const command: Command = { program: 'sysctl', args: ['-e', ...names] };
+    const { stdout } = await this.#commands.run(command, signal);
+    const lines = stdout.matchAll(/^(\S+) = (.*)$/gm);
+    return new Map(lines.map(([, name = '', value = '']) => [name, value]));
+  }
+
+  async iptables(args: readonly string[], signal: AbortSignal): Promise<string> {
+    return await this.output('iptables', ['-w', '5', ...args], signal);
+  }
+
+  /** Runs the lines, if there are any, in one process. For `nft` they are one transaction. */
+  async script(
+    program: 'ip' | 'bridge' | 'nft',
+    lines: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (lines.length === 0) return;
+    const args = [program === 'nft' ? '-f' : '-batch', '-'];
+    await this.#succeed({ program, args, input: `${lines.join('\n')}\n` }, signal);
+  }
+
+  /** Runs lines of `ip` and ignores those that fail: for devices that go with their containers. */
+  async bestEffort(lines: readonly string[], signal: AbortSignal): Promise<void> {
+    if (lines.length === 0) return;
+    const input = `${lines.join('\n')}\n`;
+    await this.#commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input }, signal);
+  }
+
+  async output(program: Program, args: readonly string[], signal: AbortSignal): Promise<string> {
+    return await this.#succeed({ program, args }, signal);
+  }
+
+  async #succeed(command: Command, signal: AbortSignal): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.#commands.run(command, signal);
+    if (exitCode !== 0) throw commandError(command.program, stderr);
+    return stdout;
+  }
+}
+
+export function commandError(program: Program, stderr: string): ShoalError {
+  const message = stderr.trim().split('\n').slice(0, 2).join(': ').slice(0, 300);
+  return new ShoalError('unavailable', `the ${program} command failed: ${message}`);
+}

@@ -1,0 +1,57 @@
+import { execFile, type ExecFileException } from 'node:child_process';
+
+import type { Command, CommandResult, Commands } from '../../../common/ports/commands.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+
+/** Runs each command as a child process. */
+export class ProcessCommands implements Commands {
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #prefix: readonly string[];
+
+  /**
+   * @param path the daemon's `PATH`; the `sbin` directories are searched after it
+   * @param prefix a command that runs the program, such as `nsenter`
+   */
+  constructor(path: string | undefined, prefix: readonly string[] = []) {
+    this.#env = { PATH: `${path ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' };
+    this.#prefix = prefix;
+  }
+
+  async run(command: Command, signal: AbortSignal): Promise<CommandResult> {
+    signal.throwIfAborted();
+    const [file = '', ...args] = [...this.#prefix, command.program, ...command.args];
+    const options = {
+      env: this.#env,
+      signal,
+      timeout: limits.commandMs,
+      killSignal: 'SIGKILL',
+      maxBuffer: limits.commandOutputBytes,
+    } as const;
+    try {
+      return await new Promise<CommandResult>((resolve, reject) => {
+        const child = execFile(file, args, options, (error, stdout, stderr) => {
+          const exitCode = error === null ? 0 : error.code;
+          if (typeof exitCode === 'number') resolve({ exitCode, stdout, stderr });
+          else reject(error ?? new Error('no exit code'));
+        });
+        // A program that exits early closes its input; its exit code says why.
+        child.stdin?.on('error', () => undefined);
+        child.stdin?.end(command.input);
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      throw failure(command, error);
+    }
+  }
+}
+
+function failure({ program }: Command, cause: unknown): ShoalError {
+  const error: Partial<ExecFileException> = cause instanceof Error ? cause : {};
+  if (error.code === 'ENOENT')
+    return new ShoalError('notFound', `the ${program} command is not installed`, { cause });
+  const reason = error.killed === true ? 'it took too long' : (error.signal ?? error.code);
+  return new ShoalError('unavailable', `the ${program} command failed: ${String(reason)}`, {
+    cause,
+  });
+}

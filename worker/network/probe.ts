@@ -1,0 +1,57 @@
+import type { Commands } from '../../common/ports/commands.ts';
+import { tunnelDevice } from '../../common/pure/data-plane.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
+import { commandError, KernelTools } from './kernel-tools.ts';
+
+/** Exists once the `br_netfilter` module is loaded. */
+export const bridgeNetfilterSetting = 'net.bridge.bridge-nf-call-iptables';
+
+/** Why this node cannot run overlay networks, or empty when it can. Changes no network state. */
+export async function probeOverlay(commands: Commands, signal: AbortSignal): Promise<string> {
+  const tools = new KernelTools(commands);
+  const results = await Promise.allSettled([
+    probeVxlan(commands, signal),
+    probeNftables(commands, signal),
+    tools.output('bridge', ['-V'], signal),
+    tools.iptables(['-S', 'FORWARD'], signal),
+    probeBridgeNetfilter(tools, signal),
+  ]);
+  signal.throwIfAborted();
+  const failure = results.find((result) => result.status === 'rejected');
+  if (failure === undefined) return '';
+  if (!isShoalError(failure.reason)) throw failure.reason;
+  return failure.reason.message;
+}
+
+/** Asks for a device with an impossible MTU. The kernel checks privileges and the device type before it refuses that. */
+async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void> {
+  const args = `link add ${tunnelDevice}probe mtu 1 type vxlan id 1 dstport 4789`.split(' ');
+  const { stderr } = await commands.run({ program: 'ip', args }, signal);
+  if (/MTU|Invalid argument/i.test(stderr)) return;
+  if (/not permitted/i.test(stderr)) throw missing('the daemon does not run as root');
+  if (/unknown device type|not supported/i.test(stderr))
+    throw missing('the kernel has no vxlan module');
+  throw commandError('ip', stderr);
+}
+
+/** The kernel checks the whole table and commits nothing. */
+async function probeNftables(commands: Commands, signal: AbortSignal): Promise<void> {
+  const picker = nftLines([{ collection: 'picker', key: '1', before: undefined, after: '' }]);
+  const input = `${[...emptyTableLines('probe'), ...picker].join('\n')}\n`;
+  const result = await commands.run({ program: 'nft', args: ['-c', '-f', '-'], input }, signal);
+  if (result.exitCode !== 0) throw commandError('nft', result.stderr);
+}
+
+async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Promise<void> {
+  if ((await tools.sysctls([bridgeNetfilterSetting], signal)).size > 0) return;
+  try {
+    await tools.output('modprobe', ['-n', 'br_netfilter'], signal);
+  } catch (error) {
+    throw isShoalError(error) ? missing('the kernel has no br_netfilter module') : error;
+  }
+}
+
+function missing(message: string): ShoalError {
+  return new ShoalError('failedPrecondition', message);
+}

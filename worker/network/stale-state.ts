@@ -1,0 +1,106 @@
+import type { Commands } from '../../common/ports/commands.ts';
+import type { Log } from '../../common/ports/log.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import type { Change } from '../routing/kernel/entries.ts';
+import { addressWithin, type NodePlan } from '../routing/kernel/node-plan.ts';
+import { Flows } from './flows.ts';
+
+export interface StaleStateParts {
+  readonly commands: Commands;
+  readonly log: Log;
+  /** The process ids of the containers that run on a network's bridge. */
+  readonly containerPids: (networkId: string, signal: AbortSignal) => Promise<readonly number[]>;
+}
+
+/** Removes, in the background, what a change leaves stale: UDP flows to removed backends, and containers' ARP entries for moved addresses. */
+export class StaleState {
+  readonly #parts: StaleStateParts;
+  readonly #pending = new Wakeup();
+  /** Removed backends by VIP. */
+  readonly #backends = new Map<string, Set<string>>();
+  /** Moved addresses by network id. */
+  readonly #moved = new Map<string, Set<string>>();
+  /** Addresses that local containers had, by network id. Their neighbours may still have their MAC addresses. */
+  readonly #formerLocals = new Map<string, Set<string>>();
+  #lastError = '';
+
+  constructor(parts: StaleStateParts) {
+    this.#parts = parts;
+  }
+
+  note(changes: readonly Change[], plan: NodePlan): void {
+    this.#noteBackends(changes.filter(({ collection }) => collection === 'backends'));
+    for (const id of this.#formerLocals.keys())
+      if (!plan.networks.has(id)) this.#formerLocals.delete(id);
+    for (const { collection, key, after } of changes) {
+      if (collection !== 'self' || after !== undefined) continue;
+      const address = firstOf(key);
+      const found = plan.networks.entries().find(([, network]) => addressWithin(network, address));
+      if (found !== undefined) add(this.#formerLocals, found[0], address);
+    }
+    for (const { collection, key, after } of changes) {
+      if (collection !== 'route' || after === undefined) continue;
+      for (const [id, addresses] of this.#formerLocals)
+        if (addresses.delete(key)) add(this.#moved, id, key);
+    }
+    if (this.#backends.size + this.#moved.size > 0) this.#pending.notify();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const flows = new Flows(this.#parts.commands);
+    while (!signal.aborted) {
+      await this.#pending.wait(signal);
+      for (const [vip, backends] of this.#backends) {
+        this.#backends.delete(vip);
+        await this.#attempt(flows.deleteUdp(vip, backends, signal));
+      }
+      for (const [networkId, addresses] of this.#moved) {
+        this.#moved.delete(networkId);
+        await this.#attempt(this.#flushArp(networkId, addresses, signal));
+      }
+    }
+  }
+
+  /** A backend that only moves to another index is in both lists. */
+  #noteBackends(changes: readonly Change[]): void {
+    for (const { key, before } of changes)
+      if (before !== undefined) add(this.#backends, firstOf(key), before);
+    for (const { key, after = '' } of changes) {
+      const removed = this.#backends.get(firstOf(key));
+      removed?.delete(after);
+      if (removed?.size === 0) this.#backends.delete(firstOf(key));
+    }
+  }
+
+  async #flushArp(networkId: string, addresses: Set<string>, signal: AbortSignal): Promise<void> {
+    const { commands, containerPids } = this.#parts;
+    const input = [...addresses].map((address) => `neigh flush to ${address}\n`).join('');
+    for (const pid of await containerPids(networkId, signal)) {
+      // Fails for a container that has ended meanwhile, which needs nothing.
+      const args = [`--net=/proc/${pid}/ns/net`, 'ip', '-force', '-batch', '-'];
+      await commands.run({ program: 'nsenter', args, input }, signal);
+    }
+  }
+
+  /** Stale entries expire by themselves, so a failure is not retried. */
+  async #attempt(work: Promise<void>): Promise<void> {
+    try {
+      await work;
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      if (error.message !== this.#lastError)
+        this.#parts.log.at('warn', 'cannot remove stale UDP flows or ARP entries', { error });
+      this.#lastError = error.message;
+    }
+  }
+}
+
+/** The first part of a concatenated key. */
+function firstOf(key: string): string {
+  return key.split(' ')[0] ?? '';
+}
+
+function add(groups: Map<string, Set<string>>, key: string, value: string): void {
+  groups.set(key, (groups.get(key) ?? new Set<string>()).add(value));
+}

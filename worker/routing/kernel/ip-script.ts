@@ -1,0 +1,98 @@
+import { tunnelDevice } from '../../../common/pure/data-plane.ts';
+import type { Change } from './entries.ts';
+import type { Link } from './ip-listing.ts';
+import { vni } from './nft-table.ts';
+import { tunnelMac, type NodePlan, type Tunnel } from './node-plan.ts';
+
+/** The alias of the VXLAN device that the node owns. */
+export function ownerAlias(nodeId: string): string {
+  return `shoal-node-${nodeId}`;
+}
+
+/** Lines for `ip -batch` that bring the VXLAN device, the bridges and their ports to the planned state. None when they are in it. */
+export function linkLines(plan: NodePlan, links: readonly Link[]): string[] {
+  const bridges = new Set(plan.networks.values().map(({ bridge }) => bridge));
+  return [
+    ...tunnelLines(
+      plan,
+      links.find(({ name }) => name === tunnelDevice),
+    ),
+    ...links
+      .filter(({ name, callsNetfilter }) => bridges.has(name) && !callsNetfilter)
+      .map(({ name }) => `link set dev ${name} type bridge nf_call_iptables 1`),
+  ];
+}
+
+/** Lines for `ip -batch` that let each container reach itself through a VIP. */
+export function hairpinLines(plan: NodePlan, links: readonly Link[]): string[] {
+  const withVips = plan.networks.values().filter(({ isIngress }) => !isIngress);
+  const bridges = new Set(withVips.map(({ bridge }) => bridge));
+  return links
+    .filter((link) => bridges.has(link.master) && !link.hasHairpin && /^[\w.-]+$/.test(link.name))
+    .map(({ name }) => `link set dev ${name} type bridge_slave hairpin on`);
+}
+
+/** The kernel settings of the plan, by name. */
+export function plannedSysctls({ tunnel, networks }: NodePlan): Map<string, string> {
+  const settings = new Map<string, string>();
+  if (tunnel !== undefined) settings.set(`net.ipv4.conf.${tunnelDevice}.rp_filter`, '2');
+  for (const { bridge } of networks.values()) {
+    settings.set(`net.ipv4.conf.${bridge}.proxy_arp`, '1');
+    settings.set(`net.ipv4.neigh.${bridge}.proxy_delay`, '0');
+    settings.set(`net.ipv4.conf.${bridge}.rp_filter`, '2');
+  }
+  return settings;
+}
+
+/** Lines for `ip -batch` that make the changes of routes and neighbours. */
+export function routeLines(changes: readonly Change[]): string[] {
+  const device = `dev ${tunnelDevice}`;
+  return changes.flatMap(({ collection, key, after }) => {
+    if (collection === 'neighbour') {
+      if (after === undefined) return [`neigh del ${key} ${device}`];
+      return [`neigh replace ${key} lladdr ${after} ${device} nud permanent`];
+    }
+    if (collection !== 'route') return [];
+    if (after === undefined) return [`route del ${key} ${device}`];
+    return [`route replace ${key} ${after === '' ? device : `via ${after} ${device} onlink`}`];
+  });
+}
+
+/** Lines for `bridge -batch` that make the changes of the forwarding database. */
+export function fdbLines(changes: readonly Change[]): string[] {
+  return changes
+    .filter(({ collection }) => collection === 'fdb')
+    .map(({ key, after }) =>
+      after === undefined
+        ? `fdb del ${key} dev ${tunnelDevice}`
+        : `fdb replace ${key} dev ${tunnelDevice} dst ${after}`,
+    );
+}
+
+function tunnelLines({ nodeId, tunnel }: NodePlan, found: Link | undefined): string[] {
+  const removal = found === undefined ? [] : [`link del dev ${tunnelDevice}`];
+  if (tunnel === undefined) return removal;
+  const { address, mtuBytes, port } = tunnel;
+  const alias = ownerAlias(nodeId);
+  const bringUp = `link set dev ${tunnelDevice} mtu ${mtuBytes} alias ${alias} up`;
+  const addAddress = `address replace ${address}/32 dev ${tunnelDevice}`;
+  if (found !== undefined && isSameTunnel(found, tunnel)) {
+    return [
+      ...(found.isUp && found.mtuBytes === mtuBytes && found.alias === alias ? [] : [bringUp]),
+      ...(found.addresses.includes(address) ? [] : [addAddress]),
+    ];
+  }
+  const local = tunnel.isBound ? ` local ${tunnel.dataPathAddress}` : '';
+  const type = `type vxlan id ${vni} dstport ${port}${local} nolearning`;
+  const creation = `link add ${tunnelDevice} address ${tunnelMac(address)} ${type}`;
+  return [...removal, creation, bringUp, addAddress];
+}
+
+function isSameTunnel({ vxlan, mac }: Link, tunnel: Tunnel): boolean {
+  return (
+    vxlan?.vni === vni &&
+    vxlan.port === tunnel.port &&
+    vxlan.local === (tunnel.isBound ? tunnel.dataPathAddress : '') &&
+    mac === tunnelMac(tunnel.address)
+  );
+}

@@ -1,0 +1,71 @@
+import type { Entry } from './entries.ts';
+import { at, listAt, parseOutput, textAt } from './json-output.ts';
+import {
+  isNftCollection,
+  layoutStamp,
+  nftChains,
+  nftCollections,
+  ownerPrefix,
+  pickerPrefix,
+} from './nft-table.ts';
+
+/** The table as the kernel has it. */
+export interface TableListing {
+  /** The id of the node that wrote it; empty when it does not say. */
+  readonly owner: string;
+  /** False when a set, chain or rule is missing or foreign: the table must be replaced. */
+  readonly isIntact: boolean;
+  readonly entries: readonly Entry[];
+}
+
+/** Reads the output of `nft -j list table`. */
+export function readTable(output: string): TableListing {
+  const objects = listAt(parseOutput(output), 'nftables');
+  const ofKind = (kind: string): unknown[] => objects.flatMap((one) => at(one, kind) ?? []);
+  const chains = ofKind('chain').map((chain) => textAt(chain, 'name'));
+  const collections = [...ofKind('set'), ...ofKind('map')];
+  const pickers = chains.filter((name) => new RegExp(`^${pickerPrefix}\\d+$`).test(name));
+  const owner = chains.find((name) => name.startsWith(ownerPrefix)) ?? '';
+  const expectedRules = [
+    ...nftChains.flatMap(({ name, rules }) => rules.map(() => name)),
+    ...pickers,
+  ].map((chain) => `${chain} ${layoutStamp}`);
+  const rules = ofKind('rule').map((rule) => `${textAt(rule, 'chain')} ${textAt(rule, 'comment')}`);
+  const names = collections.map((collection) => textAt(collection, 'name'));
+  return {
+    owner: owner.slice(ownerPrefix.length),
+    isIntact: isSameList(rules, expectedRules) && isSameList(names, Object.keys(nftCollections)),
+    entries: [
+      ...pickers.map((name): Entry => ({
+        collection: 'picker',
+        key: name.slice(pickerPrefix.length),
+        value: '',
+      })),
+      ...collections.flatMap(elementsOf),
+    ],
+  };
+}
+
+function elementsOf(listed: unknown): Entry[] {
+  const collection = textAt(listed, 'name');
+  if (!isNftCollection(collection)) return [];
+  return listAt(listed, 'elem').map((element) =>
+    Array.isArray(element)
+      ? { collection, key: textOf(element[0]), value: textOf(element[1]) }
+      : { collection, key: textOf(element), value: '' },
+  );
+}
+
+/** A key or a value in the syntax of a script. */
+function textOf(value: unknown): string {
+  if (at(value, 'concat') !== undefined) return listAt(value, 'concat').map(textOf).join(' . ');
+  if (at(value, 'range') !== undefined) return listAt(value, 'range').map(textOf).join('-');
+  if (at(value, 'elem') !== undefined) return textOf(at(value, 'elem', 'val'));
+  if (at(value, 'goto') !== undefined) return `goto ${textAt(value, 'goto', 'target')}`;
+  if (at(value, 'prefix') === undefined) return textAt(value);
+  return `${textAt(value, 'prefix', 'addr')}/${textAt(value, 'prefix', 'len')}`;
+}
+
+function isSameList(left: readonly string[], right: readonly string[]): boolean {
+  return left.toSorted().join() === right.toSorted().join();
+}

@@ -1,0 +1,144 @@
+import { defaultDataPathPort, routedBridgePrefix } from '../../../common/pure/data-plane.ts';
+import {
+  firstAddress,
+  formatCidr,
+  parseCidr,
+  parseIpv4,
+  subnetContains,
+  subnetsOverlap,
+  type Ipv4Cidr,
+} from '../../../common/pure/ipv4.ts';
+import type { NodeNetwork, Peer, Topology } from '../../../proto/gen/dispatcher.ts';
+import type { Link } from './ip-listing.ts';
+
+/** Bytes that VXLAN adds to a packet. */
+export const vxlanOverheadBytes = 50;
+
+/** Assumed when no interface has the data path address, as behind NAT. */
+const ethernetMtuBytes = 1500;
+
+/** What a node sets up apart from services. Every text in it is validated, and safe in a command. */
+export interface NodePlan {
+  readonly nodeId: string;
+  /** Undefined while the topology does not list this node. */
+  readonly tunnel: Tunnel | undefined;
+  /** The other nodes, by id. Empty without a tunnel. */
+  readonly peers: ReadonlyMap<string, Peer>;
+  /** The networks that have a routed bridge on this node, by id. */
+  readonly networks: ReadonlyMap<string, LocalNetwork>;
+}
+
+export interface Tunnel {
+  readonly address: string;
+  readonly dataPathAddress: string;
+  /** False when no interface has the data path address: the kernel then chooses the source address. */
+  readonly isBound: boolean;
+  readonly port: number;
+  readonly mtuBytes: number;
+}
+
+export interface LocalNetwork {
+  readonly bridge: string;
+  readonly subnet: Ipv4Cidr;
+  readonly gateway: string;
+  readonly isIngress: boolean;
+  readonly isInternal: boolean;
+}
+
+export interface NodePlanInput {
+  readonly nodeId: string;
+  readonly topology: Topology | undefined;
+  /** The networks of this node's bridges on the engine. They may have left the topology. */
+  readonly bridged: readonly NodeNetwork[];
+  readonly links: readonly Link[];
+}
+
+/** Plans the node. Networks and peers with a malformed id or address are left out. */
+export function planNode({ nodeId, topology, bridged, links }: NodePlanInput): NodePlan {
+  const names = new Set(links.map(({ name }) => name));
+  const networks = new Map<string, LocalNetwork>();
+  for (const network of [...(topology?.networks ?? []), ...bridged]) {
+    const local = names.has(routedBridgeName(network.id)) ? localNetwork(network) : undefined;
+    if (local === undefined) continue;
+    if (!networks.values().some(({ subnet }) => subnetsOverlap(subnet, local.subnet)))
+      networks.set(network.id, local);
+  }
+  const tunnel = planTunnel(nodeId, topology, links);
+  const others = (tunnel === undefined ? [] : (topology?.peers ?? [])).filter(
+    (peer) => isValidPeer(peer) && peer.tunnelAddress !== tunnel?.address,
+  );
+  const peers = new Map(others.map((peer) => [peer.nodeId, peer]));
+  return { nodeId: plainId(nodeId), tunnel, peers, networks };
+}
+
+/** The MTU of the node's VXLAN device, and the default for its bridges. */
+export function overlayMtu(
+  nodeId: string,
+  topology: Topology | undefined,
+  links: readonly Link[],
+): number {
+  return planTunnel(nodeId, topology, links)?.mtuBytes ?? ethernetMtuBytes - vxlanOverheadBytes;
+}
+
+/** At most 15 characters, the kernel's limit. */
+export function routedBridgeName(networkId: string): string {
+  return `${routedBridgePrefix}${plainId(networkId)}`.slice(0, 15);
+}
+
+/** An id without the characters that a command could misread. The managers' ids have none. */
+export function plainId(id: string): string {
+  return id.replaceAll(/[^0-9A-Za-z]/g, '');
+}
+
+/** The MAC address of the VXLAN device that has `tunnelAddress`. */
+export function tunnelMac(tunnelAddress: string): string {
+  const bytes = tunnelAddress.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
+  return ['02', '53', ...bytes].join(':');
+}
+
+/** The address of a CIDR, or a plain address, if it is a valid one within the network. */
+export function addressWithin(network: LocalNetwork, text: string): string | undefined {
+  const [plain = ''] = text.split('/');
+  const address = parseIpv4(plain);
+  const isValid = address !== undefined && subnetContains(network.subnet, address);
+  return isValid && plain !== network.gateway ? plain : undefined;
+}
+
+function planTunnel(
+  nodeId: string,
+  topology: Topology | undefined,
+  links: readonly Link[],
+): Tunnel | undefined {
+  const self = topology?.peers.find((peer) => peer.nodeId === nodeId);
+  if (topology === undefined || self === undefined || !isValidPeer(self)) return undefined;
+  const { dataPathAddress, tunnelAddress: address } = self;
+  const underlay = links.find((link) => link.addresses.includes(dataPathAddress));
+  // The loopback's MTU says nothing about the wire.
+  const wireBytes =
+    underlay === undefined || underlay.name === 'lo' ? ethernetMtuBytes : underlay.mtuBytes;
+  const port = topology.dataPathPort;
+  return {
+    address,
+    dataPathAddress,
+    isBound: underlay !== undefined,
+    port: port > 0 && port <= 0xffff ? port : defaultDataPathPort,
+    mtuBytes: wireBytes - vxlanOverheadBytes,
+  };
+}
+
+function isValidPeer({ dataPathAddress, tunnelAddress }: Peer): boolean {
+  return parseIpv4(dataPathAddress) !== undefined && parseIpv4(tunnelAddress) !== undefined;
+}
+
+function localNetwork(network: NodeNetwork): LocalNetwork | undefined {
+  const cidr = parseCidr(network.subnet);
+  if (cidr === undefined || parseIpv4(network.gateway) === undefined) return undefined;
+  if (formatCidr({ ...cidr, address: firstAddress(cidr) }) !== network.subnet) return undefined;
+  return {
+    bridge: routedBridgeName(network.id),
+    subnet: cidr,
+    gateway: network.gateway,
+    isIngress: network.ingress,
+    isInternal: network.internal,
+  };
+}
