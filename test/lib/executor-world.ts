@@ -41,7 +41,7 @@ export interface ExecutorWorld {
   readonly networks: NodeNetworks;
   readonly executor: DockerExecutor;
   /** Makes the executor of another daemon. */
-  readonly makeExecutor: () => DockerExecutor;
+  readonly makeExecutor: (networks?: NodeNetworks) => DockerExecutor;
   /** Lets time pass until `call` is done. */
   readonly run: <T>(call: Promise<T>) => Promise<T>;
   /** Prepares and starts a task. */

@@ -51,6 +51,8 @@ export class NodeNetworks implements NetworkSink {
   readonly #making = new SingleFlight<void>();
   /** Ids of the networks whose bridge and kernel state are known to be set up. */
   readonly #ready = new Set<string>();
+  /** Networks that a container has joined since the last pass. */
+  readonly #connected = new Set<NodeNetwork>();
   readonly #kicked = new Wakeup();
   readonly #sets = new Map<string, EndpointSet>();
   #topology: Topology | undefined;
@@ -192,6 +194,14 @@ export class NodeNetworks implements NetworkSink {
     }
   }
 
+  /** The same as `containerStarted`, in the background, for the engine's network `engineId`. */
+  containerConnected(engineId: string): void {
+    const bridge = this.#keeper.known.values().find((one) => one.engineId === engineId);
+    if (bridge === undefined) return;
+    this.#connected.add(bridge.network);
+    this.#kicked.notify();
+  }
+
   /** To be called when a container has stopped or is removed: a bridge may be waiting for that. */
   containerEnded(): void {
     if (this.#keeper.hasObsolete) this.#kicked.notify();
@@ -254,6 +264,9 @@ export class NodeNetworks implements NetworkSink {
         if (!this.#isCapable) await this.probe(signal);
         this.#isSyncDue = true;
       }
+      const connected = [...this.#connected];
+      this.#connected.clear();
+      await this.containerStarted(connected, signal);
       const isSettled = await this.#reconcile(signal);
       this.#reportStatus();
       await clock.sleep(limits.networkPassGapMs, signal);

@@ -183,16 +183,7 @@ export class DockerExecutor implements Executor {
 
   async *events(signal: AbortSignal): AsyncGenerator<ExecutorEvent, void> {
     const queue = new EventQueue();
-    const watch = new EngineWatch(
-      {
-        ...this.#parts,
-        table: this.#table,
-        onNetworksChanged: () => {
-          this.#networks.forget();
-        },
-      },
-      queue,
-    );
+    const watch = new EngineWatch({ ...this.#parts, table: this.#table }, queue);
     await using group = new TaskGroup(signal);
     group.spawn('engine watch', (inner) => watch.run(inner));
     try {

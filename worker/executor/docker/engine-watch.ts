@@ -5,6 +5,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
+import type { TaskNetworks } from '../networks.ts';
 import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
 import type { EventQueue } from './event-queue.ts';
@@ -38,8 +39,7 @@ export interface EngineWatchParts {
   readonly log: Log;
   readonly nodeId: string;
   readonly table: ContainerTable;
-  /** Called when the engine has removed a network, or may be another one now. */
-  readonly onNetworksChanged: () => void;
+  readonly networks: Pick<TaskNetworks, 'forget' | 'containerConnected'>;
 }
 
 /** Follows the engine's events, keeps the table, and tells a queue; for as long as its signal lives, whatever the engine does. */
@@ -84,7 +84,7 @@ export class EngineWatch {
     );
     // Events of networks carry no labels of containers: all come.
     const networkStream = await engine.events(
-      { sinceMs, filters: { type: ['network'], event: ['disconnect', 'destroy'] } },
+      { sinceMs, filters: { type: ['network'], event: ['connect', 'disconnect', 'destroy'] } },
       group.signal,
     );
     table.beginListing();
@@ -101,7 +101,7 @@ export class EngineWatch {
 
   #connected(): void {
     this.#connectedAtMs = this.#parts.clock.nowMs();
-    this.#parts.onNetworksChanged();
+    this.#parts.networks.forget();
     this.#tellAvailable(true);
     this.#queue.push({ kind: 'resync' });
   }
@@ -114,9 +114,13 @@ export class EngineWatch {
     stream: AsyncIterable<EngineEvent>,
     disconnects: DisconnectWatch,
   ): Promise<void> {
+    const { networks, table } = this.#parts;
     for await (const event of stream) {
-      if (event.Action === 'destroy') this.#parts.onNetworksChanged();
-      else disconnects.note(event);
+      const { Action: action, Actor: actor } = event;
+      if (action === 'destroy') networks.forget();
+      else if (action === 'disconnect') disconnects.note(event);
+      else if (table.taskOf(actor.Attributes['container'] ?? '') === undefined)
+        networks.containerConnected(actor.ID);
     }
   }
 

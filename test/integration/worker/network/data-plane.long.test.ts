@@ -174,6 +174,14 @@ describe('the data plane', { timeout: 90_000 }, () => {
     expect(await get(from(client), '10.50.0.11', 3)).toBe('moved');
   });
 
+  test('turns hairpin mode on for a container that is no task', async () => {
+    const options = ['--network', 'shoal_net_front', '--ip', '10.50.0.99', '--name', 'plain'];
+    expect((await one.host.dockerOfEngine('run', '-d', ...options, bed.image)).code).toBe(0);
+    const ports = 'ip -d link show master shb-front000000 | grep -o "hairpin o[a-z]*"';
+    await expect.poll(() => one.sh(ports), soon).toBe('hairpin on\nhairpin on\n');
+    await one.host.dockerOfEngine('rm', '-f', 'plain');
+  });
+
   test('is adopted by the next daemon without a write', async () => {
     expect([...one.repairs, ...two.repairs]).toEqual([]);
     await one[Symbol.asyncDispose]();

@@ -1,0 +1,337 @@
+// The node's data plane over the fake engine and the model of the kernel.
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Command } from '../../../../common/ports/commands.ts';
+import { noMetrics } from '../../../../common/ports/metrics.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { sweepNode } from '../../../../node/daemon/sweep.ts';
+import { newNetworkUpdate, newNodeNetwork, newPeer } from '../../../../proto/gen/dispatcher.ts';
+import type {
+  NetworkMember,
+  NetworkUpdate,
+  NodeNetwork,
+} from '../../../../proto/gen/dispatcher.ts';
+import { newDnsConfig, newPortConfig } from '../../../../proto/gen/specs.ts';
+import {
+  assignmentOf,
+  failureOf,
+  follow,
+  makeWorld,
+  signal,
+  silent,
+} from '../../../lib/executor-world.ts';
+import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
+import { KeptLog } from '../../../lib/kept-log.ts';
+import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
+import { plainNetworks } from '../../../lib/plain-networks.ts';
+
+const ingress = overlay('ingress', 49, { ingress: true });
+const front = overlay('front', 50);
+const back = overlay('back', 51);
+const local = memberOf(1, 11, [ingress, front]);
+const remote = memberOf(2, 12, [ingress, front]);
+const web = { ...serviceOf(200, [front], [local, remote]), ports: [newPortConfig({})] };
+const state = { complete: true, topology: topologyOf([ingress, front, back]), put: [web] };
+const settleMs = 2 * limits.bridgeSpareMs;
+
+function makeHost(
+  kernelOf = (engine: ReturnType<typeof makeWorld>['engine']) =>
+    new FakeKernel({ engine, address: '10.99.0.1', mtu: 9000 }),
+) {
+  const world = makeWorld();
+  const { engine, clock, run } = world;
+  const kernel = kernelOf(engine);
+  const ran: Command[] = [];
+  kernel.intercept = (command) => void ran.push(command);
+  const repairs = new Set<string | undefined>();
+  const metrics = {
+    ...noMetrics,
+    counter: (_: unknown, kind?: string) => (by: number) => void (by > 0 && repairs.add(kind)),
+  };
+  const startDaemon = async (nodeId = 'node1') => {
+    const networks = plainNetworks(engine, clock, { nodeId, commands: kernel, metrics });
+    const executor = world.makeExecutor(networks);
+    await networks.probe(signal);
+    const ending = new AbortController();
+    const running = networks.run(ending.signal);
+    const events = follow(executor);
+    const stop = async () => {
+      ending.abort();
+      await Promise.all([running, events.stop()]);
+    };
+    onTestFinished(stop);
+    await clock.advance(1000);
+    const apply = (update: Partial<NetworkUpdate>) =>
+      run(networks.apply(newNetworkUpdate(update), signal));
+    const launch = async ({ id, addresses }: NetworkMember, on: NodeNetwork[], container = {}) => {
+      const task = assignmentOf(id, container, { addresses, networks: on });
+      await run(executor.prepare(task, silent, signal));
+      await run(executor.start(task, signal));
+    };
+    return { networks, executor, apply, launch, stop };
+  };
+  const bridges = () =>
+    engine.networks().flatMap(({ name }) => (name.startsWith('shoal') ? name : []));
+  /** What the commands since the last call wrote. */
+  const writes = () =>
+    ran
+      .splice(0)
+      .flatMap(({ args, input }) => (args.includes('-c') ? [] : (input?.trim().split('\n') ?? [])));
+  return { ...world, kernel, ran, repairs, startDaemon, bridges, writes };
+}
+
+async function serving() {
+  const host = makeHost();
+  const daemon = await host.startDaemon();
+  await daemon.apply(state);
+  await daemon.launch(local, [ingress, front]);
+  await host.clock.advance(settleMs);
+  host.writes();
+  return { ...host, ...daemon };
+}
+
+describe('kernel state', () => {
+  it('covers only the networks that have a bridge here', async () => {
+    const { kernel, apply, writes } = await serving();
+    await apply({ put: [serviceOf(201, [back], [memberOf(2, 21, [back])])] });
+    expect(writes()).toEqual([]);
+    expect(Object.fromEntries(kernel.devices.routes)).toEqual({
+      '10.200.0.2': '',
+      '10.49.0.12': '10.200.0.2',
+      '10.50.0.12': '10.200.0.2',
+      '10.50.0.200': '',
+    });
+    expect(kernel.backends('10.50.0.200')).toEqual(['10.50.0.11', '10.50.0.12']);
+    expect(kernel.devices.find('shvx')).toMatchObject({
+      mac: '02:53:0a:c8:00:01',
+      mtu: 8950,
+      vxlan: { port: 4790, local: '10.99.0.1' },
+    });
+  });
+
+  it('is not created when the engine has its bridges in another namespace', async () => {
+    const { kernel, startDaemon } = makeHost(() => new FakeKernel());
+    const { apply, launch } = await startDaemon();
+    await apply(state);
+    await launch(local, [ingress, front]);
+    expect(kernel.traces()).toEqual([]);
+  });
+
+  it('has no VXLAN device until the topology lists the node', async () => {
+    const { kernel, startDaemon } = makeHost();
+    const { apply, launch } = await startDaemon();
+    await launch(memberOf(1, 11, [ingress]), [ingress]);
+    expect(kernel.traces()).not.toContain('shvx');
+    expect([...kernel.nftables.elements('nets').keys()]).toEqual(['10.49.0.0/24']);
+    await apply(state);
+    expect(kernel.devices.routes.get('10.49.0.12')).toBe('10.200.0.2');
+  });
+
+  it('changes by one script each of ip and nft, however many services there are', async () => {
+    const { apply, ran, writes } = await serving();
+    const others = Array.from({ length: 50 }, (_, index) =>
+      serviceOf(100 + index, [front], [memberOf(2, 30 + index, [front])]),
+    );
+    await apply({ put: others });
+    writes();
+    await apply({
+      put: [{ ...web, members: [{ ...local, serving: false }, remote, memberOf(2, 13, [front])] }],
+    });
+    expect(ran.map(({ program }) => program).slice(0, 2)).toEqual(['ip', 'nft']);
+    expect(writes()).toEqual([
+      'route replace 10.50.0.13 via 10.200.0.2 dev shvx onlink',
+      'delete element ip shoal backends { 10.50.0.200 . 65536, 10.50.0.200 . 65537 }',
+      'add element ip shoal backends { 10.50.0.200 . 65536 : 10.50.0.12, 10.50.0.200 . 65537 : 10.50.0.13 }',
+    ]);
+  });
+
+  it('keeps an address that passes from one service to another', async () => {
+    const { kernel, apply } = await serving();
+    await apply({ put: [serviceOf(201, [front], [remote])] });
+    await apply({ remove: [web.serviceId] });
+    expect(kernel.devices.routes.get('10.50.0.12')).toBe('10.200.0.2');
+    expect(kernel.backends('10.50.0.201')).toEqual(['10.50.0.12']);
+  });
+
+  it('leaves out malformed addresses, and the ingress of a peer that cannot route it', async () => {
+    const { kernel, apply, writes } = await serving();
+    const addresses = [
+      '10.50.0.7; flush ruleset',
+      '10.50.0.8\n',
+      '192.168.1.1/24',
+      '10.50.0.1/24',
+    ].map((address) => ({ networkId: front.id, address }));
+    const peers = state.topology.peers.map((peer) => ({ ...peer, localIngressOnly: true }));
+    const broken = newPeer({
+      nodeId: 'node3',
+      dataPathAddress: '10.99.0.3',
+      tunnelAddress: '10.200.0.3 dev eth0',
+    });
+    await apply({
+      topology: { ...state.topology, peers: [...peers, broken] },
+      put: [serviceOf(999, [front], [{ ...remote, addresses }])],
+    });
+    expect(writes()).toEqual(['route del 10.49.0.12 dev shvx']);
+    expect(kernel.devices.routes.has('10.50.0.12')).toBe(true);
+  });
+
+  it('is adopted by the next daemon, also before its first update', async () => {
+    const { startDaemon, stop, writes, clock, repairs } = await serving();
+    await stop();
+    const next = await startDaemon();
+    await next.apply(state);
+    await clock.advance(2 * limits.networkReconcileMs);
+    expect(writes()).toEqual([]);
+    expect([...repairs]).toEqual([]);
+  });
+
+  it('is repaired within a period, and the rule stays last', async () => {
+    const { kernel, clock, repairs } = await serving();
+    kernel.reboot();
+    kernel.userRules.unshift('-m mark --mark 0x1000/0x1000 -j ACCEPT', '-s 10.1.0.0/16 -j DROP');
+    await clock.advance(limits.networkReconcileMs);
+    expect(kernel.backends('10.50.0.200')).toHaveLength(2);
+    expect(kernel.devices.routes.size).toBe(4);
+    expect(kernel.userRules).toEqual([
+      '-s 10.1.0.0/16 -j DROP',
+      '-m mark --mark 0x1000/0x1000 -j ACCEPT',
+      '-j RETURN',
+    ]);
+    expect(repairs).toEqual(new Set(['link', 'sysctl', 'route', 'nft', 'iptables']));
+  });
+
+  it('is repaired by an update that finds it changed', async () => {
+    const { kernel, apply } = await serving();
+    kernel.nftables.table = undefined;
+    await apply({ put: [{ ...web, members: [local] }] });
+    expect(kernel.backends('10.50.0.200')).toEqual(['10.50.0.11']);
+  });
+
+  it('of another daemon in the namespace is neither taken nor removed', async () => {
+    const { kernel, engine, startDaemon, run, bridges } = await serving();
+    const second = await startDaemon('node9');
+    const foreign = overlay('foreign', 60);
+    await second.apply({ complete: true, topology: topologyOf([foreign]) });
+    expect((await run(failureOf(second.networks.ensure(foreign, signal)))).message).toContain(
+      'containers of another Shoal node run on bridge shb-',
+    );
+    await second.stop();
+    await run(sweepNode({ engine, commands: kernel, log: new KeptLog() }, asId('node9'), signal));
+    expect(kernel.backends('10.50.0.200')).toHaveLength(2);
+    expect(kernel.traces()).toHaveLength(3);
+    expect(bridges()).toEqual(['shoal_ingress', 'shoal_net_front']);
+  });
+});
+
+describe('bridges', () => {
+  it('go after the last container of a removed stack, and the kernel state with them', async () => {
+    const { kernel, apply, executor, clock, run, bridges } = await serving();
+    await apply({ remove: [web.serviceId], topology: topologyOf([ingress]) });
+    await clock.advance(settleMs);
+    expect(bridges()).toHaveLength(2);
+    await run(executor.remove(local.id, signal));
+    await clock.advance(1000);
+    expect([...bridges(), ...kernel.traces()]).toEqual([]);
+  });
+
+  it('come back after a prune, with their settings', async () => {
+    const { kernel, engine, executor, clock, run, repairs } = await serving();
+    await run(executor.stop(local.id, 0, signal));
+    await run(engine.removeNetwork('shoal_net_front', signal));
+    await clock.advance(1000);
+    expect(kernel.devices.find('shb-front000000').callsNetfilter).toBe(true);
+    expect(repairs).toContain('bridge');
+  });
+
+  it('of the first release serve their tasks, and are replaced once empty', async () => {
+    const { engine, kernel, startDaemon, clock, run } = makeHost();
+    const old = {
+      Name: 'shoal_ingress',
+      Driver: 'bridge',
+      CheckDuplicate: true,
+      IPAM: { Driver: 'default', Config: [{ Subnet: ingress.subnet, Gateway: ingress.gateway }] },
+      Options: { 'com.docker.network.bridge.name': 'shoalingress000' },
+      Labels: { 'shoal.network.id': ingress.id },
+    } as const;
+    await run(engine.createNetwork(old, signal));
+    const { networks, executor, apply, launch } = await startDaemon();
+    await launch(local, [ingress, front]);
+    await apply(state);
+    await clock.advance(limits.networkReconcileMs);
+    expect(networks.localIngressOnly).toBe(true);
+    expect([...kernel.nftables.elements('nets').keys()]).toEqual([front.subnet]);
+    await run(executor.stop(local.id, 0, signal));
+    await clock.advance(1000);
+    expect(networks.localIngressOnly).toBe(false);
+    expect(kernel.devices.routes.get('10.49.0.12')).toBe('10.200.0.2');
+  });
+
+  it('take the MTU option as that of the underlay, and no other option', async () => {
+    const { engine, networks, run } = await serving();
+    const driverOptions = new Map([
+      ['com.docker.network.driver.mtu', '1400'],
+      ['com.docker.network.bridge.name', 'eth0'],
+    ]);
+    await run(networks.ensure({ ...back, driverOptions }, signal));
+    expect(engine.networks().at(-1)?.options).toMatchObject({
+      'com.docker.network.driver.mtu': '1350',
+      'com.docker.network.bridge.name': 'shb-back0000000',
+    });
+  });
+});
+
+describe('a host without the kernel parts', () => {
+  it('says why, keeps ingress local, and recovers when they are installed', async () => {
+    const { kernel, engine, startDaemon, clock, run } = makeHost();
+    kernel.missing.add('nft');
+    const { networks, apply, launch } = await startDaemon();
+    await apply(state);
+    await launch(memberOf(1, 11, [ingress]), [ingress]);
+    expect(networks.warnings).toEqual([
+      'this node cannot run overlay networks: the nft command is not installed',
+    ]);
+    expect(engine.networks().at(-1)?.options).not.toHaveProperty([
+      'com.docker.network.bridge.enable_ip_masquerade',
+    ]);
+    expect(await run(failureOf(networks.ensure(front, signal)))).toEqual({
+      code: 'engineRefused',
+      message: 'network front cannot be set up on this node: the nft command is not installed',
+    });
+    kernel.missing.clear();
+    await clock.advance(limits.networkReconcileMs);
+    expect(networks).toMatchObject({ overlayError: '', localIngressOnly: true });
+  });
+});
+
+describe('containers', () => {
+  it('use our DNS server on an overlay network, and their own on ingress alone', async () => {
+    const { engine, launch } = await serving();
+    const dns = newDnsConfig({ nameservers: ['192.0.2.53'], search: ['example.test'] });
+    await launch(memberOf(1, 13, [ingress, front]), [ingress, front], { dns });
+    await launch(memberOf(1, 14, [ingress]), [ingress], { dns });
+    expect(
+      engine
+        .containers()
+        .slice(1)
+        .map(({ body }) => body.HostConfig),
+    ).toMatchObject([{ Dns: ['10.50.0.1'], DnsSearch: ['example.test'] }, { Dns: ['192.0.2.53'] }]);
+  });
+
+  it('join predefined and node-local networks; a local one goes with its last task', async () => {
+    const { engine, executor, launch, clock, run, bridges } = await serving();
+    const host = newNodeNetwork({ id: 'h', name: 'host', localDriver: 'host', predefined: true });
+    const lan = newNodeNetwork({ id: 'l', name: 'lan', localDriver: 'bridge' });
+    await launch(memberOf(1, 13, []), [host]);
+    await launch(memberOf(1, 14, [front]), [front, lan]);
+    await clock.advance(settleMs);
+    expect(
+      engine
+        .containers()
+        .slice(1)
+        .map(({ networks }) => [...networks.keys()]),
+    ).toEqual([['host'], ['shoal_net_front', 'shoal_net_lan']]);
+    await run(executor.remove('t14', signal));
+    await clock.advance(1000);
+    expect(bridges()).toEqual(['shoal_ingress', 'shoal_net_front']);
+  });
+});
