@@ -19,6 +19,7 @@ import { DockerExecutor } from './executor/docker/docker-executor.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { NodeNetworks } from './network/node-networks.ts';
+import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import type { PublishedPorts, ServiceNames } from './proxy/port.ts';
 import { nearest } from './routing/nearest.ts';
 
@@ -40,8 +41,7 @@ export interface WorkerParts {
   readonly random: Random;
   readonly log: Log;
   readonly metrics?: Metrics | undefined;
-  /** The interface of this machine whose network a subnet overlaps. */
-  readonly overlapping: (subnet: string) => string | undefined;
+  readonly hostNetworks: HostNetworks;
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
   readonly describe: (description: NodeDescription) => NodeDescription;
   /** As the agent's. */
@@ -58,7 +58,11 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const statusChanged = (): void => {
     agent.describeAgain();
   };
-  const networks = new NodeNetworks({ ...parts, statusChanged });
+  const guard = new SubnetGuard(parts.hostNetworks, () => {
+    const { topology, mark } = journal.content;
+    return { topology, managers: mark.managers };
+  });
+  const networks = new NodeNetworks({ ...parts, guard, statusChanged });
   await networks.probe(new AbortController().signal);
   const executor = new DockerExecutor({
     engine,

@@ -42,7 +42,12 @@ export function planSubnet(
   const subnet = spec.subnet === '' ? freeSubnet(view, used) : askedSubnet(spec.subnet, used);
   if (typeof subnet === 'string') return newNetworkAllocation({ error: subnet });
   const gateway = spec.gateway || formatIpv4(firstAddress(subnet) + 1);
-  return newNetworkAllocation({ subnet: formatCidr(subnet), gateway, vni: freeVni(view) });
+  return newNetworkAllocation({
+    subnet: formatCidr(subnet),
+    gateway,
+    vni: freeVni(view),
+    guarded: view.level >= 2,
+  });
 }
 
 /** The claims that a network takes with its allocation. */

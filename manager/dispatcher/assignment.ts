@@ -49,6 +49,7 @@ export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork
     subnet: allocation?.subnet ?? spec.subnet,
     gateway: allocation?.gateway ?? spec.gateway,
     vni: allocation?.vni ?? 0,
+    guarded: allocation?.guarded ?? false,
     ingress: spec.ingress,
     internal: spec.internal,
     attachable: spec.attachable,

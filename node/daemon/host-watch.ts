@@ -3,9 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../common/ports/clock.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { limits } from '../../common/pure/limits.ts';
-import type { NodeDescription } from '../../proto/gen/objects.ts';
+import type { HostNetwork, NodeDescription } from '../../proto/gen/objects.ts';
+import type { HostNetworks } from '../../worker/network/subnet-guard.ts';
 import type { KeptIdentity } from '../identity/kept-identity.ts';
-import { addressOf, readHostPort, type Interfaces } from './addresses.ts';
+import { addressOf, interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { readHostNetworks } from './host-networks.ts';
 
 /** What a node tells the managers about its host's networks. */
@@ -18,17 +19,29 @@ export interface HostWatchParts {
 }
 
 /** Describes the host's networks, and polls them for changes. */
-export class HostWatch {
+export class HostWatch implements HostNetworks {
   readonly #parts: HostWatchParts;
-  #described: HostDescription | undefined;
+  #described: HostDescription = { dataPathAddress: '', hostNetworks: [] };
 
   constructor(parts: HostWatchParts) {
     this.#parts = parts;
   }
 
   describe(): HostDescription {
-    this.#described = this.#read();
+    this.#described = this.#current();
     return this.#described;
+  }
+
+  read(): readonly HostNetwork[] {
+    return readHostNetworks(this.#parts.interfaces());
+  }
+
+  lastRead(): readonly HostNetwork[] {
+    return this.#described.hostNetworks;
+  }
+
+  interfaceWithin(subnet: string): string | undefined {
+    return interfaceWithin(subnet, this.#parts.interfaces());
   }
 
   /**
@@ -38,17 +51,17 @@ export class HostWatch {
   async run(changed: () => void, signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#parts.clock.sleep(limits.hostNetworksPollMs, signal);
-      if (!isDeepStrictEqual(this.#read(), this.#described)) changed();
+      if (!isDeepStrictEqual(this.#current(), this.#described)) changed();
     }
   }
 
-  #read(): HostDescription {
+  #current(): HostDescription {
     const interfaces = this.#parts.interfaces();
     const { dataPath = '', advertiseAddress } = this.#parts.identity.current;
     const address = addressOf(dataPath || readHostPort(advertiseAddress).host, interfaces) ?? '';
     return {
       dataPathAddress: parseIpv4(address) === undefined ? '' : address,
-      hostNetworks: readHostNetworks(interfaces).slice(0, limits.hostNetworks),
+      hostNetworks: this.read().slice(0, limits.hostNetworks),
     };
   }
 }

@@ -24,7 +24,7 @@ import type { KeptIdentity } from '../identity/kept-identity.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
+import { readHostPort, type Interfaces } from './addresses.ts';
 import { HostWatch } from './host-watch.ts';
 import { ManagerRole } from './manager-role.ts';
 import { Membership } from './membership.ts';
@@ -407,7 +407,7 @@ export class Roles implements AsyncDisposable {
       clock,
       random,
       log,
-      overlapping: (subnet) => interfaceWithin(subnet, this.#parts.interfaces()),
+      hostNetworks: host,
       connect: (signal) => this.#ways.connect(signal),
       describe: (description) => ({
         ...description,

@@ -913,6 +913,8 @@ export interface NodeNetwork {
   readonly labels: ReadonlyMap<string, string>;
   /** `host` or `bridge`: every engine has the network under this very name. */
   readonly predefined: boolean;
+  /** As `NetworkAllocation.guarded`. */
+  readonly guarded: boolean;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -932,6 +934,7 @@ export function newNodeNetwork(fields: Partial<NodeNetwork> = {}): NodeNetwork {
     driverOptions: fields.driverOptions ?? noEntries,
     labels: fields.labels ?? noEntries,
     predefined: fields.predefined ?? false,
+    guarded: fields.guarded ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -961,10 +964,11 @@ export function writeNodeNetwork(writer: Writer, value: NodeNetwork): void {
   writer.stringMap(82, value.driverOptions);
   writer.stringMap(90, value.labels);
   if (value.predefined) writer.bool(96, value.predefined);
+  if (value.guarded) writer.bool(104, value.guarded);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
 
 export function readNodeNetwork(reader: Reader): NodeNetwork {
   const value: Draft<NodeNetwork> = {
@@ -980,6 +984,7 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
     driverOptions: noEntries,
     labels: noEntries,
     predefined: false,
+    guarded: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1020,6 +1025,9 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
         break;
       case 96:
         value.predefined = reader.bool('predefined');
+        break;
+      case 104:
+        value.guarded = reader.bool('guarded');
         break;
       default:
         unknown = reader.skip(tag, nodeNetworkFields, unknown);

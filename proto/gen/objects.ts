@@ -1339,6 +1339,11 @@ export interface NetworkAllocation {
   readonly vni: number;
   /** Why nothing could be allocated, or empty. */
   readonly error: string;
+  /**
+   * The subnet was allocated at cluster level 2 or later. A node refuses it where it would shadow one of the host's networks; of an older
+   * subnet the node only warns.
+   */
+  readonly guarded: boolean;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -1350,6 +1355,7 @@ export function newNetworkAllocation(fields: Partial<NetworkAllocation> = {}): N
     gateway: fields.gateway ?? '',
     vni: fields.vni ?? 0,
     error: fields.error ?? '',
+    guarded: fields.guarded ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1371,10 +1377,11 @@ export function writeNetworkAllocation(writer: Writer, value: NetworkAllocation)
   if (value.gateway !== '') writer.string(18, value.gateway);
   if (value.vni !== 0) writer.uint32(24, value.vni, 'NetworkAllocation.vni');
   if (value.error !== '') writer.string(34, value.error);
+  if (value.guarded) writer.bool(40, value.guarded);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkAllocationFields: readonly number[] = [1, 2, 3, 4];
+const networkAllocationFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readNetworkAllocation(reader: Reader): NetworkAllocation {
   const value: Draft<NetworkAllocation> = {
@@ -1382,6 +1389,7 @@ export function readNetworkAllocation(reader: Reader): NetworkAllocation {
     gateway: '',
     vni: 0,
     error: '',
+    guarded: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1398,6 +1406,9 @@ export function readNetworkAllocation(reader: Reader): NetworkAllocation {
         break;
       case 34:
         value.error = reader.string('error');
+        break;
+      case 40:
+        value.guarded = reader.bool('guarded');
         break;
       default:
         unknown = reader.skip(tag, networkAllocationFields, unknown);

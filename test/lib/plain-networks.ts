@@ -16,7 +16,7 @@ export function plainNetworks(
     commands: new FakeKernel(),
     clock,
     log: new KeptLog(),
-    overlapping: () => undefined,
+    guard: { refusal: () => undefined, warnings: [] },
     statusChanged: () => undefined,
     ...parts,
   });

@@ -441,7 +441,7 @@ export class Daemon {
       clock,
       random,
       log: this.#log,
-      overlapping: () => undefined,
+      hostNetworks: { read: () => [], lastRead: () => [], interfaceWithin: () => undefined },
       connect: async (signal) => this.#noted(await ways.connect(signal)),
       describe: (description) => ({ ...description, levelMin: oldestLevel, levelMax: newestLevel }),
       heard: (message) => this.#membership?.hear(message),

@@ -18,17 +18,17 @@ const shownContainers = 5;
 export class Bridges {
   readonly #engine: EngineApi;
   readonly #nodeId: string;
-  readonly #overlapping: (subnet: string) => string | undefined;
+  readonly #subnetRefusal: (network: NodeNetwork) => string | undefined;
 
-  /** @param overlapping the network of this host that a subnet would shadow, if any */
+  /** @param subnetRefusal why a network's subnet must not be used on this host, if so */
   constructor(
     engine: EngineApi,
     nodeId: string,
-    overlapping: (subnet: string) => string | undefined = () => undefined,
+    subnetRefusal: (network: NodeNetwork) => string | undefined = () => undefined,
   ) {
     this.#engine = engine;
     this.#nodeId = nodeId;
-    this.#overlapping = overlapping;
+    this.#subnetRefusal = subnetRefusal;
   }
 
   /** Those of other nodes and of earlier clusters too. */
@@ -47,7 +47,8 @@ export class Bridges {
       await this.#removeStale(found, signal);
     }
     if (network.localDriver === '') {
-      this.#checkSubnet(network);
+      const reason = this.#subnetRefusal(network);
+      if (reason !== undefined) throw refusal(reason);
       await this.#freeSubnet(network, signal);
     }
     return await this.create(network, style, signal);
@@ -103,15 +104,6 @@ export class Bridges {
       }
     }
     return pids.filter((pid) => pid > 0);
-  }
-
-  /** The engine checks only its own networks: a bridge over a network of the host would cut the host off from it. */
-  #checkSubnet({ name, subnet }: NodeNetwork): void {
-    const taken = this.#overlapping(subnet);
-    if (taken === undefined) return;
-    throw refusal(
-      `network ${name} (${subnet}) overlaps the network of ${taken} on this machine: keep the service off this node, or begin the swarm with another --default-addr-pool`,
-    );
   }
 
   /** Subnets are unique in a cluster, so a bridge that overlaps this one belongs to a removed network. */

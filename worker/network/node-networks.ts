@@ -27,6 +27,7 @@ import { KernelTools } from './kernel-tools.ts';
 import { repairCounter } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
 import { StaleState } from './stale-state.ts';
+import type { SubnetGuard } from './subnet-guard.ts';
 
 export interface NodeNetworksParts {
   readonly nodeId: string;
@@ -35,8 +36,7 @@ export interface NodeNetworksParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics?: Metrics | undefined;
-  /** The network of this host that a subnet would shadow, if any. */
-  readonly overlapping: (subnet: string) => string | undefined;
+  readonly guard: Pick<SubnetGuard, 'refusal' | 'warnings'>;
   /** Called when `overlayError` or `localIngressOnly` has changed. */
   readonly statusChanged: () => void;
 }
@@ -68,7 +68,7 @@ export class NodeNetworks implements NetworkSink {
     const tools = new KernelTools(commands);
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
-    this.#bridges = new Bridges(engine, nodeId, parts.overlapping);
+    this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#keeper = new BridgeKeeper({
       nodeId,
       clock,
@@ -127,8 +127,11 @@ export class NodeNetworks implements NetworkSink {
 
   /** For `docker info`. */
   get warnings(): readonly string[] {
-    if (!this.#isCapable) return [`this node cannot run overlay networks: ${this.#overlayError}`];
-    return this.#failure === '' ? [] : [`overlay networks are not up to date: ${this.#failure}`];
+    const { warnings } = this.#parts.guard;
+    if (!this.#isCapable)
+      return [...warnings, `this node cannot run overlay networks: ${this.#overlayError}`];
+    if (this.#failure === '') return warnings;
+    return [...warnings, `overlay networks are not up to date: ${this.#failure}`];
   }
 
   get #isCapable(): boolean {

@@ -1,7 +1,7 @@
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
-import type { NetworkAllocation } from '../../../proto/gen/objects.ts';
+import { type NetworkAllocation, newNetworkAllocation } from '../../../proto/gen/objects.ts';
 import { type NetworkSpec, newNetworkSpec } from '../../../proto/gen/specs.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
@@ -34,7 +34,7 @@ export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwo
       attachable,
       ingress,
     }),
-    allocation: { subnet, gateway, vni, error: '' },
+    allocation: newNetworkAllocation({ subnet, gateway, vni }),
   };
 }
 

@@ -51,7 +51,7 @@ export class PlaneHost implements AsyncDisposable {
         ...noMetrics,
         counter: (_, kind) => (by) => void (by > 0 && this.repairs.add(kind ?? '')),
       },
-      overlapping: () => undefined,
+      guard: { refusal: () => undefined, warnings: [] },
       statusChanged: () => undefined,
     });
     this.executor = new DockerExecutor({

@@ -55,7 +55,7 @@ describe('networks', () => {
   it('are not laid over a network that the machine itself is on', async () => {
     const { engine, clock } = makeWorld();
     const networks = plainNetworks(engine, clock, {
-      overlapping: (subnet) => (subnet === ingress.subnet ? 'eth0' : undefined),
+      guard: { refusal: () => 'ingress overlaps the network of eth0', warnings: [] },
     });
     await expect(networks.ensure(ingress, signal)).rejects.toThrow('overlaps the network of eth0');
     expect(engine.networks().map(({ name }) => name)).not.toContain('shoal_ingress');
