@@ -73,6 +73,8 @@ export interface EngineApi {
     endpoint: EndpointSettings,
     signal: AbortSignal,
   ): Promise<void>;
+  /** Takes a container off a network, by force if need be. */
+  forceDisconnect(network: string, container: string, signal: AbortSignal): Promise<void>;
   listNetworks(filters: EngineFilters, signal: AbortSignal): Promise<readonly NetworkDetails[]>;
 
   /**

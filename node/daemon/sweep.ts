@@ -15,7 +15,7 @@ interface SweepParts {
 }
 
 /**
- * Removes what the swarm made on this node: containers by label, then networks that nothing uses, then the kernel's state. A container that the
+ * Removes what the swarm made on this node: containers by label, then its networks, then the kernel's state. A container that the
  * engine refuses to remove is logged.
  * @throws ShoalError `engineUnavailable` when the engine is lost meanwhile, `unavailable` when a command fails; a later sweep removes the rest
  */
@@ -31,9 +31,13 @@ export async function sweepNode(
   await Promise.all(
     containers.map((container) => removeContainer(engine, container.Id, log, signal)),
   );
-  await new Bridges(engine, nodeId).removeUnused(signal);
-  if ((await probeOverlay(commands, signal)) === '')
+  await new Bridges(engine, nodeId).removeAll(signal);
+  try {
     await removeKernelState(new KernelTools(commands), nodeId, signal);
+  } catch (error) {
+    // A node without root or the programs has no kernel state.
+    if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
+  }
 }
 
 async function removeContainer(

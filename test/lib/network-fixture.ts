@@ -59,6 +59,7 @@ export function serviceOf(
 ): EndpointSet {
   return newEndpointSet({
     serviceId: `service${vip}`,
+    serviceName: `service${vip}`,
     networks: networks.map((network) =>
       newServiceNetwork({ networkId: network.id, vip: addressIn(network, vip) }),
     ),

@@ -144,6 +144,10 @@ export class ProcessEngine implements EngineApi {
     );
   }
 
+  forceDisconnect(network: string, container: string, signal: AbortSignal): Promise<void> {
+    return this.#life.hold(this.#engine.forceDisconnect(network, container, signal));
+  }
+
   listNetworks(filters: EngineFilters, signal: AbortSignal): Promise<readonly NetworkDetails[]> {
     return this.#life.hold(this.#engine.listNetworks(filters, signal));
   }

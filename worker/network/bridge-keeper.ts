@@ -16,8 +16,8 @@ export interface BridgeKeeperParts {
   readonly mtuBytes: (signal: AbortSignal) => Promise<number>;
   /** Called before a bridge is removed. */
   readonly removing: (networkId: string) => void;
-  /** Called when a bridge that something else removed has been created again. */
-  readonly restored: () => void;
+  /** Called when a pass has created a bridge; `isRepair` when something else had removed it. */
+  readonly created: (isRepair: boolean) => void;
 }
 
 /** Decides which bridges the node has: creates each on first need, restores those that are pruned, and removes those that are obsolete. */
@@ -68,7 +68,9 @@ export class BridgeKeeper {
         if (this.#isRecent(bridge.network.id)) isSpared = true;
         else if (await this.#remove(bridge, signal)) await this.#restore(bridge, signal);
       }
-      for (const bridge of missing) if (await this.#restore(bridge, signal)) this.#parts.restored();
+      for (const bridge of missing)
+        if (await this.#restore(bridge, signal)) this.#parts.created(true);
+      await this.#createForAttachments(signal);
       return isSpared;
     }, signal);
   }
@@ -120,6 +122,22 @@ export class BridgeKeeper {
     const bridge = await this.#parts.bridges.create(network, await this.#style(signal), signal);
     this.#known.set(id, bridge);
     return true;
+  }
+
+  /** The bridge of a stopped container may have been pruned while no daemon ran. */
+  async #createForAttachments(signal: AbortSignal): Promise<void> {
+    const { nodeId, sets, isRouted, created } = this.#parts;
+    if (!isRouted()) return;
+    const addresses = [...sets()]
+      .filter(({ serviceName }) => serviceName === '')
+      .flatMap(({ members }) => members.filter((member) => member.nodeId === nodeId))
+      .flatMap((member) => member.addresses);
+    for (const { networkId } of addresses) {
+      const network = this.#known.has(networkId) ? undefined : this.#inTopology(networkId);
+      if (network === undefined) continue;
+      await this.#create(network, signal);
+      created(false);
+    }
   }
 
   async #create(network: NodeNetwork, signal: AbortSignal): Promise<void> {

@@ -63,8 +63,12 @@ export class Bridges {
       if (!isShoalError(error, 'conflict')) throw explained(error, network);
     }
     const made = await this.#find(body.Name, signal);
-    if (made !== undefined && isSame(made, network)) return readBridge(made);
-    throw refusal(`network ${body.Name} was replaced or removed on the engine during its creation`);
+    if (made === undefined || !isSame(made, network))
+      throw refusal(
+        `network ${body.Name} was replaced or removed on the engine during its creation`,
+      );
+    if (network.attachable) await this.#reconnectStopped(body.Name, signal);
+    return readBridge(made);
   }
 
   /** @returns false when the engine refuses, as it does while a container runs on the bridge */
@@ -78,10 +82,12 @@ export class Bridges {
     }
   }
 
-  /** Removes every bridge on which no container runs, except those of other nodes. For a node that leaves. */
-  async removeUnused(signal: AbortSignal): Promise<void> {
-    for (const bridge of await this.list(signal))
+  /** Removes the node's bridges, for a node that leaves. As in swarm mode, containers that are still attached are disconnected and keep running. */
+  async removeAll(signal: AbortSignal): Promise<void> {
+    for (const bridge of await this.list(signal)) {
+      if (bridge.owner === this.#nodeId) await this.#disconnectAll(bridge, signal);
       if (bridge.owner === '' || bridge.owner === this.#nodeId) await this.remove(bridge, signal);
+    }
   }
 
   /** True when a container on the bridge runs or is about to. */
@@ -104,6 +110,22 @@ export class Bridges {
       }
     }
     return pids.filter((pid) => pid > 0);
+  }
+
+  /** A stopped container remembers the engine's id of a pruned bridge, and would never start again. Connecting it replaces that id. */
+  async #reconnectStopped(name: string, signal: AbortSignal): Promise<void> {
+    for (const container of await this.#engine.listContainers({ network: [name] }, signal)) {
+      const address = container.FixedAddresses[name];
+      if (address === undefined || container.State !== 'exited') continue;
+      const endpoint = { IPAMConfig: { IPv4Address: address } };
+      await this.#engine.connectNetwork(name, container.Id, endpoint, signal).catch(ignoreRefusal);
+    }
+  }
+
+  async #disconnectAll({ network }: Bridge, signal: AbortSignal): Promise<void> {
+    const name = engineName(network);
+    for (const { Id: id } of await this.#engine.listContainers({ network: [name] }, signal))
+      await this.#engine.forceDisconnect(name, id, signal).catch(ignoreRefusal);
   }
 
   /** Subnets are unique in a cluster, so a bridge that overlaps this one belongs to a removed network. */
@@ -158,6 +180,10 @@ function isSame(found: NetworkDetails, network: NodeNetwork): boolean {
 function explained(error: unknown, { name, subnet }: NodeNetwork): unknown {
   if (!isShoalError(error) || error.code === 'engineUnavailable') return error;
   return refusal(`network ${name}${subnet === '' ? '' : ` (${subnet})`}: ${error.message}`, error);
+}
+
+function ignoreRefusal(error: unknown): void {
+  if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
 }
 
 function refusal(message: string, cause?: unknown): ShoalError {

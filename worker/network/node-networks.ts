@@ -82,8 +82,8 @@ export class NodeNetworks implements NetworkSink {
         this.#ready.delete(networkId);
         this.#isSyncDue = true;
       },
-      restored: () => {
-        countRepairs('bridge', 1);
+      created: (isRepair) => {
+        if (isRepair) countRepairs('bridge', 1);
         this.#isSyncDue = true;
       },
     });
@@ -270,9 +270,12 @@ export class NodeNetworks implements NetworkSink {
       const connected = [...this.#connected];
       this.#connected.clear();
       await this.containerStarted(connected, signal);
+      const startedAtMs = clock.nowMs();
       const isSettled = await this.#reconcile(signal);
       this.#reportStatus();
-      await clock.sleep(limits.networkPassGapMs, signal);
+      // A busy engine is slow to list, and is then asked less often.
+      const gapMs = Math.min(2 * (clock.nowMs() - startedAtMs), limits.bridgeSpareMs);
+      await clock.sleep(Math.max(gapMs, limits.networkPassGapMs), signal);
       const durationMs = isSettled
         ? Math.max(0, periodEndsAtMs - clock.nowMs())
         : limits.bridgeSpareMs;

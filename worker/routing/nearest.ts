@@ -4,7 +4,7 @@ import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 /**
  * The endpoints that connections to this node's ports go to: those of tasks that run here, where there are any, else all of them.
  *
- * Addresses of tasks on other nodes cannot be reached from here as long as nothing joins the networks of nodes.
+ * Tasks on other nodes can be reached only while this node has a routed ingress bridge.
  */
 export function nearest(sets: readonly EndpointSet[], nodeId: NodeId): readonly EndpointSet[] {
   return sets.map((set) => {

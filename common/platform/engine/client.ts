@@ -186,6 +186,11 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     await this.#work('POST', `${networkPath(network)}/connect`, signal, body);
   }
 
+  async forceDisconnect(network: string, container: string, signal: AbortSignal): Promise<void> {
+    const body = { Container: container, Force: true };
+    await this.#work('POST', `${networkPath(network)}/disconnect`, signal, body);
+  }
+
   async listNetworks(
     filters: EngineFilters,
     signal: AbortSignal,

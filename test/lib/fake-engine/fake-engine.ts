@@ -388,6 +388,12 @@ export class FakeEngine implements EngineApi {
     });
   }
 
+  async forceDisconnect(network: string, container: string, signal: AbortSignal): Promise<void> {
+    await this.#work('disconnect', signal, () => {
+      this.disconnectNetwork(this.#networks.find(network).name, container);
+    });
+  }
+
   async listNetworks(
     filters: EngineFilters,
     signal: AbortSignal,

@@ -41,7 +41,7 @@ const tunnel = `"${tunnelDevice}*"`;
 const tcpOrUdp = 'meta l4proto { tcp, udp }';
 const foreignVxlan = `udp dport @vxlan_port @th,96,24 ${vni} ip saddr != @nodes`;
 /** A packet to a VIP that was not translated follows the VIP's route, which has no gateway. */
-const noBackend = `oifname ${tunnel} ct status & dnat == 0 rt ip nexthop != @tunnels`;
+const noBackend = `oifname ${tunnel} ct state new ct status & dnat == 0 rt ip nexthop != @tunnels`;
 
 const natChains: readonly NftChain[] = [
   // Everything that translates a destination for both containers and the host belongs here.
@@ -76,6 +76,8 @@ const forwardChains: readonly NftChain[] = [
     name: 'overlay',
     rules: [
       'ct state established,related goto allow',
+      // An invalid packet is not translated, so its receiver would reset the connection.
+      'ct state invalid drop',
       `${noBackend} goto refuse`,
       `iifname ${bridge} ip saddr . ip daddr @same goto allow`,
       `iifname ${tunnel} oifname ${bridge} ip saddr . ip daddr @same goto allow`,

@@ -289,7 +289,7 @@ describe('an engine that is killed', () => {
     await comes({ kind: 'container', taskId: 'kept' });
     expect(await until('kept', ({ state }) => state === 'running')).toMatchObject({ exitCode: 0 });
     await next.remove('kept', signal);
-    await new Bridges(engine, 'node1').removeUnused(signal);
+    await new Bridges(engine, 'node1').removeAll(signal);
     expect(await engine.listNetworks({ label: ['shoal.network.id'] }, signal)).toEqual([]);
     ending.abort(new Error('test is over'));
     await reading;

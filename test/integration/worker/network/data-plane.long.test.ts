@@ -14,7 +14,7 @@ import { askUdp, get, PlaneHost, serve } from './plane-host.ts';
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const front = overlay('front', 50);
-const back = overlay('back', 51);
+const back = overlay('back', 51, { attachable: true });
 const vault = overlay('vault', 52, { internal: true });
 const all = [ingress, front, back, vault];
 
@@ -175,11 +175,26 @@ describe('the data plane', { timeout: 90_000 }, () => {
   });
 
   test('turns hairpin mode on for a container that is no task', async () => {
-    const options = ['--network', 'shoal_net_front', '--ip', '10.50.0.99', '--name', 'plain'];
+    const options = [
+      '--network',
+      'shoal_net_front',
+      '--ip',
+      '10.50.0.99',
+      '--name',
+      'plain',
+      '-p',
+      '8081:80',
+      '-h',
+      'plain',
+    ];
     expect((await one.host.dockerOfEngine('run', '-d', ...options, bed.image)).code).toBe(0);
     const ports = 'ip -d link show master shb-front000000 | grep -o "hairpin o[a-z]*"';
     await expect.poll(() => one.sh(ports), soon).toBe('hairpin on\nhairpin on\n');
-    await one.host.dockerOfEngine('rm', '-f', 'plain');
+  });
+
+  test('serves a port that the engine publishes on the host', async () => {
+    for (const caller of [bed.outside, from(client), from(other), one.host.engine.inside])
+      expect(await get(caller, '10.99.0.1:8081')).toBe('plain');
   });
 
   test('is adopted by the next daemon without a write', async () => {
@@ -198,10 +213,24 @@ describe('the data plane', { timeout: 90_000 }, () => {
     await one.sh(`nft flush chain ip shoal overlay; ip link set shvx down; iptables -F DOCKER-USER
       iptables -D FORWARD -j DOCKER-USER; sysctl -w net.ipv4.conf.shb-front000000.proxy_arp=0`);
     await one.executor.remove('t31', signal);
+    await one.host.dockerOfEngine(
+      'run',
+      '-d',
+      '--name',
+      'stopped',
+      '--network',
+      'shoal_net_back',
+      '--ip',
+      '10.51.0.99',
+      bed.image,
+    );
+    await one.host.dockerOfEngine('kill', 'stopped');
     await one.host.dockerOfEngine('network', 'prune', '-f');
     await expect.poll(() => one.repairs.has('bridge'), soon).toBe(true);
     await expect.poll(() => get(from(client), '10.50.0.200', 1), soon).toBe('moved');
     await launch(other);
+    expect((await one.host.dockerOfEngine('start', 'stopped')).stderr).toBe('');
+    await one.host.dockerOfEngine('rm', '-f', 'stopped');
     expect(await get(from(other), '10.51.0.202')).toBe('t31');
   });
 
@@ -217,6 +246,9 @@ describe('the data plane', { timeout: 90_000 }, () => {
 
   test('leaves no trace when the node leaves', async () => {
     await one.leave();
+    expect((await one.host.dockerOfEngine('ps', '--format', '{{.Names}}')).stdout.trim()).toBe(
+      'plain',
+    );
     const withoutReturn = (text: string): string => text.replace('-A DOCKER-USER -j RETURN\n', '');
     expect(withoutReturn(await one.sh(dump))).toBe(withoutReturn(before));
   });

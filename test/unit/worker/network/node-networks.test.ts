@@ -243,6 +243,15 @@ describe('bridges', () => {
     expect(repairs).toContain('bridge');
   });
 
+  it('are created for a stopped attached container after a restart', async () => {
+    const { startDaemon, clock, bridges } = makeHost();
+    const { apply } = await startDaemon();
+    const attached = { ...serviceOf(1, [], [memberOf(1, 99, [back])]), serviceName: '' };
+    await apply({ ...state, put: [web, attached] });
+    await clock.advance(1000);
+    expect(bridges()).toEqual(['shoal_net_back']);
+  });
+
   it('of the first release serve their tasks, and are replaced once empty', async () => {
     const { engine, kernel, startDaemon, clock, run } = makeHost();
     const old = {

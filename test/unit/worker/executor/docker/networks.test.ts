@@ -97,7 +97,7 @@ describe('networks', () => {
       'shoal.network.id': ingress.id,
       'shoal.node.id': 'node1',
     });
-    await run(new Bridges(engine, 'node1').removeUnused(signal));
+    await run(new Bridges(engine, 'node1').removeAll(signal));
     expect(named()).not.toContain('shoal_ingress');
   });
 
