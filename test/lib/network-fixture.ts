@@ -23,7 +23,7 @@ export function overlay(
 }
 
 /** Host number `host` of the network. */
-export function addressIn({ gateway }: NodeNetwork, host: number): string {
+function addressIn({ gateway }: NodeNetwork, host: number): string {
   return gateway.replace(/1$/, String(host));
 }
 

@@ -8,7 +8,7 @@ import { routedBridgeName, vxlanOverheadBytes } from '../routing/kernel/node-pla
 export const networkIdLabel = 'shoal.network.id';
 
 /** The node that created it. An ingress bridge of release 1 lacks it. */
-export const nodeIdLabel = 'shoal.node.id';
+const nodeIdLabel = 'shoal.node.id';
 
 /** `internal` or `local`; absent on other networks. */
 const kindLabel = 'shoal.network.kind';
