@@ -18,8 +18,3 @@ export function invariant(condition: unknown, message: string): asserts conditio
     throw new InvariantError(message);
   }
 }
-
-/** Marks a branch that the types say cannot be reached. */
-export function unreachable(value: never): never {
-  throw new InvariantError(`unexpected value ${String(value)}`);
-}

@@ -10,7 +10,7 @@ import {
   type Decider,
   type Decision,
 } from '../store/decider.ts';
-import type { StoreEvent } from '../store/events.ts';
+import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPortions } from '../store/key-portions.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isOver } from '../store/task-state.ts';
@@ -77,9 +77,8 @@ export class Allocator implements Decider {
     return this.follower.covers(view) ? this.follower : AllocationIndex.of(view);
   }
 
-  #keysOfService(event: StoreEvent, view: StoreView): readonly string[] {
-    const before = event.before as ServiceRow | undefined;
-    const after = event.after as ServiceRow | undefined;
+  #keysOfService(event: ServiceEvent, view: StoreView): readonly string[] {
+    const { before, after } = event;
     if (after === undefined) return this.#starved(view);
     const isNews = before === undefined ? !needsNothing(after) : event.facets.includes(Facet.spec);
     const own = isNews ? [`service/${event.key}`] : [];
@@ -88,7 +87,7 @@ export class Allocator implements Decider {
   }
 
   #keysOfTask(event: StoreEvent, view: StoreView): readonly string[] {
-    const task = (event.after ?? event.before) as TaskRow | undefined;
+    const task = taskOf(event);
     if (task === undefined) return [];
     if (event.kind === 'create') return [`service/${task.serviceId}`];
     if (!isOver(task) && event.kind !== 'delete') return [];

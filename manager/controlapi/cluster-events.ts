@@ -9,7 +9,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { nodeAvailabilityName, NodeRole } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import type { NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { taskState } from '../store/task-state.ts';
 import { shownStatus } from './node-status.ts';
 import { taskName } from './task.ts';
@@ -39,20 +39,20 @@ function describe(
 ): ClusterEvent['type'] | undefined {
   switch (table) {
     case Table.services:
-      describeService(before as Maybe<ServiceRow>, after as Maybe<ServiceRow>, attributes);
+      describeService(before, after, attributes);
       return 'service';
     case Table.nodes:
-      describeNode(before as Maybe<NodeRow>, after as Maybe<NodeRow>, attributes);
+      describeNode(before, after, attributes);
       return 'node';
     case Table.networks:
-      attributes.set('name', ((after ?? before) as Maybe<NetworkRow>)?.spec.name ?? '');
+      attributes.set('name', (after ?? before)?.spec.name ?? '');
       return 'network';
     case Table.secrets:
     case Table.configs:
       attributes.set('name', (after ?? before)?.spec.name ?? '');
       return table === Table.secrets ? 'secret' : 'config';
     case Table.tasks:
-      describeTask(before as Maybe<TaskRow>, after as Maybe<TaskRow>, attributes);
+      describeTask(before, after, attributes);
       return 'task';
     case Table.clusters:
     case Table.authorities:
@@ -60,8 +60,6 @@ function describe(
       return undefined;
   }
 }
-
-type Maybe<Row> = Row | undefined;
 
 /** Sets `name.old` and `name.new` where a value changed. */
 function noteChange(

@@ -39,7 +39,7 @@ import { newNode, NodeState, Table } from '../../proto/gen/objects.ts';
 import type { DispatcherServer } from '../../proto/rpc/dispatcher.ts';
 import type { EndpointAcksPort, LivenessPort } from '../observed/port.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import type { StoreEvent } from '../store/events.ts';
+import type { NodeEvent, StoreEvent } from '../store/events.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { streamAssignments } from './assignment-stream.ts';
@@ -414,14 +414,14 @@ export class Dispatcher implements DispatcherServer {
   }
 
   /** Whoever is ready is watched, whether its manager can be heard or not. */
-  #noteNode({ kind, key, before, after }: StoreEvent): void {
+  #noteNode({ key, before, after }: NodeEvent): void {
     const { clock, liveness } = this.#parts;
     const nodeId = asId<'node'>(key);
-    if (kind === 'delete') {
+    if (after === undefined) {
       this.#forget(nodeId);
       return;
     }
-    this.#awayEngines.note(after as NodeRow, clock.nowMs());
+    this.#awayEngines.note(after, clock.nowMs());
     if (isReady(after) && !isReady(before))
       liveness.grant(nodeId, clock.nowMs(), this.#heartbeatPeriodMs());
   }
@@ -600,8 +600,8 @@ function checkProtocol({ protocolMin, protocolMax }: SessionRequest): void {
   );
 }
 
-function isReady(row: StoreEvent['after']): boolean {
-  return (row as NodeRow | undefined)?.status.state === NodeState.nodeReady;
+function isReady(row: NodeRow | undefined): boolean {
+  return row?.status.state === NodeState.nodeReady;
 }
 
 function nodeNotFound(nodeId: NodeId): ShoalError {

@@ -3,8 +3,8 @@ import type { Log } from '../../common/ports/log.ts';
 import { asId, type NodeId, type ServiceId, type TaskId } from '../../common/pure/ids.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { NodeState, Table, TaskState } from '../../proto/gen/objects.ts';
-import type { StoreEvent } from '../store/events.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { NodeEvent, ServiceEvent, StoreEvent } from '../store/events.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { isWell, publishesPorts, servesTraffic } from './endpoint-set.ts';
@@ -131,18 +131,16 @@ export class DrainBarrier {
     return closedAt(service, revision);
   }
 
-  #noteService({ before, after, revision }: StoreEvent): void {
-    if (after !== undefined) return;
+  #noteService({ before, after, revision }: ServiceEvent): void {
+    if (after !== undefined || before === undefined) return;
     const view = this.#parts.view();
-    const service = before as ServiceRow;
-    this.#closed.set(service.id, closedAt(service, revision));
+    this.#closed.set(before.id, closedAt(before, revision));
     for (const id of this.#closed.keys()) {
       if (view.tasksOfService(id).length === 0) this.#closed.delete(id);
     }
   }
 
-  #noteNode({ key, after }: StoreEvent): void {
-    const node = after as NodeRow | undefined;
+  #noteNode({ key, after: node }: NodeEvent): void {
     const nodeId = asId<'node'>(key);
     const isDown = node?.status.state === NodeState.nodeDown;
     if (node !== undefined && (!isDown || this.#parts.hasSession(nodeId))) return;

@@ -7,7 +7,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogSource, LogVerdict, newLogRead } from '../../proto/gen/logs.ts';
 import type { PublishLogsRequest } from '../../proto/gen/logs.ts';
 import { NodeState, Table, TaskState } from '../../proto/gen/objects.ts';
-import type { StoreEvent } from '../store/events.ts';
+import { taskOf, type StoreEvent } from '../store/events.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -107,8 +107,8 @@ export class LogReader implements LogSink {
 
   /** Something changed in the store. Only who follows has to know. */
   note(event: StoreEvent): void {
-    if (event.table === Table.tasks) {
-      const task = (event.after ?? event.before) as TaskRow;
+    const task = taskOf(event);
+    if (task !== undefined) {
       if (!this.#concerns(task)) return;
       if (event.after === undefined) this.#forget(task.id);
       else this.#consider(task);

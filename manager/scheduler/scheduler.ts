@@ -18,7 +18,7 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
-import type { StoreEvent } from '../store/events.ts';
+import { taskOf, type StoreEvent } from '../store/events.ts';
 import { keyPortions } from '../store/key-portions.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
@@ -40,8 +40,8 @@ export class Scheduler implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [...this.allKeys(view)].flat();
-    const task = (event.after ?? event.before) as TaskRow | undefined;
-    if (event.table !== Table.tasks || task === undefined) return [];
+    const task = taskOf(event);
+    if (task === undefined) return [];
     if (!isPlaced(task)) return isUnplaced(task) ? [`service/${task.serviceId}`] : [];
     return freesSomething(event, task) ? [...this.allKeys(view)].flat() : [];
   }

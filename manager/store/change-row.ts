@@ -3,12 +3,12 @@ import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { Refusal } from './refusal.ts';
 import type { RowLookup, Stamp } from './table-description.ts';
 import { describeFacet, tableOfKind } from './tables.ts';
-import type { AnyRow, DescribedTable, StoredTable } from './tables.ts';
+import type { AnyRow, DescribedTable, ListedTable, StoredTable } from './tables.ts';
 
 /** What an operation looks up besides its own row. */
 export interface OpLookup extends RowLookup {
   /** The stored row of a table that holds at most one. */
-  only(table: StoredTable): AnyRow | undefined;
+  only(table: ListedTable): AnyRow | undefined;
 }
 
 /** A row as one operation leaves it (undefined = deleted), with the facets that it wrote; or why it cannot be done. */
@@ -61,7 +61,10 @@ function create(
   if (object === undefined) return invalid('a create has no object');
   const described = tableOfKind(object.kind);
   const { table, isSingle } = described;
-  if (existing !== undefined || (isSingle === true && lookup.only(table) !== undefined)) {
+  if (
+    existing !== undefined ||
+    (isSingle === true && table !== Table.tasks && lookup.only(table) !== undefined)
+  ) {
     return { kind: 'refused', refusal: { kind: 'exists', table, key: object.value.id } };
   }
   const row = described.create(object.value, at, lookup);

@@ -12,7 +12,7 @@ import type { Refusal } from './refusal.ts';
 import type { ServiceRow, SpecRevisionRow } from './rows.ts';
 import type { Stamp } from './table-description.ts';
 import { describeTable, facetVersion } from './tables.ts';
-import type { AnyRow, StoredTable } from './tables.ts';
+import type { AnyRow, ListedTable } from './tables.ts';
 import type { StoreView } from './view.ts';
 
 /** The part of a change set that decides what it does. */
@@ -194,7 +194,7 @@ class SetEvaluator implements OpLookup {
     return staged?.table === Table.services ? staged.after : this.#view.service(id);
   }
 
-  only(table: StoredTable): AnyRow | undefined {
+  only(table: ListedTable): AnyRow | undefined {
     return this.#view.rows(table)[0];
   }
 

@@ -2,7 +2,7 @@ import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
 import type { Table } from '../../proto/gen/objects.ts';
 import type { SpecRevisionRow, TaskRow } from './rows.ts';
 import { TableView, type RowIn } from './table-view.ts';
-import type { RowOf, StoredTable } from './tables.ts';
+import type { ListedTable, RowOf } from './tables.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 
 /** A view that stays the same object while what it shows may be replaced as a whole, as a snapshot does. */
@@ -30,15 +30,15 @@ export class LiveView extends TableView implements StoreView {
     return this.#current().row(table, key);
   }
 
-  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+  rows<TableKey extends ListedTable>(table: TableKey): readonly RowOf[TableKey][] {
     return this.#current().rows(table);
   }
 
-  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
+  eachRow<TableKey extends ListedTable>(table: TableKey): Iterable<RowOf[TableKey]> {
     return this.#current().eachRow(table);
   }
 
-  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+  rowsBy<TableKey extends ListedTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
     return this.#current().rowsBy(table, key);
   }
 

@@ -15,7 +15,13 @@ import type { Refusal } from './refusal.ts';
 import type { SpecRevisionRow, TaskRow } from './rows.ts';
 import type { Store } from './store.ts';
 import { TableView, type RowIn } from './table-view.ts';
-import { indexKeys, type AnyRow, type RowOf, type StoredTable } from './tables.ts';
+import {
+  type ListedTable,
+  indexKeys,
+  type AnyRow,
+  type RowOf,
+  type StoredTable,
+} from './tables.ts';
 import { isRetired } from './task-state.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 import type { Watcher } from './watch.ts';
@@ -124,18 +130,18 @@ export class PendingView extends TableView implements StoreView, OpLookup {
       : (pending.row as RowIn<TableKey> | undefined);
   }
 
-  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+  rows<TableKey extends ListedTable>(table: TableKey): readonly RowOf[TableKey][] {
     return this.#merged(table, this.#base.rows(table), () => true);
   }
 
-  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
+  eachRow<TableKey extends ListedTable>(table: TableKey): Iterable<RowOf[TableKey]> {
     this.#follow();
     const pending = this.#rows.present<RowOf[TableKey]>(table).toSorted(compareIds);
     const keys = new Set(this.#rows.keysIn(table));
     return merge(this.#base.eachRow(table), pending, (row) => keys.has(row.id));
   }
 
-  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+  rowsBy<TableKey extends ListedTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
     return this.#merged(table, this.#base.rowsBy(table, key), (row) =>
       indexKeys(table, row).includes(key),
     );
@@ -216,7 +222,7 @@ export class PendingView extends TableView implements StoreView, OpLookup {
   }
 
   /** For the evaluation of operations: the only row of a table that holds at most one, as the store has it. */
-  only(table: StoredTable): AnyRow | undefined {
+  only(table: ListedTable): AnyRow | undefined {
     return this.#base.rows(table)[0];
   }
 

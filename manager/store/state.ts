@@ -14,7 +14,7 @@ import { Table } from './table.ts';
 import type { TableCut } from './table.ts';
 import type { Stamp } from './table-description.ts';
 import { TableView, type RowIn } from './table-view.ts';
-import { describeTable, tables, type RowOf, type StoredTable } from './tables.ts';
+import { type ListedTable, describeTable, tables, type RowOf, type StoredTable } from './tables.ts';
 import type { TaskCut } from './task-cut.ts';
 import { TaskIndex } from './task-index.ts';
 import { Timeline } from './timeline.ts';
@@ -71,15 +71,15 @@ export class State extends TableView implements StoreView {
     return row as RowIn<TableKey> | undefined;
   }
 
-  rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][] {
+  rows<TableKey extends ListedTable>(table: TableKey): readonly RowOf[TableKey][] {
     return (this.#tables.get(table)?.all.list() ?? []) as readonly RowOf[TableKey][];
   }
 
-  eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]> {
+  eachRow<TableKey extends ListedTable>(table: TableKey): Iterable<RowOf[TableKey]> {
     return (this.#tables.get(table)?.all.rows() ?? []) as Iterable<RowOf[TableKey]>;
   }
 
-  rowsBy<TableKey extends StoredTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
+  rowsBy<TableKey extends ListedTable>(table: TableKey, key: string): readonly RowOf[TableKey][] {
     return (this.#tables.get(table)?.by(key) ?? []) as readonly RowOf[TableKey][];
   }
 

@@ -18,7 +18,7 @@ import type {
   SpecRevisionRow,
   TaskRow,
 } from './rows.ts';
-import type { RowOf, StoredTable } from './tables.ts';
+import type { ListedTable, RowOf, StoredTable } from './tables.ts';
 import type { AttachmentRow } from './tables/attachments.ts';
 import type { SecretRow } from './tables/secrets.ts';
 
@@ -34,14 +34,13 @@ type NamedTable = (typeof Table)['networks' | 'secrets' | 'configs'];
 export abstract class TableView {
   abstract row<TableKey extends Table>(table: TableKey, key: string): RowIn<TableKey> | undefined;
 
-  /** All rows of a table. For tasks, use `tasks`. */
-  abstract rows<TableKey extends StoredTable>(table: TableKey): readonly RowOf[TableKey][];
+  abstract rows<TableKey extends ListedTable>(table: TableKey): readonly RowOf[TableKey][];
 
   /** As `rows`, without copying: the caller may read them over several turns and still sees them as they are now. */
-  abstract eachRow<TableKey extends StoredTable>(table: TableKey): Iterable<RowOf[TableKey]>;
+  abstract eachRow<TableKey extends ListedTable>(table: TableKey): Iterable<RowOf[TableKey]>;
 
   /** The rows under one key of the table's indexes; see `IndexDescription`. */
-  abstract rowsBy<TableKey extends StoredTable>(
+  abstract rowsBy<TableKey extends ListedTable>(
     table: TableKey,
     key: string,
   ): readonly RowOf[TableKey][];

@@ -41,6 +41,9 @@ const registry: Registry = {
 /** A table that holds rows. */
 export type StoredTable = (typeof Table)[TableName];
 
+/** A table whose rows are listed in order of id. Tasks are listed by service instead. */
+export type ListedTable = Exclude<StoredTable, typeof Table.tasks>;
+
 /** The type of each table's rows. */
 export type RowOf = {
   [Name in TableName as (typeof Table)[Name]]: Parameters<Registry[Name]['toMessage']>[0];

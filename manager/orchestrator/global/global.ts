@@ -9,9 +9,9 @@ import {
   type Decision,
 } from '../../store/decider.ts';
 import { nodeMatcher } from '../../store/constraint.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPortions } from '../../store/key-portions.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
 import { createTask, putDesired, readDesired, readNode, readServiceSpec } from '../slot/drafts.ts';
@@ -38,8 +38,8 @@ export class GlobalDecider implements Decider {
       const isChanged = event.kind === 'create' || event.facets.includes(Facet.spec);
       return isChanged && isGlobal(service) ? [serviceKey(event.key)] : [];
     }
-    const task = (event.after ?? event.before) as TaskRow | undefined;
-    if (event.table !== Table.tasks || task?.slot !== 0 || !isEnd(event)) return [];
+    const task = taskOf(event);
+    if (task?.slot !== 0 || !isEnd(event)) return [];
     return isGlobal(view.service(task.serviceId)) ? [slotKeyOf(task)] : [];
   }
 

@@ -9,7 +9,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { deleteOp, giveBack, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPortions } from '../../store/task-portions.ts';
@@ -38,11 +38,12 @@ export class ReaperDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return event.kind === 'delete' ? onNode(event, view) : [];
     if (event.table === Table.services) {
-      if (event.kind === 'delete') return [serviceKey(event.key)];
-      return endsUpdate(event) ? longSlots(view, event.after as ServiceRow) : [];
+      if (event.after === undefined) return [serviceKey(event.key)];
+      return endsUpdate(event) ? longSlots(view, event.after) : [];
     }
-    const task = event.after as TaskRow | undefined;
-    return event.table === Table.tasks && task !== undefined ? keysOfTask(task, view) : [];
+    return event.table === Table.tasks && event.after !== undefined
+      ? keysOfTask(event.after, view)
+      : [];
   }
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
@@ -81,8 +82,7 @@ function keysOfTask(task: TaskRow, view: StoreView): readonly string[] {
 }
 
 /** A running update keeps history that is too long once it has ended. */
-function endsUpdate({ before, after }: StoreEvent): boolean {
-  const [old, now] = [before as ServiceRow | undefined, after as ServiceRow | undefined];
+function endsUpdate({ before: old, after: now }: ServiceEvent): boolean {
   return isInProgress(old?.lifecycle) && now !== undefined && !isInProgress(now.lifecycle);
 }
 

@@ -1,8 +1,7 @@
 import type { ServiceId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Follower } from '../../store/decider.ts';
-import type { StoreEvent } from '../../store/events.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import { taskOf, type StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
 import { noNode, slotIn } from '../slot/slot.ts';
 import { ServiceSlots } from './service-slots.ts';
@@ -29,8 +28,8 @@ export class OccupiedSlots implements Follower {
     const view = this.#view;
     if (view === undefined) return;
     if (event.table === Table.services && event.kind === 'delete') this.#services.delete(event.key);
-    const task = (event.after ?? event.before) as TaskRow | undefined;
-    if (event.table !== Table.tasks || task === undefined || task.slot === 0) return;
+    const task = taskOf(event);
+    if (task === undefined || task.slot === 0) return;
     const slots = this.#services.get(task.serviceId);
     slots?.note(slotIn(view, task.serviceId, { number: task.slot, nodeId: noNode }));
   }

@@ -7,7 +7,7 @@ import {
   type Decider,
   type Decision,
 } from '../../store/decider.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { keyPortions } from '../../store/key-portions.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -74,9 +74,9 @@ export class ReplicatedDecider implements Decider {
 }
 
 /** A service that begins without replicas lacks nothing, and one of another mode has none. */
-function isSpecChange({ kind, facets, after }: StoreEvent): boolean {
+function isSpecChange({ kind, facets, after }: ServiceEvent): boolean {
   if (kind === 'update') return facets.includes(Facet.spec);
-  return kind === 'delete' || wantedReplicas(after as ServiceRow) > 0;
+  return after === undefined || wantedReplicas(after) > 0;
 }
 
 /** None when it is of another mode. */

@@ -9,7 +9,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import type { NodeEvent, StoreEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPortions } from '../../store/task-portions.ts';
 import { isTerminal } from '../../store/task-state.ts';
@@ -74,9 +74,7 @@ function isRestarted(service: ServiceRow): boolean {
 }
 
 /** Availability or liveness changed, not merely a label or a description. */
-function isHealthChange(event: StoreEvent): boolean {
-  const before = event.before as NodeRow | undefined;
-  const after = event.after as NodeRow | undefined;
+function isHealthChange({ before, after }: NodeEvent): boolean {
   return (
     before?.status.state !== after?.status.state ||
     before?.spec.availability !== after?.spec.availability
@@ -84,7 +82,7 @@ function isHealthChange(event: StoreEvent): boolean {
 }
 
 /** A label, a role or a description decides something only where a task may not stay because of it. */
-function slotsOnNode(event: StoreEvent, view: StoreView): readonly string[] {
+function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
   const tasks = view.tasksOfNode(event.key as NodeRow['id']).filter((task) => !isTerminal(task));
   if (isHealthChange(event)) return slotKeysOf(tasks);
   return slotKeysOf(tasks.filter((task) => isWanted(task) && nodeLoss(view, task) === 'unfit'));

@@ -3,7 +3,7 @@ import { NodeState, Table, type ServiceLifecycle } from '../../../proto/gen/obje
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { Follower } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, SpecRevisionRow } from '../../store/rows.ts';
 import { isUnplaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { Freshness } from '../slot/freshness.ts';
@@ -51,9 +51,8 @@ export class ProgressMemo implements Follower {
     // What a task may stay on, and whether its slot is open, depends on nodes.
     if (event.table === Table.nodes) this.#services.clear();
     if (event.table === Table.services && event.kind === 'delete') this.forget(event.key);
-    const task = (event.after ?? event.before) as TaskRow | undefined;
-    if (event.table !== Table.tasks || task === undefined) return;
-    for (const row of [event.before, task]) {
+    if (event.table !== Table.tasks) return;
+    for (const row of [event.before, event.after]) {
       if (row === undefined) continue;
       const slot = slotIdOf(row);
       this.#services.get(row.serviceId)?.changed.set(slotName(slot), slot);

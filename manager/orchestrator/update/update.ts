@@ -10,7 +10,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPortions } from '../../store/key-portions.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -54,8 +54,8 @@ export class UpdateDecider implements Decider {
       const globals = this.follower.globals.in(view).map(({ id }) => serviceKey(id));
       return [...globals, ...misplacedOn(asId<'node'>(event.key), view)];
     }
-    const task = (event.after ?? event.before) as TaskRow | undefined;
-    if (event.table !== Table.tasks || task === undefined || !isProgress(event, task)) return [];
+    const task = taskOf(event);
+    if (task === undefined || !isProgress(event, task)) return [];
     const isUpdating = isInProgress(view.service(task.serviceId)?.lifecycle);
     return isUpdating ? [serviceKey(task.serviceId)] : [];
   }

@@ -135,7 +135,8 @@ describe('a store at level 2', () => {
     for (const cut = cutSnapshot(fixture.store); !cut.isDone;) installer.feed(cut.encodeSlice(5));
     while (installer.step(100));
     const state = installer.finish();
-    for (const { table } of tables) expect(state.rows(table)).toEqual(fixture.view.rows(table));
+    for (const { table } of tables)
+      if (table !== Table.tasks) expect(state.rows(table)).toEqual(fixture.view.rows(table));
     expect(state.nodes()[0]?.tunnel).toEqual(tunnel);
     expect(state.attachmentsOfNode(asId('n1'))).toMatchObject([{ address: value }]);
     expect(state.contentSum).toBe(fixture.store.state.contentSum);
