@@ -9,11 +9,15 @@ import { describe } from 'vitest';
 import { sharedCluster } from './smoke/cluster.ts';
 import { joinSteps } from './smoke/join-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
+import { stackSteps } from './smoke/stack-steps.ts';
 
 const cluster = sharedCluster();
 
 describe('four hosts', () => {
   joinSteps(cluster);
+});
+describe('a stack', () => {
+  stackSteps(cluster);
 });
 describe('a replicated service', () => {
   serviceSteps(cluster);
