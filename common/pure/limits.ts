@@ -291,6 +291,8 @@ export const limits = {
   proxyNamesPartBytes: 1_048_576,
   /** Bytes of one DNS query, and of one UDP response from the cluster's records. */
   dnsMessageBytes: 1_232,
+  /** Responses from the cluster's records that the DNS server keeps encoded. */
+  dnsCachedResponses: 4_096,
   /** DNS queries that wait for an upstream server. */
   dnsForwards: 512,
   /** The share of `dnsForwards` that one container may take. */

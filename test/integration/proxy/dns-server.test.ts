@@ -150,6 +150,15 @@ describe('answers from the cluster', () => {
     ]);
   });
 
+  it('are repeated with the new id, and only to the same container', async () => {
+    const { route } = await startServer();
+    const answer = await askUdp(route, queryOf('web'));
+    expect(await askUdp(route, queryOf('web', 'A', { id: 7 }))).toEqual({ ...answer, id: 7 });
+    expect(await askUdp({ ...route, from: internal }, queryOf('web'))).toMatchObject({
+      rcode: 'NXDOMAIN',
+    });
+  });
+
   it('are empty for other types, and for a name that DNS cannot represent', async () => {
     const { route } = await startServer();
     for (const query of [

@@ -1,6 +1,6 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type LookupFunction, type Server, type Socket } from 'node:net';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { NameTable } from '../../name-table.ts';
 import { Quota } from './quota.ts';
@@ -9,6 +9,11 @@ import { readMessages, withLength } from './tcp-messages.ts';
 
 /** A TCP connection is closed when it has not completed a query for this long. */
 const idleMs = 10_000;
+
+/** Every destination is an IP address. The default lookup would parse it again and defer each send. */
+const passAddress: LookupFunction = (address, _options, done) => {
+  done(null, address, 4);
+};
 
 export interface ListenerParts {
   readonly names: NameTable;
@@ -30,7 +35,7 @@ export class DnsListener {
 
   constructor(parts: ListenerParts) {
     this.#parts = parts;
-    this.#udp = createSocket('udp4', (message, remote) => {
+    this.#udp = createSocket({ type: 'udp4', lookup: passAddress }, (message, remote) => {
       this.#receive(message, remote);
     });
     // A client may finish sending before its forwarded query is answered.

@@ -4,6 +4,7 @@ import type { DnsAnswer, DnsClient } from '../../../routing/dns-zone.ts';
 import type { NameTable } from '../../name-table.ts';
 import type { Forwarder } from './forwarder.ts';
 import { parseQuery, type Query } from './query.ts';
+import { ResponseCache } from './response-cache.ts';
 import {
   addressResponse,
   emptyResponse,
@@ -26,10 +27,15 @@ interface ResponderParts {
 /** Turns one DNS message into its response, from the cluster's records or from an upstream server. */
 export class Responder {
   readonly #parts: ResponderParts;
+  /** Valid until the next update of the records. */
+  readonly #cache = new ResponseCache();
   readonly #counts = { answered: 0, forwarded: 0, failed: 0, dropped: 0 };
 
   constructor(parts: ResponderParts) {
     this.#parts = parts;
+    parts.names.onUpdate(() => {
+      this.#cache.clear();
+    });
   }
 
   stats(): DnsStats {
@@ -42,6 +48,11 @@ export class Responder {
     source: string,
     transport: Transport,
   ): Buffer | Promise<Buffer> | undefined {
+    const cached = this.#cache.get(source, message);
+    if (cached !== undefined) {
+      this.#counts.answered += 1;
+      return cached;
+    }
     const { zone } = this.#parts.names;
     const client = zone.client(source);
     const query = client === undefined ? undefined : parseQuery(message);
@@ -52,7 +63,11 @@ export class Responder {
     const answer = zone.lookup(client, query.name);
     if (answer.kind === 'forward') return this.#forward(query, client, source, transport);
     this.#counts.answered += 1;
-    return this.#encode(query, answer, transport);
+    const response = this.#encode(query, answer, transport);
+    // Several addresses are shuffled for each query, and how many fit depends on the transport.
+    const varies = answer.kind === 'addresses' && answer.addresses.length > 1;
+    if (!varies) this.#cache.set(source, { query: message, response });
+    return response;
   }
 
   #encode(query: Query, answer: DnsAnswer, transport: Transport): Buffer {
