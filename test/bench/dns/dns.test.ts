@@ -121,7 +121,7 @@ describe.runIf(hasTools)('DNS against dnsmasq', () => {
         theirs: await measure(dnsmasq, queries),
       });
     }
-    const ratios = [];
+    const ratios = new Map<string, number>();
     for (const kind of ['answers per second', 'answers per second of CPU'] as const) {
       const ratio = median(results.map(({ ours, theirs }) => ours[kind] / theirs[kind]));
       const shoalRate = median(results.map(({ ours }) => ours[kind])).toFixed(0);
@@ -129,8 +129,9 @@ describe.runIf(hasTools)('DNS against dnsmasq', () => {
       console.log(
         `${kind}: shoal ${shoalRate}; dnsmasq ${dnsmasqRate}; ratio ${ratio.toFixed(2)}; load ${loadavg()[0]?.toFixed(1)}`,
       );
-      ratios.push(ratio);
+      ratios.set(kind, ratio);
     }
-    expect(Math.min(...ratios)).toBeGreaterThan(ratioMin);
+    // The rate by the clock depends on what else the machine runs.
+    expect(ratios.get('answers per second of CPU')).toBeGreaterThan(ratioMin);
   });
 });
