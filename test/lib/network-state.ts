@@ -29,7 +29,7 @@ function networkOf(address: string): string {
   return address.split('.')[1] ?? '';
 }
 
-export function topologyOf(tunnelAddress = '127.0.0.1'): Topology {
+function topologyOf(tunnelAddress = '127.0.0.1'): Topology {
   return newTopology({ networks, peers: [newPeer({ nodeId: localNode, tunnelAddress })] });
 }
 

@@ -1,6 +1,11 @@
-import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
+import {
+  createSocket,
+  type RemoteInfo,
+  type Socket as UdpSocket,
+  type SocketOptions,
+} from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, type LookupFunction, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { NameTable } from '../../name-table.ts';
 import { Quota } from './quota.ts';
@@ -11,7 +16,7 @@ import { readMessages, withLength } from './tcp-messages.ts';
 const idleMs = 10_000;
 
 /** Every destination is an IP address. The default lookup would parse it again and defer each send. */
-const passAddress: LookupFunction = (address, _options, done) => {
+const passAddress: NonNullable<SocketOptions['lookup']> = (address, _options, done) => {
   done(null, address, 4);
 };
 
