@@ -62,6 +62,16 @@ prepare_engine() {
   [ -z "$packages" ] || lacking="apt-get could not install: $packages"
 }
 
+# Puts Docker Compose on the PATH for the long tier: conda-forge's current release if micromamba is there, otherwise Debian's.
+prepare_compose() {
+  compose_root="$PWD/node_modules/.cache/compose"
+  PATH="$PATH:$compose_root/bin"
+  command -v docker-compose >/dev/null 2>&1 && return
+  say "Installing what the tests need: docker-compose"
+  micromamba create -y -q -p "$compose_root" -c conda-forge docker-compose >&2 ||
+    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends docker-compose; } >&2
+}
+
 # run_part NAME COMMAND...: runs the command and records its exit code and time for summary.ts.
 run_part() {
   part=$1
@@ -101,6 +111,7 @@ if [ "$tier" = quick ] && [ $# -eq 0 ]; then
 fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
+  case $files in *e2e/attachable-networks*) prepare_compose ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
 else
   loud "LEFT OUT: $engine_projects. $lacking"

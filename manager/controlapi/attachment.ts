@@ -2,6 +2,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';
 import { firstAddress, lastAddress, parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { isOverlay } from '../../common/pure/network-kinds.ts';
 import type { AttachRequest, NodeAttachment } from '../../proto/gen/attachments.ts';
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import { newAttachment, newTaskAddress, Table } from '../../proto/gen/objects.ts';
@@ -130,10 +131,16 @@ function attachableNetwork(view: StoreView, id: string): NetworkRow {
   if (network === undefined)
     throw new ShoalError('notFound', 'network not found', { fields: { kind: 'network', ref: id } });
   const { name, attachable } = network.spec;
-  if (attachable) return network;
-  throw new ShoalError('permissionDenied', `network ${name} not manually attachable`, {
-    fields: { attachTo: name },
-  });
+  if (!attachable) {
+    throw new ShoalError('permissionDenied', `network ${name} not manually attachable`, {
+      fields: { attachTo: name },
+    });
+  }
+  if (isOverlay(network.spec)) return network;
+  throw new ShoalError(
+    'notImplemented',
+    `attaching a container to network ${name} is not supported yet: it is not an overlay network`,
+  );
 }
 
 /** The first search starts in the middle of the subnet, away from the addresses that tasks have just released. */

@@ -9,7 +9,7 @@ import { newNetworkSpec } from '../../proto/gen/specs.ts';
 import { StoreProposer } from './store-proposer.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** A manager's `Attachments` RPCs over a store with the nodes `n1` and `n2`, and the networks `front`, `tiny` and `closed`. */
+/** A manager's `Attachments` RPCs over a store with the nodes `n1` and `n2`, and the networks `front`, `tiny`, `closed` and `vlan`. */
 export class AttachmentRig {
   readonly clock = new VirtualClock();
   readonly proposer = new StoreProposer();
@@ -25,6 +25,10 @@ export class AttachmentRig {
     this.#addNetwork('front', '10.8.0.0/22', true);
     this.#addNetwork('tiny', '10.9.0.0/30', true);
     this.#addNetwork('closed', '10.7.0.0/24', false);
+    const spec = newNetworkSpec({ name: 'vlan', attachable: true, driver: 'macvlan' });
+    fixture.change({
+      ops: [createOp({ kind: 'network', value: newNetwork({ id: 'id-vlan', spec }) })],
+    });
     const handlers = attachmentHandlers({
       proposer: this.proposer,
       newSetId,

@@ -4,7 +4,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 
 const filters = {
   type: ['container', 'network'],
-  event: ['start', 'rename', 'destroy', 'connect', 'disconnect'],
+  event: ['start', 'rename', 'destroy', 'disconnect'],
 };
 
 /** The engine subscribes just after it has responded; replaying this much of its history closes the gap. Milliseconds. */

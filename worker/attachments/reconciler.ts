@@ -164,8 +164,7 @@ export class AttachmentReconciler {
     return stop;
   }
 
-  #isRelevant({ Type, Action, Actor }: EngineEvent): boolean {
-    if (Type === 'network' && Action === 'destroy') return true;
+  #isRelevant({ Type, Actor }: EngineEvent): boolean {
     const id = Type === 'network' ? (Actor.Attributes['container'] ?? '') : Actor.ID;
     return this.#dnsSettings.has(id) || this.#held.some(({ containerId }) => containerId === id);
   }
@@ -221,7 +220,18 @@ export class AttachmentReconciler {
       else if (this.#isAwaited(attachment, pass)) held.push(spec);
       else await pass.client.detach({ id, version }, { signal: pass.signal });
     }
+    if (held.length > 0) await this.#restoreBridge(network, pass.signal);
     return held;
+  }
+
+  /** The engine may have pruned the bridge of a stopped container while the daemon was down. */
+  async #restoreBridge(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#parts.bridges.ensure(network, signal);
+    } catch (error) {
+      if (!isShoalError(error, 'engineRefused')) throw error;
+      this.#parts.log.at('warn', 'cannot restore the bridge of attached containers', { error });
+    }
   }
 
   async #record(

@@ -59,6 +59,7 @@ test.each([
   ['front', '10.8.0.09', 'invalid IPv4 address'],
   ['tiny', '', 'no address is left in network tiny'],
   ['closed', '', 'network closed not manually attachable'],
+  ['vlan', '', 'not an overlay network'],
   ['gone', '', 'network not found'],
 ])('attaching to %s with address "%s" is refused', async (network, address, message) => {
   expect((await attach('n2', 'front', '10.8.0.9')).address).toBe('10.8.0.9');
@@ -80,6 +81,7 @@ test('a network removal and an attachment never both succeed', async () => {
   const staleRemoval = removeNetworkChange(fixture.view, 'front');
   await attach('n1', 'front');
   expect(fixture.apply(staleRemoval).outcome.kind).toBe('refused');
+  expect(() => removeNetworkChange(fixture.view, 'front')).toThrow('in use');
 
   rig.proposer.answerOnce((set) => {
     fixture.change(removeNetworkChange(fixture.view, 'tiny'));

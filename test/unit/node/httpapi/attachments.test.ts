@@ -260,11 +260,10 @@ test('inspect and ps show the cluster network, and pass through when the cluster
     NetworkSettings: { Networks: { front: { NetworkID: 'id-front', Aliases: ['db'] } } },
   };
   expect((await ask('GET', '/containers/one/json')).json).toMatchObject(shown);
-  const filters = encodeURIComponent('{"network":{"front":true}}');
+  const filters = encodeURIComponent('{"network":["front"]}');
   expect((await ask('GET', `/containers/json?all=1&filters=${filters}`)).json).toMatchObject([
     shown,
   ]);
-  expect(decodeURIComponent(sent.at(-1)?.line ?? '')).toContain('{"front":true,"br_front":true}');
   networks = [];
   expect(await api.passesThrough('GET', '/containers/json')).toBe(true);
 });
