@@ -23,7 +23,7 @@ const unusableRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0
 
 /**
  * Validates the spec of a new network.
- * @throws ShoalError `invalidSpec {field}`, `permissionDenied` for a reserved name, `notImplemented {field}`
+ * @throws ShoalError `invalidSpec {field}`, `invalidArgument {field}` for its addresses, `permissionDenied` for a reserved name, `notImplemented {field}`
  */
 export function checkNetworkSpec(spec: NetworkSpec): void {
   if (reservedNames.has(spec.name)) {
@@ -57,18 +57,20 @@ function checkAddresses({ subnet: text, gateway, ipRange }: NetworkSpec): void {
   if (text === '' && gateway === '' && ipRange === '') return;
   const subnet = checkSubnet(text);
   if (ipRange !== '') {
-    const range = parseCidr(ipRange) ?? refuseIpam(`invalid range ${ipRange}`);
+    const range =
+      parseCidr(ipRange) ?? refuseIpam(`invalid ip-range ${ipRange}: invalid CIDR block notation`);
     if (range.prefix < subnet.prefix || !subnetContains(subnet, range.address))
-      refuseIpam(`subnet ${text} does not contain range ${ipRange}`);
+      refuseIpam(`invalid ip-range ${ipRange}: parent subnet ${text} doesn't contain ip-range`);
   }
   if (gateway === '') return;
-  const address = parseIpv4(gateway) ?? refuseIpam(`invalid gateway ${gateway}`);
+  const address = parseIpv4(gateway) ?? refuseIpam(`invalid gateway ${gateway}: invalid address`);
   if (address <= firstAddress(subnet) || address >= lastAddress(subnet))
-    refuseIpam(`subnet ${text} does not contain gateway ${gateway}`);
+    refuseIpam(`invalid gateway ${gateway}: parent subnet ${text} doesn't contain this address`);
 }
 
 function checkSubnet(text: string): Ipv4Cidr {
-  const subnet = parseCidr(text) ?? refuseIpam(`invalid subnet ${text}`);
+  const subnet =
+    parseCidr(text) ?? refuseIpam(`invalid subnet ${text}: invalid CIDR block notation`);
   if (subnet.address !== firstAddress(subnet)) {
     const meant = formatCidr({ ...subnet, address: firstAddress(subnet) });
     refuseIpam(`invalid subnet ${text}: it should be ${meant}`);
@@ -85,7 +87,9 @@ function checkSubnet(text: string): Ipv4Cidr {
 }
 
 function refuseIpam(message: string): never {
-  return refuse('IPAM.Config', `ipam configuration: ${message}`);
+  throw new ShoalError('invalidArgument', `invalid network config:\n${message}`, {
+    fields: { field: 'IPAM.Config' },
+  });
 }
 
 function refuse(field: string, message: string): never {
