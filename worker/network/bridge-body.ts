@@ -1,11 +1,9 @@
 // How a cluster network is represented on the node's engine.
 import type { NetworkCreateBody, NetworkDetails } from '../../common/ports/engine-api.ts';
 import { localBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { routedBridgeName, vxlanOverheadBytes } from '../routing/kernel/node-plan.ts';
-
-/** Marks a network of the engine as a cluster network's part on this node. */
-export const networkIdLabel = 'shoal.network.id';
 
 /** The node that created it. An ingress bridge of release 1 lacks it. */
 const nodeIdLabel = 'shoal.node.id';

@@ -1,11 +1,11 @@
 import type { EngineApi, NetworkDetails } from '../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import {
   engineName,
   networkBody,
-  networkIdLabel,
   readBridge,
   type Bridge,
   type BridgeStyle,
