@@ -62,14 +62,14 @@ prepare_engine() {
   [ -z "$packages" ] || lacking="apt-get could not install: $packages"
 }
 
-# Puts Docker Compose on the PATH for the long tier: conda-forge's current release if micromamba is there, otherwise Debian's.
+# Puts Docker Compose on the PATH for the long tier, from conda-forge if it is missing.
 prepare_compose() {
   compose_root="$PWD/node_modules/.cache/compose"
   PATH="$PATH:$compose_root/bin"
   command -v docker-compose >/dev/null 2>&1 && return
   say "Installing what the tests need: docker-compose"
   micromamba create -y -q -p "$compose_root" -c conda-forge docker-compose >&2 ||
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends docker-compose; } >&2
+    loud 'docker-compose (version 2 or newer) is missing and micromamba could not install it: the Compose tests will fail'
 }
 
 # run_part NAME COMMAND...: runs the command and records its exit code and time for summary.ts.
