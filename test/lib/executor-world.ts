@@ -41,7 +41,7 @@ export interface ExecutorWorld {
   readonly networks: NodeNetworks;
   readonly executor: DockerExecutor;
   /** Makes the executor of another daemon. */
-  readonly makeExecutor: (networks?: NodeNetworks) => DockerExecutor;
+  readonly makeExecutor: (networks?: NodeNetworks, nodeId?: string) => DockerExecutor;
   /** Lets time pass until `call` is done. */
   readonly run: <T>(call: Promise<T>) => Promise<T>;
   /** Prepares and starts a task. */
@@ -53,7 +53,7 @@ export function makeWorld(): ExecutorWorld {
   const engine = new FakeEngine({ clock, random: seededRandom(1), images: [fakeWebImage()] });
   const kernel = new FakeKernel({ engine });
   const newNetworks = (): NodeNetworks => plainNetworks(engine, clock, { commands: kernel });
-  const makeExecutor = (networks = newNetworks()): DockerExecutor =>
+  const makeExecutor = (networks = newNetworks(), nodeId = 'node1'): DockerExecutor =>
     new DockerExecutor({
       files: new MemoryFiles(),
       engine,
@@ -61,7 +61,7 @@ export function makeWorld(): ExecutorWorld {
       clock,
       random: seededRandom(2),
       log: new KeptLog(),
-      nodeId: 'node1',
+      nodeId,
       hostname: 'alpha',
     });
   const networks = newNetworks();

@@ -3,6 +3,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import { taskLabels } from '../executor/docker/names.ts';
 import {
   engineName,
   networkBody,
@@ -38,7 +39,8 @@ export class Bridges {
 
   /**
    * Returns the network's bridge, and creates it if there is none.
-   * @throws ShoalError `engineRefused` when another network, of the engine or of the host, has its name or its subnet
+   * @throws ShoalError `engineRefused` when another network, of the engine or of the host, has its name or its subnet; `tooBusy` while that is a
+   * removed network whose tasks are still stopping
    */
   async ensure(network: NodeNetwork, style: BridgeStyle, signal: AbortSignal): Promise<Bridge> {
     const found = await this.#find(engineName(network), signal);
@@ -134,9 +136,22 @@ export class Bridges {
     for (const bridge of await this.list(signal)) {
       const other = parseCidr(bridge.network.subnet);
       if (wanted === undefined || other === undefined || bridge.network.id === id) continue;
-      if (bridge.network.localDriver === '' && subnetsOverlap(wanted, other))
-        await this.remove(bridge, signal);
+      if (bridge.network.localDriver !== '' || !subnetsOverlap(wanted, other)) continue;
+      await this.#requireNoTasks(bridge, signal);
+      await this.remove(bridge, signal);
     }
+  }
+
+  /** The managers remove a network while its tasks stop. Its successor must wait for them, not fail. */
+  async #requireNoTasks({ network }: Bridge, signal: AbortSignal): Promise<void> {
+    const label = [`${taskLabels.nodeId}=${this.#nodeId}`];
+    const tasks = await this.#engine.listContainers(
+      { network: [engineName(network)], label },
+      signal,
+    );
+    if (!tasks.some(({ State: state }) => state === 'running')) return;
+    const message = `tasks of the removed network ${network.name} are still stopping on this node`;
+    throw new ShoalError('tooBusy', message);
   }
 
   async #find(name: string, signal: AbortSignal): Promise<NetworkDetails | undefined> {
@@ -155,7 +170,9 @@ export class Bridges {
         `network ${found.Name} exists on the engine and is not a network of this cluster`,
       );
     }
-    if (!(await this.remove(readBridge(found), signal))) throw refusal(leftover(found));
+    const bridge = readBridge(found);
+    await this.#requireNoTasks(bridge, signal);
+    if (!(await this.remove(bridge, signal))) throw refusal(leftover(found));
   }
 }
 

@@ -176,7 +176,8 @@ export class NodeNetworks implements NetworkSink {
 
   /**
    * Makes sure that the network's bridge and its kernel state exist. Concurrent callers share the work.
-   * @throws ShoalError `engineRefused` with the cause when the network cannot be set up on this node; `engineUnavailable`
+   * @throws ShoalError `engineRefused` with the cause when the network cannot be set up on this node; `engineUnavailable` and `tooBusy`
+   * when a later call may succeed
    */
   async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
     if (network.predefined) return;
@@ -251,6 +252,7 @@ export class NodeNetworks implements NetworkSink {
       this.#ready.add(network.id);
     } catch (cause) {
       if (!isShoalError(cause) || cause.code.startsWith('engine') || signal.aborted) throw cause;
+      if (cause.code === 'tooBusy') throw cause;
       const message = `network ${network.name} cannot be set up on this node: ${cause.message}`;
       throw new ShoalError('engineRefused', message, { cause });
     } finally {

@@ -234,6 +234,21 @@ describe('bridges', () => {
     expect([...bridges(), ...kernel.traces()]).toEqual([]);
   });
 
+  it.each([
+    ['name', overlay('front', 60, { id: 'again'.padEnd(25, '0') })],
+    ['subnet', overlay('other', 50)],
+  ])('wait for the stopping tasks of a removed network with the same %s', async (_, next) => {
+    const { apply, networks, executor, run, bridges } = await serving();
+    await apply({ topology: topologyOf([ingress, next]) });
+    expect(await run(failureOf(networks.ensure(next, signal)))).toEqual({
+      code: 'tooBusy',
+      message: 'tasks of the removed network front are still stopping on this node',
+    });
+    await run(executor.stop(local.id, 0, signal));
+    await run(networks.ensure(next, signal));
+    expect(bridges()).toEqual(['shoal_ingress', `shoal_net_${next.name}`]);
+  });
+
   it('come back after a prune, with their settings', async () => {
     const { kernel, engine, executor, clock, run, repairs } = await serving();
     await run(executor.stop(local.id, 0, signal));

@@ -106,7 +106,7 @@ describe('networks', () => {
     const stale = { ...ingress, id: 'another000000000000000000' };
     const old = { ...onIngress('t0', '10.0.0.7'), networks: [stale] };
     const addresses = [newTaskAddress({ networkId: stale.id, address: '10.0.0.7/24' })];
-    const earlier = makeExecutor();
+    const earlier = makeExecutor(undefined, 'node0');
     await run(earlier.prepare({ ...old, addresses }, silent, signal));
     await run(earlier.start({ ...old, addresses }, signal));
     expect(
