@@ -58,6 +58,19 @@ export class BridgeKeeper {
     this.touch(network.id);
   }
 
+  /** Replaces the network's routed bridge, unless it is in use, by one that the engine masquerades. That one lasts until it is empty. */
+  async makeLocal(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    const { bridges } = this.#parts;
+    await this.#serial.run(async () => {
+      const bridge = this.#known.get(network.id);
+      if (bridge?.isRouted !== true || (await bridges.isInUse(bridge, signal))) return;
+      const style = { ...(await this.#style(signal)), isRouted: false };
+      if (await bridges.remove(bridge, signal))
+        this.#known.set(network.id, await bridges.create(network, style, signal));
+    }, signal);
+    this.touch(network.id);
+  }
+
   /** Compares the bridges with the engine. @returns true when an obsolete bridge was spared only because it was just asked for */
   async reconcile(signal: AbortSignal): Promise<boolean> {
     return await this.#serial.run(async () => {

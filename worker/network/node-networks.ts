@@ -248,7 +248,7 @@ export class NodeNetworks implements NetworkSink {
       if (isOverlay && !network.ingress && !this.#isCapable)
         throw new ShoalError('failedPrecondition', this.#overlayError);
       await this.#keeper.ensure(network, signal);
-      if (isOverlay && this.#isCapable) await this.#kernel.sync(signal);
+      if (isOverlay && this.#isCapable) await this.#route(network, signal);
       this.#ready.add(network.id);
     } catch (cause) {
       if (!isShoalError(cause) || cause.code.startsWith('engine') || signal.aborted) throw cause;
@@ -257,6 +257,28 @@ export class NodeNetworks implements NetworkSink {
       throw new ShoalError('engineRefused', message, { cause });
     } finally {
       this.#kicked.notify();
+    }
+  }
+
+  /** A node can serve its own published tasks without the kernel state, so a failure that repeats makes the ingress bridge a local one. */
+  async #route(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    if (!network.ingress) return await this.#kernel.sync(signal);
+    const error = (await this.#syncFailure(signal)) && (await this.#syncFailure(signal));
+    if (error === undefined) return;
+    this.#parts.log.at('warn', 'cannot route the ingress network; it serves only this node', {
+      error,
+    });
+    this.#isSyncDue = true;
+    await this.#keeper.makeLocal(network, signal);
+  }
+
+  async #syncFailure(signal: AbortSignal): Promise<ShoalError | undefined> {
+    try {
+      await this.#kernel.sync(signal);
+      return undefined;
+    } catch (error) {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      return error;
     }
   }
 

@@ -21,6 +21,7 @@ import {
   silent,
 } from '../../../lib/executor-world.ts';
 import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
+import { Refusal } from '../../../lib/fake-kernel/nftables.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
 import { plainNetworks } from '../../../lib/plain-networks.ts';
@@ -324,6 +325,39 @@ describe('a host without the kernel parts', () => {
     kernel.missing.clear();
     await clock.advance(limits.networkReconcileMs);
     expect(networks).toMatchObject({ overlayError: '', localIngressOnly: true });
+  });
+});
+
+describe('a host that passes the probe but refuses the kernel state', () => {
+  const refuseTunnel = ({ input }: Command) => {
+    if (input?.includes('type vxlan')) throw new Refusal('Address already in use');
+    return undefined;
+  };
+
+  it('still runs published tasks, on a local ingress bridge', async () => {
+    const { kernel, engine, startDaemon, clock, run } = makeHost();
+    const { networks, apply, launch } = await startDaemon();
+    await apply(state);
+    kernel.intercept = refuseTunnel;
+    await launch(memberOf(1, 11, [ingress]), [ingress]);
+    await clock.advance(limits.networkReconcileMs);
+    expect(networks.localIngressOnly).toBe(true);
+    expect(engine.networks().at(-1)?.options).not.toHaveProperty([
+      'com.docker.network.bridge.enable_ip_masquerade',
+    ]);
+    expect((await run(failureOf(networks.ensure(front, signal)))).message).toContain(
+      'Address already in use',
+    );
+  });
+
+  it('keeps the routed ingress bridge that its tasks use', async () => {
+    const { kernel, engine, networks, launch } = await serving();
+    kernel.reboot();
+    kernel.intercept = refuseTunnel;
+    networks.forget();
+    await launch(memberOf(1, 13, [ingress]), [ingress]);
+    expect(engine.containers()).toHaveLength(2);
+    expect(networks.localIngressOnly).toBe(false);
   });
 });
 
