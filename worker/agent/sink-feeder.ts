@@ -5,8 +5,8 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkUpdate, Topology } from '../../proto/gen/dispatcher.ts';
 
-/** Wait before a sink that failed gets the state again, milliseconds. */
-const retryMs = 500;
+/** Wait before a sink that failed gets the state again: doubled after each failure in a row, milliseconds. */
+const retryMs = { first: 500, max: 4000 } as const;
 
 /** The network state that the node has received so far. */
 export interface NetworkState {
@@ -39,6 +39,7 @@ export class SinkFeeder {
   #wanted: Position = { sequence: 0, version: 0 };
   #applied: Position = this.#wanted;
   #error = '';
+  #retryMs: number = retryMs.first;
 
   constructor(parts: SinkFeederParts) {
     this.#parts = parts;
@@ -85,10 +86,12 @@ export class SinkFeeder {
         log.at('warn', 'endpoints could not be applied', { version: position.version, error });
       this.#error = error.message;
       this.#needsAll = true;
-      await clock.sleep(retryMs, signal).catch(() => undefined);
+      await clock.sleep(this.#retryMs, signal).catch(() => undefined);
+      this.#retryMs = Math.min(2 * this.#retryMs, retryMs.max);
       return;
     }
     this.#error = '';
+    this.#retryMs = retryMs.first;
     this.#applied = position;
     progressed();
   }

@@ -116,6 +116,21 @@ test('a sink that failed gets the whole state again', async () => {
   expect(rig.acknowledged).toEqual([1, 2]);
 });
 
+test('a sink that keeps failing is tried less often, until it succeeds', async () => {
+  const fail = () => Promise.reject(new ShoalError('unavailable', 'nft failed'));
+  rig.work = fail;
+  await rig.receive(2, { remove: ['web'] });
+  await rig.clock.advance(60_000);
+  expect(rig.updates.length).toBeLessThan(25);
+  rig.work = async () => undefined;
+  await rig.clock.advance(4000);
+  rig.work = fail;
+  await rig.receive(3, { remove: ['db'] });
+  rig.work = async () => undefined;
+  await rig.clock.advance(500);
+  expect(rig.acknowledged).toEqual([1, 2, 3]);
+});
+
 test("after a restart the sinks get the journal's state without a manager", async () => {
   await rig.journal.flush();
   const next = Object.assign(new Rig(), { disk: rig.disk, group: rig.group });
