@@ -1,11 +1,9 @@
 import { readFileSync } from 'node:fs';
 
+import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { formatIpv4, parseIpv4 } from '../../common/pure/ipv4.ts';
 import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
 import type { Interfaces } from './addresses.ts';
-
-/** Shoal's own bridges and VXLAN device. */
-const ownDevices = /^(?:shoal|shb-|shvx)/;
 
 /** The second file names the servers behind systemd-resolved's loopback stub. */
 const resolverFiles = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
@@ -43,7 +41,7 @@ export function hostNetworksOf({
 function routesOf(table: string): HostNetwork[] {
   return table.split('\n').flatMap((line) => {
     const [device = '', destination = '', , , , , , mask = ''] = line.split('\t');
-    if (ownDevices.test(device) || !/^[\dA-F]{16}$/.test(destination + mask)) return [];
+    if (isShoalDevice(device) || !/^[\dA-F]{16}$/.test(destination + mask)) return [];
     const prefix = Math.clz32(~kernelAddress(mask));
     const subnet = `${formatIpv4(kernelAddress(destination))}/${String(prefix)}`;
     return prefix === 0
@@ -59,7 +57,7 @@ function kernelAddress(hex: string): number {
 
 function addressesOf(interfaces: Interfaces): HostNetwork[] {
   return Object.entries(interfaces)
-    .filter(([device]) => !ownDevices.test(device))
+    .filter(([device]) => !isShoalDevice(device))
     .flatMap(([device, addresses = []]) =>
       addresses.flatMap(({ address }) => single(address, `address ${address} of ${device}`)),
     );
