@@ -66,9 +66,9 @@ export class DnsZone {
     return this.#tunnelAddress;
   }
 
-  /** True when this node has a member on any overlay network. */
+  /** True when this node has a member on a network other than ingress. */
   get hasClients(): boolean {
-    return !this.#locals.isEmpty;
+    return this.#localNetworks().some(({ isIngress }) => !isIngress);
   }
 
   /** Adds a difference. A complete update belongs in a new zone. */
@@ -137,7 +137,18 @@ export class DnsZone {
       : { kind: 'pointer', name: owner + network.suffix };
   }
 
+  /** The network of each address of the local members. */
+  #localNetworks(): IteratorObject<ZoneNetwork> {
+    return this.#locals
+      .values()
+      .flatMap(({ addresses }) =>
+        addresses.flatMap(({ networkId }) => this.#networks.get(networkId) ?? []),
+      );
+  }
+
   #setTopology({ networks, peers }: Topology): void {
+    // `docker stack rm` removes a network while its tasks stop, and they may still send queries.
+    const inUse = this.#localNetworks().toArray();
     this.#tunnelAddress = peers.find((peer) => peer.nodeId === this.#nodeId)?.tunnelAddress;
     this.#networks = new Map(
       networks.map(({ id, name, subnet, ingress, internal }) => [
@@ -151,6 +162,8 @@ export class DnsZone {
         },
       ]),
     );
+    for (const network of inUse)
+      if (!this.#networks.has(network.id)) this.#networks.set(network.id, network);
   }
 
   #remove(setId: string): void {

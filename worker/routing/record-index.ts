@@ -8,8 +8,8 @@ export class RecordIndex<Value> {
   readonly #byKey = new Map<string, Owned<Value>[]>();
   readonly #keysByOwner = new Map<string, string[]>();
 
-  get isEmpty(): boolean {
-    return this.#byKey.size === 0;
+  *values(): Generator<Value> {
+    for (const entries of this.#byKey.values()) for (const { value } of entries) yield value;
   }
 
   /** Oldest first. */

@@ -54,6 +54,25 @@ function attachmentOf(id: string, address: string): EndpointSet {
 }
 
 describe('DnsZone', () => {
+  it('serves a stopping container whose network was removed, and forgets the network after it', () => {
+    const zone = zoneOf(web);
+    const topology = { ...completeUpdate([]).topology, networks: [] };
+    zone.apply(newNetworkUpdate({ topology }));
+    expect(ask(zone, onFront, 'example.org')).toBe('forward');
+    expect(ask(zone, onVault, 'example.org')).toBe('missing');
+    zone.apply(newNetworkUpdate({ remove: clients.map(({ serviceId }) => serviceId) }));
+    zone.apply(newNetworkUpdate({ topology, put: clients }));
+    expect(ask(zone, onFront, 'example.org')).toBe('missing');
+  });
+
+  it('has no clients while the local containers are on ingress alone', () => {
+    const zone = new DnsZone(localNode);
+    zone.apply(completeUpdate([localServiceOf('published', ['127.49.0.9'])]));
+    expect(zone.hasClients).toBe(false);
+    zone.apply(newNetworkUpdate({ put: clients }));
+    expect(zone.hasClients).toBe(true);
+  });
+
   it.each([
     [onFront, 'web', ['127.50.0.200']],
     [onFront, 'WWW', ['127.50.0.200']],

@@ -51,9 +51,10 @@ export class DnsServer implements AsyncDisposable {
   async #run(signal: AbortSignal): Promise<void> {
     const { names, clock } = this.#parts;
     while (!signal.aborted) {
-      const { tunnelAddress, hasClients } = names.zone;
+      const { zone } = names;
+      const { tunnelAddress } = zone;
       if (this.#bound?.address !== tunnelAddress) this.#close();
-      if (this.#bound !== undefined || tunnelAddress === undefined || !hasClients) {
+      if (this.#bound !== undefined || tunnelAddress === undefined || !zone.hasClients) {
         await this.#updated.wait(signal);
       } else if (!(await this.#bind(tunnelAddress))) {
         const isQuick = clock.nowMs() - this.#updatedAtMs < quickPhaseMs;
