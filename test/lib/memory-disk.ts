@@ -36,6 +36,8 @@ export interface MemoryDiskOptions {
   readonly latencyMs?: (operation: DiskOperation, path: string) => number;
   /** Total bytes of files; a write beyond it fails as on a full disk. Default: no bound. */
   readonly capacityBytes?: number;
+  /** Sees everything that is written. */
+  readonly written?: (path: string, bytes: Uint8Array) => void;
 }
 
 class Directory {
@@ -267,6 +269,7 @@ export class MemoryDisk implements Disk {
     if (growth > 0 && usedBytes(this.#root) + growth > this.#capacityBytes) {
       throw new ShoalError('limitExceeded', 'disk is full', { fields: { path } });
     }
+    this.#options.written?.(path, bytes);
     file.write(offset, bytes);
   }
 

@@ -2,6 +2,7 @@ import type { Random } from '../../common/pure/random.ts';
 
 /** What a disk writes as a whole or not at all. */
 const sectorBytes = 512;
+const zeros = Buffer.alloc(sectorBytes);
 
 /**
  * One file's bytes, twice: as the process sees them and as the medium holds them. Sectors of zeros take no memory, so a
@@ -80,10 +81,13 @@ export class SectorFile {
   }
 
   #replace(sector: number, from: number, part: Uint8Array): void {
-    const copy = copyOf(this.#live.get(sector));
+    this.#dirty.add(sector);
+    const stored = this.#live.get(sector);
+    // Most writes fill a new log segment with zeros.
+    if (stored === undefined && part.length === sectorBytes && zeros.equals(part)) return;
+    const copy = copyOf(stored);
     copy.set(part, from);
     put(this.#live, sector, copy);
-    this.#dirty.add(sector);
   }
 
   #loseSector(sector: number, random: Random): void {
@@ -103,7 +107,7 @@ function put(
   sector: number,
   content: Uint8Array | undefined,
 ): void {
-  if (content === undefined || content.every((byte) => byte === 0)) store.delete(sector);
+  if (content === undefined || zeros.equals(content)) store.delete(sector);
   else store.set(sector, content);
 }
 

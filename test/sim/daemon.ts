@@ -23,6 +23,7 @@ import type { Handler } from '../../node/httpapi/http.ts';
 import { IdentityFile, type Identity } from '../../node/identity/identity.ts';
 import { KeptIdentity } from '../../node/identity/kept-identity.ts';
 import { UnfinishedMark } from '../../node/identity/unfinished-mark.ts';
+import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import { ProxyClient } from '../../worker/proxy/client.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
@@ -67,6 +68,7 @@ export interface DaemonParts {
   /** Of that incarnation of the cluster. */
   readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly hooks: EngineHooks;
+  readonly assigned: (nodeId: string, message: AssignmentsMessage) => void;
   readonly dialer: (daemon: Daemon) => RpcDialer;
   /** Sees each manager before it applies anything. */
   readonly managerCreated: (manager: Manager) => void;
@@ -148,6 +150,11 @@ export class Daemon {
     });
     this.#proxy = this.#planted.publishedPorts(proxy);
     this.handler = this.#createHandler();
+  }
+
+  /** The engine as this process reaches it. */
+  get engine(): EngineApi {
+    return this.#engine;
   }
 
   get identity(): Identity | undefined {
@@ -442,8 +449,13 @@ export class Daemon {
       random,
       log: this.#log,
       hostNetworks: { read: () => [], lastRead: () => [], interfaceWithin: () => undefined },
-      connect: async (signal) => this.#noted(await ways.connect(signal)),
-      describe: (description) => ({ ...description, levelMin: oldestLevel, levelMax: newestLevel }),
+      connect: async (signal) => this.#noted(await ways.connect(signal), identity),
+      describe: (description) => ({
+        ...description,
+        dataPathAddress: node.address,
+        levelMin: oldestLevel,
+        levelMax: newestLevel,
+      }),
       heard: (message) => this.#membership?.hear(message),
       sessionEnded: (error) => {
         if (isShoalError(error, 'notFound')) this.#membership?.doubt();
@@ -452,10 +464,15 @@ export class Daemon {
     this.agent.settled().catch(this.#failed);
   }
 
-  #noted(channel: RpcChannel): RpcChannel {
+  #noted(channel: RpcChannel, identity: KeptIdentity): RpcChannel {
     const { sessionIds } = this.#parts.node;
-    return noteSessions(this.#planted.channel(channel), (sessionId) => {
-      if (sessionIds.at(-1) !== sessionId) sessionIds.push(sessionId);
+    return noteSessions(this.#planted.channel(channel), {
+      session: (sessionId) => {
+        if (sessionIds.at(-1) !== sessionId) sessionIds.push(sessionId);
+      },
+      assignments: (message) => {
+        this.#parts.assigned(identity.current.nodeId, message);
+      },
     });
   }
 

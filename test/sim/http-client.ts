@@ -37,13 +37,21 @@ export class HttpClient {
    * Asks one manager after the other until one takes the request. Undefined when there was no answer: nobody listens, or the connection broke, and
    * nobody knows what became of the request.
    */
-  async ask(method: string, target: string, body?: unknown): Promise<Answer | undefined> {
+  async ask(
+    method: string,
+    target: string,
+    body?: unknown,
+    registryAuth?: string,
+  ): Promise<Answer | undefined> {
     let answer: Answer | undefined;
     if (this.#random.below(moveOneIn) === 0) this.#at += 1;
     for (let left = this.#world.nodes.length; left > 0; left -= 1) {
       const daemon = this.#daemon;
       if (daemon?.identity?.role === 'manager') {
-        answer = await this.#askOf(daemon, requestOf(method, target, body));
+        answer = await this.#askOf(daemon, requestOf(method, target, body, registryAuth));
+        // As in swarm mode, the API shows the data of a config.
+        if (!target.startsWith('/configs'))
+          this.#world.checkHidden(`the answer to ${target}`, answer?.text ?? '');
         if (answer !== undefined && answer.status !== 503) return answer;
         this.#at += 1;
         // What was sent may have been done.
@@ -68,14 +76,17 @@ export class HttpClient {
     });
     try {
       const answering = daemon.life.pass().then(() => handler(request, this.#caller));
-      return await Promise.race([this.#exchange(answering), broken.promise]);
+      return await Promise.race([this.#exchange(answering, request), broken.promise]);
     } finally {
       forget();
     }
   }
 
-  async #exchange(answering: Promise<Response | undefined>): Promise<Answer> {
+  async #exchange(answering: Promise<Response | undefined>, { path }: Request): Promise<Answer> {
     const response = await answering;
+    // The engine has none of the networks that simulated users name.
+    if (response === undefined && path.startsWith('/networks/'))
+      return { status: 404, text: 'network not found', json: undefined };
     if (response === undefined) throw new Error('the request would pass through to the engine');
     const text = await readText(response.body);
     return { status: response.status, text, json: parse(text) };
@@ -87,9 +98,15 @@ function isRefused({ text }: Answer): boolean {
   return text.includes('not a swarm manager');
 }
 
-function requestOf(method: string, target: string, body: unknown): Request {
+function requestOf(
+  method: string,
+  target: string,
+  body: unknown,
+  registryAuth: string | undefined,
+): Request {
   const bytes = body === undefined ? undefined : new TextEncoder().encode(JSON.stringify(body));
   const headers = new Map<string, string>();
+  if (registryAuth !== undefined) headers.set('x-registry-auth', registryAuth);
   if (bytes !== undefined) {
     headers.set('content-type', 'application/json');
     headers.set('content-length', String(bytes.length));

@@ -1,5 +1,8 @@
 import type { FakeImage } from '../lib/fake-engine/program.ts';
 
+/** Every service with this image has registry credentials. */
+export const privateImage = 'private:1';
+
 /** Images of simulated services, and what is to be expected of a service that runs them. */
 export const simImages: readonly FakeImage[] = [
   { reference: 'web:1' },
@@ -26,6 +29,7 @@ export const simImages: readonly FakeImage[] = [
     isLocal: false,
     pullError: { statusCode: 404, message: 'pull access denied for denied' },
   },
+  { reference: privateImage, isLocal: false, pullMs: 2000 },
 ];
 
 /** Images whose tasks run once they are given time. */

@@ -1,3 +1,4 @@
+import type { FakeKernel } from '../lib/fake-kernel/fake-kernel.ts';
 import type { MemoryDisk } from '../lib/memory-disk.ts';
 import type { VirtualProxyProcess } from '../lib/virtual-proxy.ts';
 import type { NodeLink } from './links.ts';
@@ -10,6 +11,7 @@ export interface Machine {
   readonly address: string;
   readonly link: NodeLink;
   readonly proxy: VirtualProxyProcess;
+  readonly kernel: FakeKernel;
   readonly disk: MemoryDisk;
   /** The tmpfs that holds secrets and configs. */
   readonly files: MemoryFiles;

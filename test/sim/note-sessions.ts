@@ -1,8 +1,15 @@
 import type { CallOptions, RpcChannel, RpcMethod } from '../../common/ports/rpc.ts';
+import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
 import { dispatcherMethods } from '../../proto/rpc/dispatcher.ts';
 
-/** `channel`, with `note` told of the session that each message of a session names. */
-export function noteSessions(channel: RpcChannel, note: (sessionId: string) => void): RpcChannel {
+interface SessionNotes {
+  /** Gets the session that each message of a session names. */
+  readonly session: (sessionId: string) => void;
+  readonly assignments: (message: AssignmentsMessage) => void;
+}
+
+/** `channel`, with `notes` told of what the dispatcher sends. */
+export function noteSessions(channel: RpcChannel, notes: SessionNotes): RpcChannel {
   return {
     unary: (method, request, options) => channel.unary(method, request, options),
     serverStream: <Request, Response>(
@@ -11,9 +18,14 @@ export function noteSessions(channel: RpcChannel, note: (sessionId: string) => v
       options: CallOptions,
     ): AsyncIterable<Response> => {
       const messages = channel.serverStream(method, request, options);
+      if (method.name === dispatcherMethods.assignments.name) {
+        return noting(messages, (message) => {
+          notes.assignments(message as AssignmentsMessage);
+        });
+      }
       if (method.name !== dispatcherMethods.session.name) return messages;
       return noting(messages, (message) => {
-        note((message as { readonly sessionId: string }).sessionId);
+        notes.session((message as { readonly sessionId: string }).sessionId);
       });
     },
   };

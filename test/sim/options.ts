@@ -67,6 +67,8 @@ export interface SimOptions {
   readonly clients: number;
   /** Clients besides them who all write the same services. */
   readonly sharedClients: number;
+  /** Clients who use secrets, configs and networks: two at most. */
+  readonly stackClients: number;
   /** How long faults and traffic last. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -149,13 +151,15 @@ export function drawOptions(seed: number): SimOptions {
     sharedClients: oneOf(random, [0, 0, 2, 3, 5]),
     disasters: oneOf(random, [0, 0, 0, 1]),
     handOverMs: oneOf(random, [0.03, 0.03, 0.3, 5]),
+    stackClients: oneOf(seededRandom(seed).fork('stacks'), [0, 1, 2, 2]),
   };
 }
 
 /** A world without any fault, for what must hold at the least. */
 export function calmOptions(seed: number): SimOptions {
   const noise = { linkBreaks: 0, peerLost: 0, peerTwice: 0, peerOvertaken: 0 };
-  return { ...drawOptions(seed), ...noise, faults: [], refusedCalls: 0, lostAnswers: 0 };
+  const engine = { refusedCalls: 0, lostAnswers: 0 };
+  return { ...drawOptions(seed), ...noise, ...engine, faults: [], stackClients: 0 };
 }
 
 export function oneOf<Item>(random: Random, items: readonly Item[]): Item {

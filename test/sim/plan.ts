@@ -8,6 +8,7 @@ import {
 } from './options.ts';
 import { drawShared, type SharedOperation } from './shared-plan.ts';
 import { drawChange, drawShape, scaled, type ServiceShape } from './service-shape.ts';
+import { drawStacks, type StackOperation } from './stack-plan.ts';
 
 /** What a user does with one service. */
 export type UserAction =
@@ -44,6 +45,7 @@ export interface Fault {
 export interface Plan {
   readonly operations: readonly Operation[];
   readonly shared: readonly SharedOperation[];
+  readonly stacks: readonly StackOperation[];
   readonly faults: readonly Fault[];
 }
 
@@ -59,6 +61,7 @@ export function drawPlan(options: SimOptions): Plan {
   return {
     operations: ordered.map((operation, index) => ({ ...operation, id: `o${index + 1}` })),
     shared: drawShared(random.fork('shared'), options),
+    stacks: drawStacks(random.fork('stacks'), options),
     faults: [
       ...faultsOf(random.fork('faults'), options, 'f'),
       ...faultsOf(random.fork('membership'), options, 'm'),
@@ -72,18 +75,19 @@ export function keepOnly(plan: Plan, ids: ReadonlySet<string>): Plan {
   return {
     operations: plan.operations.filter(({ id }) => ids.has(id)),
     shared: plan.shared.filter(({ id }) => ids.has(id)),
+    stacks: plan.stacks.filter(({ id }) => ids.has(id)),
     faults: plan.faults.filter(({ id }) => ids.has(id)),
   };
 }
 
-export function idsOf({ operations, shared, faults }: Plan): readonly string[] {
-  return [...operations, ...shared, ...faults]
+export function idsOf({ operations, shared, stacks, faults }: Plan): readonly string[] {
+  return [...operations, ...shared, ...stacks, ...faults]
     .toSorted((left, right) => left.atMs - right.atMs)
     .map(({ id }) => id);
 }
 
 /** The plan for people, a line an item. */
-export function describePlan({ operations, shared, faults }: Plan): readonly string[] {
+export function describePlan({ operations, shared, stacks, faults }: Plan): readonly string[] {
   const items = [
     ...operations.map(({ id, atMs, client, service, action }) => ({
       atMs,
@@ -92,6 +96,10 @@ export function describePlan({ operations, shared, faults }: Plan): readonly str
     ...shared.map(({ id, atMs, client, kind, service }) => ({
       atMs,
       text: `${id} shared client ${client}: ${kind} ${service}`,
+    })),
+    ...stacks.map(({ id, atMs, client, action }) => ({
+      atMs,
+      text: `${id} stack client ${client}: ${JSON.stringify(action)}`,
     })),
     ...faults.map(({ id, atMs, lastsMs, kind, node }) => ({
       atMs,

@@ -22,12 +22,13 @@ import type {
 } from '../../common/ports/engine-api.ts';
 import type { Incarnation } from './incarnation.ts';
 
-/** Sees the calls that change containers. */
+/** Sees the calls that change containers, and pulls. */
 export interface EngineHooks {
   /** Before the call reaches the engine. */
   readonly before: (call: string, container: string) => void;
   /** After it took effect or failed, before the process hears of it. */
   readonly after: (call: string) => void;
+  readonly pulls: (image: string, registryAuth: string) => void;
 }
 
 /** The engine as one process reaches it: calls of a process that is gone take effect, and nobody hears the answer. */
@@ -118,6 +119,7 @@ export class ProcessEngine implements EngineApi {
     registryAuth: string,
     signal: AbortSignal,
   ): AsyncIterable<PullProgress> {
+    this.#hooks.pulls(reference, registryAuth);
     return this.#each(this.#engine.pullImage(reference, registryAuth, signal));
   }
 

@@ -1,7 +1,10 @@
+import { Table } from '../../proto/gen/objects.ts';
 import { checkStop } from './checks/drain-rule.ts';
+import { FileWatch } from './checks/file-watch.ts';
 import { LeaderWatch } from './checks/leader-watch.ts';
 import { NodeWatch } from './checks/node-watch.ts';
 import { RemovedWatch } from './checks/removed-watch.ts';
+import { checkStartedAddresses } from './checks/running-addresses.ts';
 import { StoreHistory } from './checks/store-history.ts';
 import { StopWatch } from './checks/stop-watch.ts';
 import { sweepStore } from './checks/sweep.ts';
@@ -51,7 +54,8 @@ export interface RunResult {
 /** Runs the world of one seed to its end, or to the first thing that must not be. */
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
-  const whole = drawPlan({ ...drawOptions(request.seed), faults: options.faults });
+  const { faults, stackClients } = options;
+  const whole = drawPlan({ ...drawOptions(request.seed), faults, stackClients });
   const plan = request.keep === undefined ? whole : keepOnly(whole, request.keep);
   const world = newWorld(request, options);
   const scenario = new Scenario(world, plan, request.convergenceMs ?? convergenceMsDefault);
@@ -110,8 +114,16 @@ function newWorld(request: RunRequest, options: SimOptions): World {
       const calmMs = scenarios.get(world)?.nemesis.calmMs ?? 0;
       checkStop(world, node, container, calmMs);
     },
+    assigned: (nodeId, message) => {
+      files.received(nodeId, message);
+    },
+    containerStarted: (node, container) => {
+      files.started(node, container);
+      checkStartedAddresses(world, container);
+    },
   });
   const watch = new NodeWatch(world);
+  const files = new FileWatch(world);
   const stops = new StopWatch(world);
   const removed = new RemovedWatch(
     (invariant, detail) => {
@@ -136,6 +148,8 @@ function newWorld(request: RunRequest, options: SimOptions): World {
         watch.note(event);
         stops.note(event);
         removed.note(event);
+        files.note(event);
+        if (event.table === Table.networks) world.networkIds.add(event.key);
       },
     }),
   );

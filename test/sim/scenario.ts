@@ -2,6 +2,7 @@ import type { ServiceRow, TaskRow } from '../../manager/store/rows.ts';
 import { servesTraffic } from '../../manager/dispatcher/endpoint-set.ts';
 import { stateHash } from '../../manager/store/snapshot.ts';
 import { findUnsettled, hasBadTask } from './checks/final.ts';
+import { findLeftovers } from './checks/leftovers.ts';
 import { CliClient } from './cli-client.ts';
 import { loseMajority } from './disaster.ts';
 import { Nemesis } from './nemesis.ts';
@@ -9,6 +10,7 @@ import { oneOf } from './options.ts';
 import type { Plan } from './plan.ts';
 import { SharedClients } from './shared-clients.ts';
 import type { SimNode } from './sim-node.ts';
+import { StackClient } from './stack-client.ts';
 import { Visitor } from './visitor.ts';
 import type { World } from './world.ts';
 
@@ -28,6 +30,7 @@ export class Scenario {
   readonly #world: World;
   readonly #clients: readonly CliClient[];
   readonly #shared: SharedClients;
+  readonly #stacks: readonly StackClient[];
   readonly #visitor: Visitor;
   readonly #convergenceMs: number;
   /** When a task was first seen to answer though it is no endpoint any more. */
@@ -39,7 +42,11 @@ export class Scenario {
     this.nemesis = new Nemesis(world, plan.faults);
     this.#visitor = new Visitor(world);
     this.#shared = new SharedClients(world, plan.shared);
-    const { clients } = world.options;
+    const { clients, stackClients } = world.options;
+    this.#stacks = Array.from({ length: stackClients }, (_, index) => {
+      const operations = plan.stacks.filter(({ client }) => client === index);
+      return new StackClient(world, index, operations);
+    });
     this.#clients = Array.from({ length: clients }, (_, index) => {
       const operations = plan.operations.filter(({ client }) => client === index);
       return new CliClient(world, index, operations);
@@ -55,14 +62,35 @@ export class Scenario {
     world.spawn('nemesis', () => this.nemesis.run(startMs, untilMs));
     world.spawn('visitor', () => this.#visitAtTimes());
     await Promise.all(
-      [...this.#clients, this.#shared].map((client) => client.run(startMs, untilMs)),
+      [...this.#clients, this.#shared, ...this.#stacks].map((client) =>
+        client.run(startMs, untilMs),
+      ),
     );
     world.trace.add('world', 'heals');
     this.nemesis.heal();
     const isWell = await this.#converge();
     const isLost = isWell && world.options.disasters > 0 && (await loseMajority(world));
     if (isWell && (!isLost || (await this.#converge()))) await this.#lastLook();
+    if (world.violation === undefined) await this.#removeEverything();
     this.isOver = true;
+  }
+
+  /** L6: users remove all that they made, and nothing of it is left. */
+  async #removeEverything(): Promise<void> {
+    const world = this.#world;
+    const [client] = this.#stacks;
+    if (client === undefined) return;
+    const deadlineMs = world.clock.nowMs() + this.#convergenceMs;
+    let problems: readonly string[];
+    do {
+      await client.removeEverything();
+      await world.sleep(1000);
+      problems = [...findLeftovers(world), ...findUnsettled(world)];
+    } while (problems.length > 0 && world.clock.nowMs() < deadlineMs);
+    if (problems.length > 0) world.fail('liveness', problems.slice(0, 5).join('; '));
+    else world.seen.add('everything was removed');
+    for (const { name, proxy } of world.nodes)
+      world.checkHidden(`the log of the proxy of ${name}`, JSON.stringify(proxy.log.lines));
   }
 
   async #converge(): Promise<boolean> {

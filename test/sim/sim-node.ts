@@ -21,6 +21,8 @@ export interface SimNodeParts {
   readonly random: Random;
   readonly network: MemoryNetwork;
   readonly hosts: ContainerHosts;
+  /** Sees everything that is written to a disk of the machine. */
+  readonly written: (place: string, bytes: Uint8Array) => void;
 }
 
 /** One machine: what lasts beyond its daemon. Engine, disks, proxy process, its place in the network, its clock's error. */
@@ -79,14 +81,18 @@ export class SimNode implements Machine {
     parts.hosts.follow(this.engine);
     const diskRandom = this.random.fork('disk');
     const latency = this.random.fork('disk latency');
+    const written = (path: string, bytes: Uint8Array): void => {
+      parts.written(`${path} on ${this.name}`, bytes);
+    };
     this.#newDisk = () =>
       new MemoryDisk({
         random: diskRandom,
         clock,
+        written,
         latencyMs: () => latency.unit() * (options.diskMs + this.diskSlowMs),
       });
     this.disk = this.#newDisk();
-    const proxyDisk = new MemoryDisk({ random: diskRandom.fork('proxy'), clock });
+    const proxyDisk = new MemoryDisk({ random: diskRandom.fork('proxy'), clock, written });
     this.proxy = new VirtualProxyProcess(network, this.name, proxyDisk);
     // The world waits for nothing of this: without latency it is done within the call.
     void proxyDisk.makeDirectory('/proxy');

@@ -1,5 +1,19 @@
 import { faultKinds } from './options.ts';
 
+/** What the users of secrets, configs and networks come across. */
+export const ofStacks: readonly string[] = [
+  'a container started with its files',
+  'an image was pulled with credentials',
+  'a secret or config in use was not removed',
+  'a network in use was not removed',
+  'a network was removed right after its service',
+  'an overlapping subnet was refused',
+  'a task waited for an address of a full network',
+  'a plain container ran on a network',
+  'stop came after all VIPs had switched',
+  'everything was removed',
+];
+
 /** Rare things that a long run must come across, or it does not test them. */
 export const sometimes: readonly string[] = [
   ...faultKinds.map((kind) => `fault ${kind}`),
@@ -59,6 +73,7 @@ export const sometimes: readonly string[] = [
   'manager left by force and was replaced',
   'manager demoted, removed and replaced',
   'node marked down',
+  ...ofStacks,
   'log: the log of this manager is gone: it comes back as a new member',
   'log: this manager is to go and hands leadership over',
   'log: node is down',

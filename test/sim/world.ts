@@ -5,12 +5,16 @@ import type { Leadership } from '../../manager/consensus/port.ts';
 import type { Founding } from '../../manager/founding.ts';
 import type { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../../node/identity/identity.ts';
+import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
 import { memberId } from '../lib/consensus.ts';
+import type { FakeContainer } from '../lib/fake-engine/container.ts';
 import { MemoryNetwork } from '../lib/memory-net.ts';
+import { registryAuth, revealsSecret } from './confidential.ts';
 import { Connections } from './connections.ts';
 import { ContainerHosts } from './container-hosts.ts';
 import { Daemon, saveIdentity } from './daemon.ts';
 import { joinTokens, simFounding } from './founding.ts';
+import { privateImage } from './images.ts';
 import { founderIdentity, joinCluster } from './joining.ts';
 import type { SimOptions } from './options.ts';
 import { RaftWatch } from './checks/raft-watch.ts';
@@ -37,6 +41,9 @@ export interface WorldParts {
   readonly leftBehind: (node: SimNode) => void;
   /** Sees each call that changes a container before its engine does. */
   readonly callAsked: (node: SimNode, call: string, container: string) => void;
+  /** Sees each message of an assignment stream before the node does. */
+  readonly assigned: (nodeId: string, message: AssignmentsMessage) => void;
+  readonly containerStarted: (node: SimNode, container: Readonly<FakeContainer>) => void;
 }
 
 /** A whole cluster of production code on virtual time: machines, the network between them, and what makes their daemons. */
@@ -53,6 +60,8 @@ export class World {
   readonly changingRole = new Set<SimNode>();
   /** How often things were done, by name. */
   readonly counts = new Map<string, number>();
+  /** Every network that the cluster ever had. */
+  readonly networkIds = new Set<string>();
   violation: Violation | undefined;
   readonly ways: Ways;
   readonly peers: PeerNetwork;
@@ -68,7 +77,13 @@ export class World {
     this.#parts = parts;
     this.options = options;
     this.random = seededRandom(options.seed);
-    this.trace = new Trace(() => this.clock.nowMs(), parts.traceSink);
+    this.trace = new Trace(
+      () => this.clock.nowMs(),
+      (line) => {
+        this.checkHidden('a log', line);
+        parts.traceSink?.(line);
+      },
+    );
     const latency = this.random.fork('network');
     this.network = new MemoryNetwork({
       clock: this.clock,
@@ -81,9 +96,12 @@ export class World {
       return isBorne;
     });
     const { clock, network, random } = this;
+    const written = (place: string, bytes: Uint8Array): void => {
+      this.checkHidden(place, bytes);
+    };
     this.nodes = Array.from(
       { length: options.workers + options.managers },
-      (_, index) => new SimNode({ index, options, clock, random, network, hosts }),
+      (_, index) => new SimNode({ index, options, clock, random, network, hosts, written }),
     );
     this.ways = new Ways(clock);
     const { peerMs, peerLost: lost, peerTwice: twice, peerOvertaken: overtaken } = options;
@@ -145,6 +163,12 @@ export class World {
   /** Notes the first thing that must not be; the run ends after this step. */
   fail(invariant: string, detail: string): void {
     this.violation ??= { invariant, detail };
+  }
+
+  /** K3: secret data and registry credentials are never written in clear. */
+  checkHidden(place: string, content: string | Uint8Array): void {
+    if (this.options.stackClients > 0 && revealsSecret(content))
+      this.fail('K3', `${place} has a secret in clear`);
   }
 
   /** Runs `job` beside everything else; its failure is a bug of the simulator or of what it calls. */
@@ -284,7 +308,13 @@ export class World {
         after: (call) => {
           this.#killAt(node, call);
         },
+        pulls: (image, auth) => {
+          if (image !== privateImage) return;
+          if (auth === registryAuth) this.seen.add('an image was pulled with credentials');
+          else this.fail('K2', `${node.name} pulls ${image} without its credentials`);
+        },
       },
+      assigned: this.#parts.assigned,
       dialer: (client) => ({
         dial: (target) => this.#connections.dial({ node, daemon: client }, target),
       }),
@@ -364,6 +394,7 @@ export class World {
     node.engine.observe(({ kind, container }) => {
       const task = container.name.split('.').slice(0, 2).join('.');
       this.trace.add(node.name, `container ${task} ${container.id.slice(0, 6)} ${kind}`);
+      if (kind === 'started') this.#parts.containerStarted(node, container);
     });
   }
 }

@@ -31,7 +31,7 @@ export class CauseRule {
   note(events: readonly StoreEvent[]): void {
     for (const { table, before, after } of events) {
       if (table === Table.tasks && before !== undefined && after !== undefined)
-        this.#check(before as TaskRow, after as TaskRow);
+        this.#check(before, after);
     }
     for (const event of events) {
       if (event.table === Table.nodes) follow(this.#nodes, event);

@@ -1,9 +1,12 @@
 import { asId } from '../../../common/pure/ids.ts';
+import type { TaskRow } from '../../../manager/store/rows.ts';
+import type { StoreView } from '../../../manager/store/view.ts';
 import { PublishMode } from '../../../proto/gen/specs.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { taskIdOf } from '../container-hosts.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
+import { withoutPrefix } from './holders.ts';
 
 /** How long nothing may have gone wrong for the rule to hold without exception, virtual milliseconds. */
 const calmMs = 15_000;
@@ -11,7 +14,7 @@ const calmMs = 15_000;
 const quickMs = 5;
 
 /**
- * The drain barrier: no container is asked to stop while the proxy of any node still sends new connections to it. A node that is down, cut off
+ * The drain barrier: no container is asked to stop while the proxy or a VIP of any node still sends new connections to it. A node that is down, cut off
  * or slow is not waited for, so this is looked at only when nothing was wrong for long.
  */
 export function checkStop(world: World, node: SimNode, container: string, calmForMs: number): void {
@@ -26,13 +29,31 @@ export function checkStop(world: World, node: SimNode, container: string, calmFo
   const task = manager.view.task(asId<'task'>(taskIdOf(found)));
   if (task === undefined || task.desiredState <= TaskState.running) return;
   if (task.reportedState !== TaskState.running) return;
+  if (!world.nodes.every((one) => isWell(world, one))) return;
+  checkVips(world, manager.view, task);
   const ports = manager.view.service(task.serviceId)?.endpoint?.ports ?? [];
   if (!ports.some(({ publishMode }) => publishMode === PublishMode.ingress)) return;
-  if (!world.nodes.every((one) => isWell(world, one))) return;
   world.seen.add('stop came after all proxies had switched');
   for (const { name, daemon } of world.nodes) {
     if (daemon?.endpoints?.has(task.id) !== true) continue;
     world.fail('N4', `task ${task.id} is stopped while ${name} still sends connections to it`);
+  }
+}
+
+function checkVips(world: World, view: StoreView, task: TaskRow): void {
+  // The subnet of a removed network may be in use again.
+  const addresses = task.addresses
+    .filter(({ networkId }) => view.network(asId(networkId))?.spec.ingress === false)
+    .map(({ address }) => withoutPrefix(address));
+  if (addresses.length > 0) world.seen.add('stop came after all VIPs had switched');
+  for (const { name, kernel } of world.nodes) {
+    if (
+      kernel.nftables
+        .elements('backends')
+        .values()
+        .some((one) => addresses.includes(one))
+    )
+      world.fail('N4', `task ${task.id} is stopped while a VIP on ${name} still leads to it`);
   }
 }
 

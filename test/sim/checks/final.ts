@@ -1,10 +1,12 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
-import { isOver, isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
+import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import { NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
+import { NodeState, Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import {
   NodeAvailability,
   NodeRole,
@@ -13,9 +15,16 @@ import {
   UpdateOrder,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
+import type { FakeContainer } from '../../lib/fake-engine/container.ts';
 import { taskIdOf } from '../container-hosts.ts';
 import { badImages } from '../images.ts';
+import { isPlain } from '../plain-containers.ts';
+import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
+import { unsettledFiles } from './final-files.ts';
+import { unsettledNetworks } from './final-networks.ts';
+import { heldAddresses } from './holders.ts';
+import { resourceIds } from './resource-rules.ts';
 
 /** Changes that a manager may lack while there are always new ones. */
 const lagMax = 50;
@@ -27,13 +36,23 @@ export function findUnsettled(world: World): readonly string[] {
     return ['L1: the manager does not serve'];
   }
   const { view } = manager;
-  return [
+  const problems = [
     ...unsettledGroup(world, view),
     ...unsettledNodes(world, view),
     ...view.services().flatMap((service) => unsettledService(view, service)),
     ...leftTasks(view),
     ...unsettledContainers(world, view),
     ...leftAddresses(view),
+  ];
+  if (problems.length > 0) return problems;
+  const changing = changingNetworks(view);
+  return [
+    ...unexplainedWait(world, view),
+    ...world.nodes.flatMap((node) => [
+      ...unsettledFiles(node, view),
+      ...unsettledAttachments(node, view),
+      ...unsettledNetworks(node, view, changing),
+    ]),
   ];
 }
 
@@ -187,7 +206,12 @@ function unsettledUpdate(view: StoreView, service: ServiceRow): string[] {
 /** Whether tasks of the service come and go for ever: those of its spec, or those that a paused update left. */
 export function hasBadTask(view: StoreView | undefined, service: ServiceRow): boolean {
   const tasks = view?.tasksOfService(service.id) ?? [];
-  return isBad(service.current.spec) || tasks.some((task) => isWanted(task) && isBadTask(task));
+  const cannotStart = (task: TaskRow): boolean =>
+    view !== undefined && task.reportedState !== TaskState.running && lacksResource(view, task);
+  return (
+    isBad(service.current.spec) ||
+    tasks.some((task) => isWanted(task) && (isBadTask(task) || cannotStart(task)))
+  );
 }
 
 function isBad(spec: ServiceSpec): boolean {
@@ -250,6 +274,7 @@ function unsettledContainers(world: World, view: StoreView): string[] {
     const running = new Set<string>();
     const problems: string[] = [];
     for (const container of node.engine.containers()) {
+      if (isPlain(container)) continue;
       const taskId = taskIdOf(container);
       const task = tasks.get(taskId);
       const isRunning = container.status === 'running';
@@ -280,15 +305,59 @@ function unsettledContainers(world: World, view: StoreView): string[] {
 /** L5: addresses are held by what is there, and by nobody else. */
 function leftAddresses(view: StoreView): string[] {
   if (view.services().some((service) => hasBadTask(view, service))) return [];
+  const held = heldAddresses(view);
   return view.networks().flatMap((network) => {
-    const tasks = [...view.tasks()].filter((task) => !isOver(task));
-    const shown = [
-      ...tasks.flatMap((task) => task.addresses),
-      ...view.services().flatMap(({ endpoint }) => endpoint?.virtualIps ?? []),
-    ];
-    const count = shown.filter(({ networkId }) => networkId === network.id).length;
+    const count = held.filter(({ networkId }) => networkId === network.id).length;
     const taken = view.claimCount(`address/${network.id}`);
     if (taken === count) return [];
     return [`L5: ${taken} addresses of ${network.spec.name} are taken, ${count} are used`];
   });
+}
+
+/** The networks of services whose tasks come and go for ever. */
+function changingNetworks(view: StoreView): Set<string> {
+  const services = view.services().filter((service) => hasBadTask(view, service));
+  const tasks = services.flatMap(({ id }) => view.tasksOfService(id));
+  const named = tasks.flatMap(({ revision }) => resourceIds(revision.spec));
+  const ingress = view.networks().filter(({ spec }) => spec.ingress && services.length > 0);
+  return new Set([...named, ...ingress.map(({ id }) => id)]);
+}
+
+/** A task waits for an address only while a network of it, or of its service, is full. */
+function unexplainedWait(world: World, view: StoreView): string[] {
+  const isFull = (id: string): boolean => {
+    const subnet = parseCidr(view.network(asId(id))?.allocation?.subnet ?? '');
+    return subnet !== undefined && view.claimCount(`address/${id}`) >= subnetSize(subnet) - 3;
+  };
+  return [...view.tasks()].flatMap((task) => {
+    if (task.networkError === '' || !isWanted(task) || lacksResource(view, task)) return [];
+    const named = [task.revision, view.service(task.serviceId)?.current ?? task.revision];
+    if (task.revision.spec.task?.networks.length === 0) return [];
+    if (!named.flatMap(({ spec }) => resourceIds(spec)).some(isFull))
+      return [`L2: task ${task.id} waits though no network is full: ${task.networkError}`];
+    world.seen.add('a task waited for an address of a full network');
+    return [];
+  });
+}
+
+/** A paused update leaves tasks of the old spec, whose secrets, configs and networks may be removed. They cannot start again. */
+function lacksResource(view: StoreView, { revision }: TaskRow): boolean {
+  const tables = [Table.secrets, Table.configs, Table.networks];
+  return resourceIds(revision.spec).some((id) => tables.every((table) => !view.row(table, id)));
+}
+
+/** The attachments of a node are those of its plain containers. */
+function unsettledAttachments(node: SimNode, view: StoreView): string[] {
+  const rows = view.attachments().filter(({ spec }) => spec.nodeId === node.nodeId);
+  const containers = node.engine.containers().filter(isPlain);
+  const isOn = ({ endpoints }: Readonly<FakeContainer>): boolean =>
+    Object.keys(endpoints).length > 0;
+  return [
+    ...rows
+      .filter(({ spec }) => !containers.some(({ id }) => id === spec.containerId))
+      .map(({ id }) => `L5: attachment ${id} has no container`),
+    ...containers
+      .filter((one) => isOn(one) && !rows.some(({ spec }) => spec.containerId === one.id))
+      .map(({ name }) => `N1: ${name} on ${node.name} runs without an attachment`),
+  ];
 }

@@ -25,7 +25,7 @@ export class RemovedWatch {
     if (after === undefined) this.#gone.set(key, this.#nowMs());
     else if (before === undefined && this.#gone.has(key)) {
       this.#complain('T6', `${key} was removed, and is there again`);
-    } else if (table === Table.tasks) this.#noteTask(after as TaskRow, before as TaskRow);
+    } else if (table === Table.tasks) this.#noteTask(after, before);
   }
 
   #noteTask(task: TaskRow, before: TaskRow | undefined): void {

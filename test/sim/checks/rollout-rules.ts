@@ -97,7 +97,7 @@ export class RolloutRules {
 
   note(event: StoreEvent): void {
     const { table, key } = event;
-    if (table === Table.nodes) put(this.#nodes, key, event.after as NodeRow | undefined);
+    if (table === Table.nodes) put(this.#nodes, key, event.after);
     else if (table === Table.services) this.#noteService(event);
     else if (table === Table.tasks) this.#noteTask(event);
   }

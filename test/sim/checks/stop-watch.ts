@@ -20,7 +20,7 @@ export class StopWatch {
   note({ table, key, after }: StoreEvent): void {
     if (table !== Table.tasks) return;
     if (after === undefined) this.#tasks.delete(key);
-    else this.#tasks.set(key, after as TaskRow);
+    else this.#tasks.set(key, after);
   }
 
   /** The engine of `node` is about to stop or remove a container. */

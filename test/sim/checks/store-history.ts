@@ -7,6 +7,7 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { Trace } from '../trace.ts';
 import { CauseRule } from './cause-rule.ts';
+import { ResourceRules } from './resource-rules.ts';
 import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
 import { TaskRules, type Complain } from './task-rules.ts';
@@ -44,6 +45,7 @@ export class StoreHistory {
   readonly #rollouts: RolloutRules;
   readonly #rules: TaskRules;
   readonly #causes: CauseRule;
+  readonly #resources: ResourceRules;
   /** Digest of the events of each revision. */
   readonly #digests = new Map<number, string>();
   readonly #followers = new Map<string, Follower>();
@@ -56,6 +58,7 @@ export class StoreHistory {
     this.#rollouts = new RolloutRules(complain, seen, isTimeTrue);
     this.#rules = new TaskRules(complain, (id) => this.#rollouts.maySpareTwo(id));
     this.#causes = new CauseRule(complain);
+    this.#resources = new ResourceRules(complain);
   }
 
   /** Begins with a manager that has applied nothing yet. What an earlier one of that name does from now on is its own affair. */
@@ -108,6 +111,7 @@ export class StoreHistory {
     this.#digests.set(revision, digest);
     this.#newest = Math.max(this.#newest, revision);
     this.#causes.note(events);
+    this.#resources.note(events);
     for (const event of events) {
       this.#rules.note(event);
       this.#rollouts.note(event);
@@ -163,6 +167,9 @@ class Follower {
     add(Table.networks, view.networks());
     add(Table.services, view.services());
     add(Table.tasks, view.tasks());
+    add(Table.secrets, view.secrets());
+    add(Table.configs, view.configs());
+    add(Table.attachments, view.attachments());
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }
@@ -207,7 +214,18 @@ class Follower {
   }
 }
 
-const tableNames = ['', 'cluster', 'node', 'service', 'task', 'network', 'authority'];
+const tableNames = [
+  '',
+  'cluster',
+  'node',
+  'service',
+  'task',
+  'network',
+  'authority',
+  'secret',
+  'config',
+  'attachment',
+];
 
 /** One change in few words; of a task also where it stands: wanted/reported@node. */
 function describe({ table, key, kind, facets, before, after }: StoreEvent): string {

@@ -1,8 +1,9 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
-import { isOver, isRetired } from '../../../manager/store/task-state.ts';
+import { isRetired } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
+import { heldAddresses, withoutPrefix } from './holders.ts';
 import type { Complain } from './task-rules.ts';
 
 /** S5 and N1 over the whole store: every index says what a walk over all tasks says, and claims match the rows that hold them. */
@@ -34,30 +35,26 @@ export function sweepStore(view: StoreView, complain: Complain): void {
   sweepNames(view, complain);
 }
 
-/** A task that may run holds its addresses; nobody holds one that no row shows. */
+/** Every task that may run, every VIP and every attachment holds the claim of its address; nobody holds one that no row shows. */
 function sweepClaims(view: StoreView, tasks: readonly TaskRow[], complain: Complain): void {
-  const shown = new Map<string, Set<string>>();
-  const show = (networkId: string, address: string): string => {
-    const key = address.split('/')[0] ?? '';
-    const addresses = shown.get(networkId) ?? new Set<string>();
-    shown.set(networkId, addresses.add(key));
-    return key;
-  };
-  for (const task of tasks) {
-    for (const { networkId, address } of task.addresses) {
-      const owner = view.claimOwner(`address/${networkId}`, show(networkId, address));
-      if (isOver(task) || owner === task.id) continue;
-      complain('N1', `address ${address} of ${task.id} belongs to ${owner}`);
-    }
+  const held = heldAddresses(view);
+  for (const { owner, networkId, address } of held) {
+    const claimant = view.claimOwner(`address/${networkId}`, address);
+    if (claimant !== owner) complain('N1', `address ${address} of ${owner} belongs to ${claimant}`);
   }
-  for (const service of view.services()) {
-    for (const vip of service.endpoint?.virtualIps ?? []) show(vip.networkId, vip.address);
+  // A task that is over holds its claims until the allocator has seen that.
+  const shown = [...held, ...tasks.flatMap(({ addresses }) => addresses)];
+  for (const { id, spec, allocation } of view.networks()) {
+    const taken = view.claimCount(`address/${id}`);
+    const own = shown.filter(({ networkId }) => networkId === id);
+    const most = new Set(own.map(({ address }) => withoutPrefix(address))).size;
+    if (taken > most) complain('N1', `${taken} addresses taken of ${spec.name}, ${most} used`);
+    if (allocation?.subnet && view.claimOwner('subnet', allocation.subnet) !== id)
+      complain('N5', `${spec.name} does not hold the claim of ${allocation.subnet}`);
   }
-  for (const network of view.networks()) {
-    const taken = view.claimCount(`address/${network.id}`);
-    const most = shown.get(network.id)?.size ?? 0;
-    if (taken > most)
-      complain('N1', `${taken} addresses taken of ${network.spec.name}, ${most} used`);
+  for (const { id, tunnel } of view.nodes()) {
+    if (tunnel?.address && view.claimOwner('tunnel', withoutPrefix(tunnel.address)) !== id)
+      complain('N5', `node ${id} does not hold the claim of ${tunnel.address}`);
   }
 }
 

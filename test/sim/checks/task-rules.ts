@@ -1,6 +1,6 @@
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
-import { isOver, isPlaced, isTerminal, taskState } from '../../../manager/store/task-state.ts';
+import { isPlaced, isTerminal, taskState } from '../../../manager/store/task-state.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, PublishMode } from '../../../proto/gen/specs.ts';
 
@@ -21,8 +21,6 @@ export class TaskRules {
   readonly #wanted = new Map<string, Set<string>>();
   /** Slots with more than one of them, until the set that did it is over. */
   readonly #crowded = new Set<string>();
-  /** Task that has an address, by network and address. */
-  readonly #addresses = new Map<string, string>();
   /** Service that publishes a port. */
   readonly #ports = new Map<string, string>();
   /** Memory that tasks reserve on a node, bytes; those that ended do not count. */
@@ -74,7 +72,6 @@ export class TaskRules {
   }
 
   #follow(before: TaskRow | undefined, after: TaskRow | undefined): void {
-    this.#followAddresses(before, after);
     this.#followReservation(before, after);
     this.#followSlot(before, after);
   }
@@ -143,18 +140,6 @@ export class TaskRules {
     this.#reserved.set(after.nodeId, tasks.set(id, reservedBytes(after)));
   }
 
-  /** N1: an address has one owner. */
-  #followAddresses(before: TaskRow | undefined, after: TaskRow | undefined): void {
-    for (const key of addressKeys(before)) {
-      if (this.#addresses.get(key) === before?.id) this.#addresses.delete(key);
-    }
-    for (const key of addressKeys(after)) {
-      const owner = this.#addresses.get(key);
-      if (owner !== undefined) this.#complain('N1', `address ${key} of ${owner} and ${after?.id}`);
-      if (after !== undefined) this.#addresses.set(key, after.id);
-    }
-  }
-
   /** T3: a slot has at most one task that is to run, two where a service may start the new one first. */
   #followSlot(before: TaskRow | undefined, after: TaskRow | undefined): void {
     const task = after ?? before;
@@ -188,10 +173,4 @@ function ingressPorts(service: ServiceRow | undefined): string[] {
   return ports
     .filter((port) => port.publishMode === PublishMode.ingress)
     .map((port) => `${port.publishedPort}/${port.protocol}`);
-}
-
-/** Of a task that may run: one that is over shows what it had, and somebody else may have it. */
-function addressKeys(task: TaskRow | undefined): string[] {
-  if (task === undefined || isOver(task)) return [];
-  return task.addresses.map(({ networkId, address }) => `${networkId} ${address}`);
 }

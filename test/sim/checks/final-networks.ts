@@ -1,0 +1,197 @@
+// N6 and N7: at rest, the kernel and the DNS zone of every node agree with the store.
+import { parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import type { NetworkRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
+import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
+import type { StoreView } from '../../../manager/store/view.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
+import { EndpointMode } from '../../../proto/gen/specs.ts';
+import { networkIdLabel } from '../../../common/pure/network-kinds.ts';
+import type { SimNode } from '../sim-node.ts';
+import { aliasOf } from '../stack-json.ts';
+import { stackServiceNames } from '../stack-plan.ts';
+import { withoutPrefix } from './holders.ts';
+
+/** @param changing ids of the networks on which tasks come and go for ever; they are not compared */
+export function unsettledNetworks(
+  node: SimNode,
+  view: StoreView,
+  changing: ReadonlySet<string>,
+): string[] {
+  const bridged = bridgedIds(node);
+  const steady = view.networks().filter(({ id }) => !changing.has(id));
+  const local = steady.filter(({ id }) => bridged.includes(id));
+  const changingSubnets = view
+    .networks()
+    .flatMap(
+      ({ id, allocation }) => (changing.has(id) && parseCidr(allocation?.subnet ?? '')) || [],
+    );
+  const isSteady = (line: string): boolean => {
+    const address = parseIpv4(line.split(' ')[1] ?? '') ?? 0;
+    return !changingSubnets.some((subnet) => subnetContains(subnet, address));
+  };
+  const expected = [
+    ...(bridged.length === 0 ? [] : peerLines(node, view)),
+    ...local.flatMap((one) => routeLines(node, view, one)),
+  ];
+  const left = bridged.filter((id) => !view.networks().some((network) => network.id === id));
+  return [
+    ...left.map((id) => `N6: ${node.name} has a bridge of the removed network ${id}`),
+    ...differences(`N6: ${node.name}`, bridged.length === 0 ? node.kernel.traces() : [], []),
+    ...differences(`N6: ${node.name}`, kernelLines(node).filter(isSteady), expected),
+    ...steady
+      .filter(
+        (one) =>
+          !one.spec.ingress &&
+          (node.proxy.names !== undefined || servedOn(node, view, one).length > 0),
+      )
+      .flatMap((one) =>
+        differences(`N7: ${node.name}`, zoneLines(node, view, one), nameLines(view, one)),
+      ),
+  ];
+}
+
+/** The cluster networks that have a bridge on the node. */
+export function bridgedIds({ engine }: SimNode): string[] {
+  return engine.networks().flatMap(({ labels }) => labels[networkIdLabel] ?? []);
+}
+
+function differences(who: string, found: readonly string[], expected: readonly string[]): string[] {
+  return [
+    ...expected.filter((line) => !found.includes(line)).map((line) => `${who} lacks ${line}`),
+    ...found.filter((line) => !expected.includes(line)).map((line) => `${who} has ${line}`),
+  ];
+}
+
+function kernelLines({ kernel }: SimNode): string[] {
+  const { routes, neighbours, fdb } = kernel.devices;
+  return [
+    ...[...routes].map(([address, via]) => routeLine(address, via)),
+    ...[...neighbours].map(([address, mac]) => `peer ${address} at ${fdb.get(mac)}`),
+    ...[...kernel.nftables.elements('backends')].map(
+      ([key, backend]) => `VIP ${key.split(' ')[0]} to ${backend}`,
+    ),
+    ...[...kernel.nftables.elements('vips')].map(
+      ([vip, verdict]) => `VIP ${vip} among ${/\d+$/.exec(verdict)?.[0]}`,
+    ),
+  ];
+}
+
+function routeLine(address: string, via = ''): string {
+  return via === '' ? `route ${address}` : `route ${address} via ${via}`;
+}
+
+function peerLines(node: SimNode, view: StoreView): string[] {
+  return view.nodes().flatMap(({ id, tunnel, status }) => {
+    const address = withoutPrefix(tunnel?.address ?? 'no tunnel address');
+    const peer = `peer ${address} at ${status.description?.dataPathAddress}`;
+    return id === node.nodeId ? [] : [routeLine(address), peer];
+  });
+}
+
+/** A route to each container on another node, and each VIP with the serving tasks as its backends. */
+function routeLines(node: SimNode, view: StoreView, network: NetworkRow): string[] {
+  const members = [
+    ...[...view.tasks()].filter((task) => isPlaced(task) && !isTerminal(task)),
+    ...view.attachments().map(({ spec, address }) => ({
+      nodeId: spec.nodeId,
+      addresses: address === undefined ? [] : [address],
+    })),
+  ];
+  const routes = members.flatMap(({ nodeId, addresses }) => {
+    const via = view.nodes().find(({ id }) => id === nodeId)?.tunnel?.address ?? '';
+    const remote = nodeId === node.nodeId ? [] : addressesOn(network, addresses);
+    return remote.map((address) => routeLine(address, withoutPrefix(via)));
+  });
+  const vips = servicesOn(view, network).flatMap((service) => {
+    const backends = servingAddresses(view, service, network);
+    return vipsOf(service, network).flatMap((vip) => [
+      routeLine(vip),
+      ...backends.map((backend) => `VIP ${vip} to ${backend}`),
+      ...(backends.length === 0 ? [] : [`VIP ${vip} among ${backends.length}`]),
+    ]);
+  });
+  return [...routes, ...vips];
+}
+
+/** What the node's zone tells a container on `network` about every name that the simulation uses. */
+function zoneLines(node: SimNode, view: StoreView, network: NetworkRow): string[] {
+  const zone = node.proxy.names?.zone;
+  if (zone === undefined) return ['no proxy'];
+  const { id } = network;
+  const asked = { id, suffix: '.', subnet: undefined, isIngress: false, isInternal: false };
+  const client = { networks: [asked], mayForward: false, nameservers: [] };
+  const names = [
+    ...stackServiceNames.flatMap((name) => [name, aliasOf(name), `tasks.${name}`]),
+    ...view.attachments().map(({ spec }) => spec.containerName),
+  ];
+  const unanswered = servedOn(node, view, network).filter(
+    (address) => zone.client(address)?.networks.some((one) => one.id === id) !== true,
+  );
+  return [
+    ...unanswered.map((address) => `no answers for ${address}`),
+    ...names.flatMap((name) => {
+      const answer = zone.lookup(client, name);
+      return answer.kind === 'addresses' ? recordLines(name, answer.addresses) : [];
+    }),
+  ];
+}
+
+/** The addresses of the node's serving tasks. A node without any needs no proxy process. */
+function servedOn(node: SimNode, view: StoreView, network: NetworkRow): string[] {
+  const serving = view.tasksOfNode(node.nodeId).filter(isServing);
+  return serving.flatMap(({ addresses }) => addressesOn(network, addresses));
+}
+
+function nameLines(view: StoreView, network: NetworkRow): string[] {
+  const ofServices = servicesOn(view, network).flatMap((service) => {
+    const { name, endpoint } = service.current.spec;
+    const tasks = servingAddresses(view, service, network);
+    const addresses = endpoint?.mode === EndpointMode.dnsrr ? tasks : vipsOf(service, network);
+    // A service that waits for its VIP has no names yet.
+    if (addresses.length === 0) return [];
+    return [
+      ...recordLines(name, addresses),
+      ...recordLines(aliasOf(name), addresses),
+      ...recordLines(`tasks.${name}`, tasks),
+    ];
+  });
+  const ofContainers = view
+    .attachments()
+    .flatMap(({ spec, address }) =>
+      recordLines(spec.containerName, addressesOn(network, address ? [address] : [])),
+    );
+  return [...ofServices, ...ofContainers];
+}
+
+function recordLines(name: string, addresses: readonly string[]): string[] {
+  return addresses.map((address) => `record ${name} ${address}`);
+}
+
+function servicesOn(view: StoreView, { id }: NetworkRow): ServiceRow[] {
+  return view
+    .services()
+    .filter(({ current }) => current.spec.task?.networks.some(({ target }) => target === id));
+}
+
+function vipsOf({ current, endpoint }: ServiceRow, network: NetworkRow): string[] {
+  if (current.spec.endpoint?.mode === EndpointMode.dnsrr) return [];
+  return addressesOn(network, endpoint?.virtualIps ?? []);
+}
+
+function servingAddresses(view: StoreView, { id }: ServiceRow, network: NetworkRow): string[] {
+  const serving = view.tasksOfService(id).filter(isServing);
+  return serving.flatMap(({ addresses }) => addressesOn(network, addresses));
+}
+
+function isServing({ desiredState, reportedState, error }: TaskRow): boolean {
+  return desiredState === TaskState.running && reportedState === TaskState.running && error === '';
+}
+
+function addressesOn(
+  { id }: NetworkRow,
+  addresses: readonly { readonly networkId: string; readonly address: string }[],
+): string[] {
+  return addresses.flatMap(({ networkId, address }) =>
+    networkId === id ? withoutPrefix(address) : [],
+  );
+}
