@@ -3,7 +3,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { taskLabels } from '../executor/docker/names.ts';
+import { taskLabels } from '../../common/pure/task-labels.ts';
 import {
   engineName,
   networkBody,

@@ -17,7 +17,8 @@ import {
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
 import { mountBody } from './mount-body.ts';
-import { taskLabels, taskName } from './names.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskName } from './names.ts';
 import type { Attachment } from './task-attachments.ts';
 import { expandTemplate, type TemplateContext } from './template.ts';
 

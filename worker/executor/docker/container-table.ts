@@ -1,5 +1,5 @@
 import type { ContainerDetails, ContainerSummary } from '../../../common/ports/engine-api.ts';
-import { taskLabels } from './names.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
 
 interface Row {
   readonly containerId: string;

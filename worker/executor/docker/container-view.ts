@@ -7,7 +7,7 @@ import {
   type PortConfig,
 } from '../../../proto/gen/specs.ts';
 import type { ContainerView } from '../contract.ts';
-import { taskLabels } from './names.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
 
 /** What the agent needs to know of a container. */
 export function containerView(details: ContainerDetails): ContainerView {

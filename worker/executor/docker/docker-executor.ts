@@ -25,7 +25,8 @@ import { EventQueue } from './event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
-import { taskLabels, taskName } from './names.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskName } from './names.ts';
 import { attachmentsOf } from './task-attachments.ts';
 
 /** Patience with `/info`, milliseconds. */

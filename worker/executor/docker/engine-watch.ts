@@ -9,7 +9,7 @@ import type { TaskNetworks } from '../networks.ts';
 import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
 import type { EventQueue } from './event-queue.ts';
-import { taskLabels } from './names.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
 
 /** Events that mean "look at this container". Health checks make three exec events a run: those are left out. */
 const watchedActions = [
