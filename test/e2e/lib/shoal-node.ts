@@ -10,8 +10,9 @@ import { callSocket } from '../../../deploy/quickstart/socket-http.ts';
 import type { Dockerd } from '../../integration/lib/dockerd.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
-const shoalProgram = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
 const answerLimitMs = 120_000;
+/** The launcher of this checkout. */
+export const shoalProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
 
 /** A real `shoal daemon` in the namespaces of a private engine. */
 export class ShoalNode implements AsyncDisposable {
@@ -20,6 +21,8 @@ export class ShoalNode implements AsyncDisposable {
   readonly dataRoot: string;
   readonly socketPath: string;
   readonly logPath: string;
+  /** The `shoal` that the next daemon runs from; set it to run another version. */
+  program: string = shoalProgram;
   #daemon: ChildProcess | undefined;
 
   private constructor(engine: Dockerd, directory: string) {
@@ -82,7 +85,7 @@ export class ShoalNode implements AsyncDisposable {
       ...overrides,
     };
     const log = openSync(this.logPath, 'a');
-    const args = [...prefix, shoalProgram, 'daemon', ...Object.entries(flags).flat()];
+    const args = [...prefix, this.program, 'daemon', ...Object.entries(flags).flat()];
     const child = spawn(program, args, { stdio: ['ignore', log, log] });
     closeSync(log);
     return child;

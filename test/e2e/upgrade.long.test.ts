@@ -1,0 +1,272 @@
+// Upgrades three managers and a worker on real hosts from the first release, one at a time, while a published service takes requests.
+// The steps share the hosts and run in order.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
+import type { Host } from '../integration/testbed/host.ts';
+import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
+import { Testbed } from '../integration/testbed/testbed.ts';
+import { outputOf } from './lib/clients.ts';
+import { Endurance } from './lib/endurance.ts';
+import { unexplained, type Outage } from './lib/failures.ts';
+import { eventually, shoalProgram } from './lib/shoal-node.ts';
+import { Traffic } from './lib/traffic.ts';
+
+const release = '6dc9ade';
+const root = resolve(import.meta.dirname, '..', '..');
+const hasRelease =
+  spawnSync('git', ['-C', root, 'cat-file', '-e', `${release}^{commit}`]).status === 0;
+if (!hasRelease)
+  console.log(`The upgrade test is skipped: the git history lacks commit ${release}.`);
+
+const port = 8080;
+const secret = { Name: 'key', Data: btoa('hunter2') };
+let directory: string;
+let bed: Testbed;
+let swarm: Swarm;
+let life: Endurance;
+let containers: readonly string[];
+let writes = 0;
+const traffic = new Map<Host, Traffic>();
+/** When each host's proxy was being replaced. */
+const outages = new Map<Host, Outage>();
+
+describe.runIf(hasRelease)('an upgrade from the first release', () => {
+  beforeAll(startOldCluster);
+
+  afterAll(async () => {
+    for (const requests of traffic.values()) await requests.stop();
+    await bed[Symbol.asyncDispose]();
+    await rm(directory, { recursive: true });
+  });
+
+  managerSteps();
+  workerSteps();
+  upgradedSteps();
+});
+
+function managerSteps(): void {
+  test('a new manager agrees with an old leader, and refuses new features', async () => {
+    await upgrade(bed.host(2));
+    expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
+    await expectAgreement();
+    const { code, stderr } = await bed
+      .host(2)
+      .docker('network', 'create', '-d', 'overlay', 'early');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('upgrade all managers')]);
+  });
+
+  test('an old manager agrees with a new leader', async () => {
+    await upgrade(bed.host(1));
+    const old = bed.host(3);
+    if ((await swarm.agreedLeader()) === old) await restart(old);
+    expect(await swarm.agreedLeader()).not.toBe(old);
+    await expectAgreement();
+    expect((await bed.host(1).api('POST', '/secrets/create', secret)).status).toBe(400);
+  });
+
+  test('the level rises with the last manager, and a follower takes a config of 1000 KB', async () => {
+    await upgrade(bed.host(3));
+    await until(
+      'a secret can be created',
+      async () => (await bed.host(1).api('POST', '/secrets/create', secret)).status === 201,
+    );
+    const leader = await swarm.agreedLeader();
+    const follower = bed.host((leader.number % 3) + 1);
+    const Data = Buffer.alloc(1000 * 1024 - 1, 'c').toString('base64');
+    expect((await follower.api('POST', '/configs/create', { Name: 'large', Data })).status).toBe(
+      201,
+    );
+    await expectAgreement();
+  });
+}
+
+function workerSteps(): void {
+  test('the old worker gets no task with a secret, and cannot be promoted', async () => {
+    await createService('reader', '--mode', 'global', '--secret', 'key', bed.image);
+    await untilRunning('reader', 3);
+    expect(await tasksOf('reader')).toContain('secrets and configs not supported on 1 node');
+    const names = (await bed.host(4).containers()).map(({ name }) => name);
+    expect(names.filter((name) => !name.startsWith('web.'))).toEqual([]);
+    expect((await bed.host(1).docker('node', 'promote', 'n4')).stderr).toContain(
+      'upgrade the node first',
+    );
+  });
+
+  test('the upgraded worker gets the task that waited', async () => {
+    await upgrade(bed.host(4));
+    await untilRunning('reader', 4);
+    await bed.host(1).mustDocker('service', 'rm', 'reader');
+  });
+
+  test('requests failed only while the proxy of their host was replaced', async () => {
+    for (const [host, requests] of traffic) {
+      const report = await requests.stop();
+      expect(report.requests).toBeGreaterThan(report.failures.length);
+      expect(unexplained(report.failures, [outages.get(host) ?? [0, 0]])).toEqual([]);
+    }
+  });
+}
+
+function upgradedSteps(): void {
+  test('a drain replaces the old ingress bridge', async () => {
+    const [manager, worker] = [bed.host(1), bed.host(4)];
+    const bridge = await ingressBridge(worker);
+    await manager.mustDocker('node', 'update', '--availability', 'drain', 'n4');
+    await until('n4 is empty', async () =>
+      (await worker.containers()).every(({ isRunning }) => !isRunning),
+    );
+    await manager.mustDocker('node', 'update', '--availability', 'active', 'n4');
+    await createService('pinned', '--constraint', 'node.hostname==n4', '-p', '8081:80', bed.image);
+    await until('n4 answers', async () => Boolean(await bed.curl(worker, 8081)));
+    expect(await ingressBridge(worker)).not.toBe(bridge);
+  });
+
+  test('a service reads a secret and reaches another node by name on an overlay network', async () => {
+    const [manager, worker] = [bed.host(1), bed.host(4)];
+    await loadBusyboxImage(worker.engine.socketPath);
+    await manager.mustDocker('network', 'create', '-d', 'overlay', 'back');
+    const on = (host: Host): string[] => [
+      '--network',
+      'back',
+      '--constraint',
+      `node.hostname==${host.name}`,
+    ];
+    await createService('server', ...on(manager), '--hostname', 'far-away', bed.image);
+    await createService(
+      'client',
+      ...on(worker),
+      '--secret',
+      'key',
+      '--entrypoint',
+      'sleep',
+      busyboxImage,
+      '600',
+    );
+    await untilRunning('server', 1);
+    await untilRunning('client', 1);
+    const id = outputOf(await worker.dockerOfEngine('ps', '-q', '--filter', 'name=client'));
+    const run = async (script: string): Promise<string> =>
+      (await worker.dockerOfEngine('exec', id, 'sh', '-c', script)).stdout;
+    expect(await run('cat /run/secrets/key')).toBe('hunter2');
+    await until('the server answers', async () =>
+      (await run('echo "GET / HTTP/1.0" | busybox nc -w 2 server 80')).includes('far-away'),
+    );
+  });
+
+  test('an old node cannot join as a manager, and the cluster goes on', async () => {
+    const [manager, old] = [bed.host(1), bed.host(4)];
+    await old.wipe();
+    old.node.program = join(directory, 'cli', 'shoal');
+    await old.startDaemon();
+    await expect(swarm.join(old, 'manager', manager)).rejects.toThrow('upgrade the node first');
+    expect(await swarm.nodes(manager)).toHaveLength(4);
+    await expectAgreement();
+  });
+}
+
+async function startOldCluster(): Promise<void> {
+  directory = await mkdtemp(join(tmpdir(), 'shoal-release-'));
+  const archive = join(directory, 'release.tar');
+  execFileSync('git', ['-C', root, 'archive', '-o', archive, release]);
+  execFileSync('tar', ['-C', directory, '-xf', archive]);
+  await symlink(join(root, 'node_modules'), join(directory, 'node_modules'));
+  bed = await Testbed.start({ hosts: 4, withDaemons: false });
+  for (const host of bed.hosts) host.node.program = join(directory, 'cli', 'shoal');
+  await Promise.all(bed.hosts.map(async (host) => await host.startDaemon()));
+  swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));
+  life = new Endurance(bed, swarm, 4);
+  await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
+  for (const host of bed.hosts) {
+    await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
+    traffic.set(host, new Traffic(host.engine, port, 10));
+  }
+  containers = await webContainers();
+}
+
+/** Restarts the daemon as this version. The proxy must be replaced; the containers and their ingress bridge must stay. */
+async function upgrade(host: Host): Promise<void> {
+  const [proxy, bridge, fromMs] = [
+    await host.node.proxyPid(),
+    await ingressBridge(host),
+    Date.now(),
+  ];
+  host.node.program = shoalProgram;
+  await restart(host);
+  await until(
+    'the proxy is replaced',
+    async () => (await host.node.proxyPid().catch(() => proxy)) !== proxy,
+  );
+  await until('the port answers', async () => Boolean(await bed.curl(host, port)));
+  outages.set(host, [fromMs, Date.now()]);
+  expect(await webContainers()).toEqual(containers);
+  expect(await ingressBridge(host)).toBe(bridge);
+}
+
+async function restart(host: Host): Promise<void> {
+  expect(await host.stop()).toBe(0);
+  await host.startDaemon();
+  await swarm.settled();
+}
+
+/** Managers compare their checksums every 64 entries, so this writes more than that, through each of them in turn. */
+async function expectAgreement(): Promise<void> {
+  for (let count = 0; count < 72; count += 1) {
+    writes += 1;
+    const { status } = await bed.host((count % 3) + 1).api('POST', '/services/create', {
+      Name: `idle-${writes}`,
+      Mode: { Replicated: { Replicas: 0 } },
+      TaskTemplate: { ContainerSpec: { Image: bed.image } },
+    });
+    expect(status).toBe(201);
+  }
+  for (const host of swarm.managers) {
+    const idle = await host.mustDocker('service', 'ls', '-q', '--filter', 'name=idle');
+    expect(idle.split('\n')).toHaveLength(writes);
+    const log = (await readFile(host.node.logPath, 'utf8')).split('\n');
+    expect(log.filter((line) => /differs|cannot go on/.test(line))).toEqual([]);
+  }
+}
+
+async function webContainers(): Promise<readonly string[]> {
+  const all = await Promise.all(bed.hosts.map(async (host) => await host.containers()));
+  return all
+    .flat()
+    .filter(({ name }) => name.startsWith('web.'))
+    .map((container) => JSON.stringify(container));
+}
+
+/** The id of the engine's network that carries ingress; empty while there is none. */
+async function ingressBridge(host: Host): Promise<string> {
+  return outputOf(await host.dockerOfEngine('network', 'ls', '-q', '--filter', 'name=ingress'));
+}
+
+async function createService(name: string, ...args: readonly string[]): Promise<void> {
+  await bed
+    .host(1)
+    .mustDocker('service', 'create', '--detach', '--no-resolve-image', '--name', name, ...args);
+}
+
+async function tasksOf(service: string): Promise<string> {
+  return await bed
+    .host(1)
+    .mustDocker('service', 'ps', '--no-trunc', '--format', '{{.CurrentState}} {{.Error}}', service);
+}
+
+async function untilRunning(service: string, count: number): Promise<void> {
+  const running = async (): Promise<number | undefined> =>
+    (await tasksOf(service)).match(/^Running/gm)?.length;
+  await until(`${service} runs`, async () => (await running()) === count).catch(
+    async (cause: unknown) => {
+      throw new Error(await tasksOf(service), { cause });
+    },
+  );
+}
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  await eventually(what, async () => ((await holds()) ? true : undefined));
+}
