@@ -1,4 +1,4 @@
-import { Facet, type Network } from '../../../proto/gen/objects.ts';
+import { Facet, type Network, type NetworkAllocation } from '../../../proto/gen/objects.ts';
 import { newNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
 import { plainTable } from '../plain-table.ts';
@@ -27,6 +27,7 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'allocation',
       versionProperty: 'networkVersion',
       isDeletable: true,
+      levelOf: ({ guarded }: NetworkAllocation) => (guarded ? 2 : 1),
     },
   ],
   keys: (row) => [nameKey(row.spec.name)],
