@@ -196,12 +196,12 @@ describe.each(findDockerClients())('with docker $version', (client) => {
   test('what is not there yet is refused by name, and nothing of it is made', async () => {
     await using node = await initialized(client);
     const refusals = [
+      [['service', 'create', '--mode', 'global-job', testImage], 'GlobalJob is not supported yet'],
+      [['network', 'create', '-d', 'overlay', '--ipv6', 'wide'], 'is not supported yet'],
       [
-        ['service', 'create', '--endpoint-mode', 'dnsrr', testImage],
-        '"dnsrr" is not supported yet',
+        ['config', 'create', '--template-driver', 'golang', 'a', import.meta.filename],
+        'Templating is not supported yet',
       ],
-      [['network', 'create', '-d', 'overlay', 'wide'], '"overlay" is not supported yet'],
-      [['config', 'create', 'a', import.meta.filename], 'a config is not supported yet'],
     ] as const;
     for (const [args, text] of refusals) {
       const refused = await node.docker(client, ...args);
