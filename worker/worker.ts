@@ -107,7 +107,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       log,
     }),
     connect: parts.connect,
-    describe: (description) => parts.describe({ ...description, ...features(networks) }),
+    describe: (description) => withFeatures(parts.describe(description), networks),
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
   });
@@ -115,7 +115,14 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
-function features({ overlayError, localIngressOnly }: NodeNetworks): Partial<NodeDescription> {
+function withFeatures(description: NodeDescription, networks: NodeNetworks): NodeDescription {
+  const noAddress = 'the node has no IPv4 address for overlay traffic: join with --data-path-addr';
+  const overlayError = networks.overlayError || (description.dataPathAddress ? '' : noAddress);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
-  return { capabilities: [...capabilities, ...overlay], overlayError, localIngressOnly };
+  return {
+    ...description,
+    capabilities: [...capabilities, ...overlay],
+    overlayError,
+    localIngressOnly: networks.localIngressOnly,
+  };
 }
