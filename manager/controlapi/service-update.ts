@@ -77,7 +77,7 @@ function previousSpec(row: ServiceRow): ServiceSpec {
 
 /** The whole of it is the caller's: a login that is to stay is in it. */
 function newSpec(row: ServiceRow, spec: ServiceSpec): ServiceSpec {
-  checkServiceSpec(spec);
+  checkServiceSpec(spec, row.current.spec);
   checkServiceUpdate(row.current.spec, spec);
   return spec;
 }

@@ -33,15 +33,22 @@ const portMax = 65_535;
 /**
  * Holds a service spec against what can be run. Texts are the Docker API's.
  *
+ * @param current the spec that this one replaces, if any
  * @throws ShoalError `invalidSpec {field}`; `notImplemented {field}` for what Shoal does not carry yet
  */
-export function checkServiceSpec(spec: ServiceSpec): void {
+export function checkServiceSpec(spec: ServiceSpec, current?: ServiceSpec): void {
   checkName(spec.name);
   checkMode(spec);
   checkTask(spec.task);
   checkUpdate(spec.update, 'update');
   checkUpdate(spec.rollback, 'rollback');
   checkEndpoint(spec.endpoint);
+  // A service that got the port from a release without DNS can still be updated.
+  if (publishesDnsPort(spec) && !publishesDnsPort(current))
+    refuse(
+      'EndpointSpec.Ports',
+      `EndpointSpec: port ${dnsPort} is reserved for the DNS server of each node`,
+    );
   checkSpecSize({
     kind: 'service',
     bytes: encodeServiceSpec(spec).length,
@@ -220,17 +227,16 @@ function checkEndpoint(endpoint: EndpointSpec | undefined): void {
   }
 }
 
+function publishesDnsPort(spec: ServiceSpec | undefined): boolean {
+  return spec?.endpoint?.ports.some(({ publishedPort }) => publishedPort === dnsPort) === true;
+}
+
 function checkPort(port: PortConfig, mode: EndpointMode): void {
   const { targetPort, publishedPort, publishMode, protocol } = port;
   if (targetPort < 1 || targetPort > portMax)
     refuse('EndpointSpec.Ports', `EndpointSpec: invalid target port ${targetPort}`);
   if (publishedPort > portMax)
     refuse('EndpointSpec.Ports', `EndpointSpec: invalid published port ${publishedPort}`);
-  if (publishedPort === dnsPort)
-    refuse(
-      'EndpointSpec.Ports',
-      `EndpointSpec: port ${dnsPort} is reserved for the DNS server of each node`,
-    );
   if (publishMode !== PublishMode.ingress) return;
   if (mode === EndpointMode.dnsrr) {
     refuse(

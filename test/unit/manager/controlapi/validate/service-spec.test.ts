@@ -326,3 +326,9 @@ describe('an update', () => {
     expect(verdict(() => checkServiceUpdate(before, { ...before, ...fields }))).toBe(expected);
   });
 });
+
+test('a service that already publishes the port of the DNS server can be updated', () => {
+  const reserved = withPorts({ publishedPort: 4753 });
+  expect(() => checkServiceSpec(reserved, reserved)).not.toThrow();
+  expect(() => checkServiceSpec(reserved, withPorts({ publishedPort: 80 }))).toThrow('reserved');
+});
