@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { callSocket } from './socket-http.ts';
 
 /** Name of the demo's image on the local engine. */
-export const demoImage = 'shoal-demo:1';
+export const demoImage = 'shoal-demo:2';
 
 /** Port that the demo listens on in its container. */
 export const demoPort = 8080;
@@ -20,6 +20,12 @@ export async function hasDemoImage(engineSocket: string): Promise<boolean> {
   const path = `/images/${demoImage}/json`;
   const call = { socketPath: engineSocket, method: 'GET', path, limitMs: 30_000 };
   return (await callSocket(call)).status === 200;
+}
+
+/** Removes the image. The engine keeps it if one of the user's own containers uses it. */
+export async function removeDemoImage(engineSocket: string): Promise<void> {
+  const path = `/images/${demoImage}`;
+  await callSocket({ socketPath: engineSocket, method: 'DELETE', path, limitMs: 30_000 });
 }
 
 /**

@@ -59,6 +59,20 @@ install_engine() {
     fail "apt-get could not install: $packages"
 }
 
+# Installs the programs that overlay networks need. Without them the demo still runs, with one tier.
+install_network_tools() {
+  [ "$(id -u)" -eq 0 ] || return 0
+  packages=''
+  for pair in nft=nftables iptables=iptables ip=iproute2; do
+    command -v "${pair%=*}" >/dev/null 2>&1 || packages="$packages ${pair#*=}"
+  done
+  [ -n "$packages" ] || return 0
+  echo "Installing the tools for overlay networks:$packages"
+  # shellcheck disable=SC2086
+  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages; } >&2 ||
+    echo "Cannot install$packages with apt-get. Install them to use overlay networks." >&2
+}
+
 # As the machine starts its services; a machine without a working service manager, as most containers are, gets a plain one.
 start_engine() {
   echo 'Starting the Docker Engine'

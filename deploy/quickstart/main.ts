@@ -3,24 +3,25 @@
  *
  * It speaks to the daemon as any user would, with the command `shoal`, and shows each command that it runs.
  */
-import { spawn } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { daemonPid, isDaemonUp, startDaemon, stopDaemon } from './daemon.ts';
-import { buildDemoImage, demoImage, demoPort, hasDemoImage } from './demo-image.ts';
-import { advertiseAddress, isFreePort, readSettings, type Settings } from './settings.ts';
+import { buildDemoImage, demoImage, hasDemoImage, removeDemoImage } from './demo-image.ts';
+import { type Demo, demoNames, ensureDemoStack } from './demo-stack.ts';
+import {
+  advertiseAddress,
+  isFreePort,
+  portsTried,
+  readSettings,
+  type Settings,
+} from './settings.ts';
+import { commandName, say, shoal } from './shoal-command.ts';
 import { getJson, member } from './socket-http.ts';
 
-const demoName = 'demo';
-const demoReplicas = 3;
-const preferredPort = 8080;
 /** Where a manager listens unless told otherwise; it takes the next port, too. */
 const managerPort = 2377;
-/** How many ports above the preferred one are tried. */
-const portsTried = 100;
 const answerLimitMs = 60_000;
 
 async function start(settings: Settings): Promise<void> {
@@ -30,11 +31,18 @@ async function start(settings: Settings): Promise<void> {
     say(`Building the image ${demoImage} from this machine's Node, without a registry`);
     await buildDemoImage(settings.engineSocket);
   }
-  const { port, replicas } = await ensureService(settings);
-  const seen = await awaitAnswers(port, Math.min(replicas, demoReplicas));
-  say('', `The demo answers at http://localhost:${String(port)}. Its replicas say:`, '');
+  const demo = await ensureDemoStack(settings);
+  const seen = await awaitAnswers(demo);
+  say('', `The demo answers at http://localhost:${String(demo.port)}. Its replicas say:`, '');
   say(...seen.map((line) => `    ${line}`));
-  printNext(settings, port);
+  if (demo.hasCounter) {
+    say(
+      '',
+      `Each replica found the counter by its name on the overlay network ${demoNames.network},`,
+      `and sent it the token from the secret ${demoNames.secret}.`,
+    );
+  }
+  printNext(settings, demo);
 }
 
 async function ensureDaemon(settings: Settings): Promise<void> {
@@ -82,48 +90,8 @@ async function listenFlags(): Promise<readonly string[]> {
   throw new Error(`no two ports from ${String(managerPort)} on are free for the manager`);
 }
 
-interface Demo {
-  /** On which it is published. */
-  readonly port: number;
-  readonly replicas: number;
-}
-
-/** Creates the demo's service, or finds it as someone left it. @throws when it can answer nothing as it is */
-async function ensureService(settings: Settings): Promise<Demo> {
-  const service = await getJson(settings.socketPath, `/services/${demoName}`);
-  if (service !== undefined) {
-    const port = member(service, 'Endpoint', 'Ports', 0, 'PublishedPort');
-    const replicas = member(service, 'Spec', 'Mode', 'Replicated', 'Replicas');
-    if (typeof port !== 'number' || typeof replicas !== 'number' || replicas === 0) {
-      throw new Error(
-        `the service "${demoName}" has no port or no replicas; remove it first: cli/shoal service rm ${demoName}`,
-      );
-    }
-    say(`The service "${demoName}" is there already`);
-    return { port, replicas };
-  }
-  const port = await choosePort();
-  const environment = ['-e', 'REPLICA={{.Task.Name}}', '-e', 'NODE_HOSTNAME={{.Node.Hostname}}'];
-  const published = ['-p', `${String(port)}:${String(demoPort)}`];
-  const name = ['--name', demoName, '--replicas', String(demoReplicas)];
-  await shoal(settings, ['service', 'create', ...name, ...published, ...environment, demoImage]);
-  return { port, replicas: demoReplicas };
-}
-
-async function choosePort(): Promise<number> {
-  for (let port = preferredPort; port < preferredPort + portsTried; port += 1) {
-    if (!(await isFreePort(port))) continue;
-    if (port !== preferredPort)
-      say(`Port ${String(preferredPort)} is taken; the demo gets ${String(port)}`);
-    return port;
-  }
-  throw new Error(
-    `no port from ${String(preferredPort)} to ${String(preferredPort + portsTried)} is free`,
-  );
-}
-
-/** Asks until `replicas` different ones answered. @returns an answer of each */
-async function awaitAnswers(port: number, replicas: number): Promise<readonly string[]> {
+/** Sends requests until each replica has answered with success. @returns one answer of each */
+async function awaitAnswers({ port, replicas }: Demo): Promise<readonly string[]> {
   const byReplica = new Map<string, string>();
   const deadlineMs = performance.now() + answerLimitMs;
   let problem: unknown;
@@ -133,6 +101,7 @@ async function awaitAnswers(port: number, replicas: number): Promise<readonly st
         signal: AbortSignal.timeout(5_000),
       });
       const line = (await answer.text()).trim();
+      if (!answer.ok) throw new Error(line);
       byReplica.set(line.split(' ', 1)[0] ?? '', line);
     } catch (error) {
       problem = error;
@@ -140,7 +109,7 @@ async function awaitAnswers(port: number, replicas: number): Promise<readonly st
     }
   }
   if (byReplica.size === 0) {
-    throw new Error(`nothing answers on port ${String(port)}`, { cause: problem });
+    throw new Error(`the demo does not work on port ${String(port)}`, { cause: problem });
   }
   return [...byReplica.values()].toSorted();
 }
@@ -160,65 +129,40 @@ async function stop(settings: Settings): Promise<void> {
   if (member(info, 'Swarm', 'LocalNodeState') !== 'inactive')
     await shoal(settings, ['leave', '--force']);
   await stopDaemon(settings);
+  await removeDemoImage(settings.engineSocket);
   rmSync(settings.dataRoot, { recursive: true, force: true });
   say(`Stopped the daemon and removed ${settings.dataRoot}`);
 }
 
-/** Runs one `shoal` command in view of the user. @throws when it fails; it has said why */
-async function shoal(settings: Settings, args: readonly string[]): Promise<void> {
-  const program = join(settings.root, 'cli', 'shoal');
-  say(`$ ${[commandName(settings), ...args.map(quoted)].join(' ')}`);
-  const { promise, resolve, reject } = Promise.withResolvers<number | null>();
-  const child = spawn(program, args, {
-    env: settings.environment,
-    stdio: ['ignore', 'inherit', 'inherit'],
-  });
-  child.once('error', reject);
-  child.once('exit', resolve);
-  const code = await promise;
-  if (code !== 0) throw new Error(`"shoal ${args[0] ?? ''}" failed: see above`);
-}
-
-/** How `shoal` is called in the folder where the user is, with the socket unless it is the default one. */
-function commandName(settings: Settings): string {
-  const path = relative(
-    process.env['INIT_CWD'] ?? process.cwd(),
-    join(settings.root, 'cli', 'shoal'),
-  );
-  const isDefault = settings.socketPath === '/var/run/shoal.sock';
-  return `${path.startsWith('.') ? path : `./${path}`}${isDefault ? '' : ` -H unix://${settings.socketPath}`}`;
-}
-
-function quoted(word: string): string {
-  return /^[\w./:=@-]+$/.test(word) ? word : `'${word}'`;
-}
-
-function printNext(settings: Settings, port: number): void {
+function printNext(settings: Settings, { port, hasCounter }: Demo): void {
+  const { stack, web, counter } = demoNames;
   const command = commandName(settings);
   const url = `http://localhost:${String(port)}`;
-  const filter = `-f name=${demoName}.1.`;
+  const withCounter: readonly (readonly [string, string])[] = [
+    [`${command} service update --force ${counter}`, 'a new counter task; its name still works'],
+  ];
   const lines: readonly (readonly [string, string])[] = [
     [`curl ${url}`, 'a few times: the replicas take turns'],
-    [`${command} service ps ${demoName}`, 'the replicas, what they do, and what they did before'],
-    [`${command} service scale ${demoName}=6`, 'more of them, or fewer'],
+    [`${command} service ps ${web}`, 'the replicas, what they do, and what they did before'],
+    [`${command} service scale ${web}=6`, 'more of them, or fewer'],
     [`curl ${url}/exit`, 'one replica ends; another takes its place'],
-    [`docker rm -f $(docker ps -q ${filter})`, 'the same, the hard way'],
+    ...(hasCounter ? withCounter : []),
+    [`${command} service inspect --pretty ${web}`, 'its secret, network and port'],
     [
       `kill -9 ${String(daemonPid(settings) ?? 'PID')}; curl ${url}`,
       'even without the daemon; npm start brings it back',
     ],
     [`${command} join-token worker`, 'what another machine needs to join'],
     [`${command} status`, 'all of it on one page'],
-    [`docker -H unix://${settings.socketPath} service ls`, "Docker's own client works, too"],
+    [
+      `docker -H unix://${settings.socketPath} stack services ${stack}`,
+      "Docker's own client works, too",
+    ],
     ['npm run stop', 'removes the demo, the swarm and the daemon'],
   ];
   const width = Math.max(...lines.map(([text]) => text.length));
   say('', `Try next, on ${hostname()}:`, '');
   say(...lines.map(([text, why]) => `    ${text.padEnd(width)}   # ${why}`), '');
-}
-
-function say(...lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 }
 
 async function main(verb: string | undefined): Promise<number> {

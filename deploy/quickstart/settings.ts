@@ -15,6 +15,9 @@ export interface Settings {
   readonly environment: NodeJS.ProcessEnv;
 }
 
+/** How many ports are tried, counting up from a preferred one that is taken. */
+export const portsTried = 100;
+
 /** What `shoal daemon` serves metrics on unless told otherwise. */
 const metricsPort = 9323;
 

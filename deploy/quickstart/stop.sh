@@ -1,5 +1,6 @@
 #!/bin/sh
-# Removes what start.sh made: the demo, the swarm with all its services, the daemon and its data root. The packages stay.
+# Removes what start.sh made: the demo and its image, the swarm with all its services, networks and kernel state,
+# the daemon and its data root. The packages stay.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 PATH="$PWD/node_modules/.bin:$PATH:/usr/local/sbin:/usr/sbin:/sbin"

@@ -1,5 +1,5 @@
 /** Shows that `npm start` ends with an answering URL, can be run again, and that `npm run stop` takes all of it away. */
-import { access, mkdtemp, rm } from 'node:fs/promises';
+import { access, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
@@ -35,37 +35,69 @@ async function requireModules(): Promise<void> {
     throw new Error('node_modules is not what package-lock.json says: run "npm ci" first');
 }
 
-async function run(script: string): Promise<CommandResult> {
+async function run(script: string, path = process.env['PATH'] ?? ''): Promise<CommandResult> {
   return await runCommand([...engine.inside, 'sh', join(quickstart, script)], {
     SHOAL_DATA_ROOT: join(directory, 'data'),
     SHOAL_HOST: `unix://${join(directory, 'shoal.sock')}`,
     SHOAL_ENGINE: `unix://${engine.socketPath}`,
     SHOAL_METRICS_ADDR: '127.0.0.1:0',
+    PATH: path,
   });
 }
 
-test('starts a demo that answers, takes up what is there when run again, and stops without a trace', async () => {
-  const first = await run('start.sh');
-  outputOf(first);
-  expect(first.stdout).toContain('The demo answers at http://localhost:8080.');
-  for (const slot of [1, 2, 3]) expect(first.stdout).toContain(`demo.${String(slot)}.`);
-  expect(await curl(engine, 8080)).toMatch(/^demo\.\d\./);
+async function docker(socketPath: string, line: string): Promise<string> {
+  return (await engine.exec('docker', ['-H', `unix://${socketPath}`, ...line.split(' ')])).stdout;
+}
 
-  const second = await run('start.sh');
-  outputOf(second);
-  expect(second.stdout).toContain('The daemon already runs');
-  expect(second.stdout).toContain('The service "demo" is there already');
+/** What the demo could leave behind on the engine or in the kernel. Packet counters are left out. */
+async function hostState(): Promise<readonly string[]> {
+  const kernel = [
+    'ip -br link',
+    'ip -4 -br address',
+    'ip -4 route show table all',
+    'ip rule',
+    'nft list tables | grep shoal',
+    'iptables -S DOCKER-USER',
+    'grep shoal-secrets /proc/self/mounts',
+    'true',
+  ];
+  return [
+    await docker(engine.socketPath, 'ps -aq'),
+    await docker(engine.socketPath, 'images -q'),
+    await docker(engine.socketPath, 'network ls -q'),
+    (await engine.exec('sh', ['-c', kernel.join(';')])).stdout,
+  ];
+}
 
-  const stopped = await run('stop.sh');
-  outputOf(stopped);
-  const containers = await engine.exec('docker', [
-    '-H',
-    `unix://${engine.socketPath}`,
-    'ps',
-    '-aq',
-  ]);
-  expect(containers.stdout).toBe('');
+test('starts a two-tier stack, changes no task when run again, and stops without a trace', async () => {
+  const socketPath = join(directory, 'shoal.sock');
+  const before = await hostState();
+  const first = outputOf(await run('start.sh'));
+  expect(first).toContain('The demo answers at http://localhost:8080.');
+  for (const slot of [1, 2, 3]) expect(first).toContain(`demo_web.${String(slot)}.`);
+  expect(await curl(engine, 8080)).toMatch(
+    /^demo_web\.\d\..*: visit \d+, counted by demo_counter\.1\./,
+  );
+  expect(await docker(socketPath, 'stack ls')).toMatch(/^demo +2\b/m);
+  const tasks = await docker(socketPath, 'stack ps -q demo');
+
+  const second = outputOf(await run('start.sh'));
+  expect(second).toContain('The daemon already runs');
+  expect(second).toContain('The service "demo_web" is there already');
+  expect(await docker(socketPath, 'stack ps -q demo')).toBe(tasks);
+
+  outputOf(await run('stop.sh'));
+  expect(await hostState()).toEqual(before);
   await expect(access(join(directory, 'data'))).rejects.toThrow('ENOENT');
+});
+
+test('runs only the web tier on a host whose nft does not work', async () => {
+  await writeFile(join(directory, 'nft'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+  const path = `${directory}:${process.env['PATH'] ?? ''}`;
+  const output = outputOf(await run('start.sh', path));
+  expect(output).toContain('without its counter: this node cannot run overlay networks');
+  expect(await curl(engine, 8080)).toContain('read the secret; there is no counter');
+  outputOf(await run('stop.sh', path));
 });
 
 test('says what to do when the engine that was named does not answer', async () => {

@@ -1,35 +1,65 @@
 /**
- * The demo's web server, all that its image runs: every answer names the replica that gave it.
+ * The program of the demo's image. Its argument chooses the tier: `web` or `counter`.
  *
- * `/` is text for people with curl; `/exit` ends this replica with an error, so that one can watch it being replaced.
+ * A web replica reads a token from a secret and sends it to the counter, which it finds by name. The counter counts the
+ * visits that carry the right token. `/exit` ends a web replica with an error, to show how a task is replaced.
  */
-import { createServer } from 'node:http';
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { hostname } from 'node:os';
 
-/** Port in the container; the service publishes it. */
 const port = 8080;
+const counterLimitMs = 3_000;
+const replica = process.env['REPLICA'] ?? 'a replica';
+const authorization = `Bearer ${readFileSync('/run/secrets/token', 'utf8').trim()}`;
 
-function serve(): void {
-  const replica = process.env['REPLICA'] ?? 'a replica';
-  const node = process.env['NODE_HOSTNAME'] ?? 'a node';
-  let answers = 0;
+type Reply = readonly [status: number, text: string];
 
-  const server = createServer((request, response) => {
-    const isExit = request.url === '/exit';
-    answers += 1;
-    const what = isExit ? 'ends now' : `answer ${String(answers)}`;
-    response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8', connection: 'close' });
-    response.end(`${replica} on ${node} (container ${hostname()}): ${what}\n`);
-    if (isExit) response.once('close', () => process.exit(1));
-  });
-
-  // The first process of a container gets no signal that it does not ask for.
-  process.once('SIGTERM', () => {
-    server.close(() => process.exit(0));
-  });
-  server.listen(port, () => {
-    console.log(`${replica} listens on port ${String(port)}`);
-  });
+function makeCounter(): (request: IncomingMessage) => Reply {
+  let visits = 0;
+  return (request) => {
+    if (request.headers.authorization !== authorization) return [403, 'the token is wrong'];
+    visits += 1;
+    return [200, `visit ${String(visits)}, counted by ${replica}`];
+  };
 }
 
-serve();
+async function askCounter(): Promise<Reply> {
+  const host = process.env['COUNTER_HOST'];
+  if (host === undefined) return [200, 'read the secret; there is no counter'];
+  try {
+    const response = await fetch(`http://${host}:${String(port)}/`, {
+      headers: { authorization },
+      signal: AbortSignal.timeout(counterLimitMs),
+    });
+    return [response.ok ? 200 : 502, (await response.text()).trim()];
+  } catch (error) {
+    const cause = error instanceof Error ? (error.cause ?? error) : error;
+    return [502, `cannot reach "${host}": ${String(cause)}`];
+  }
+}
+
+async function visit(request: IncomingMessage): Promise<Reply> {
+  const [status, text] = request.url === '/exit' ? [200, 'ends now'] : await askCounter();
+  return [status, `${replica} on ${process.env['NODE_HOSTNAME'] ?? hostname()}: ${text}`];
+}
+
+const isCounter = process.argv[2] === 'counter';
+const reply = isCounter ? makeCounter() : visit;
+
+const respond: RequestListener = (request, response) => {
+  if (!isCounter && request.url === '/exit') response.once('close', () => process.exit(1));
+  void Promise.resolve(reply(request)).then(([status, text]) => {
+    const headers = { 'content-type': 'text/plain; charset=utf-8', connection: 'close' };
+    response.writeHead(status, headers).end(`${text}\n`);
+  });
+};
+
+const server = createServer(respond);
+// The first process of a container ignores signals that it has no handler for.
+process.once('SIGTERM', () => {
+  server.close(() => process.exit(0));
+});
+server.listen(port, () => {
+  console.log(`${replica} listens on port ${String(port)}`);
+});
