@@ -8,6 +8,7 @@ import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
 import { joinSteps } from './smoke/join-steps.ts';
+import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 
@@ -21,4 +22,7 @@ describe('a stack', () => {
 });
 describe('a replicated service', () => {
   serviceSteps(cluster);
+});
+describe('secrets and configs', () => {
+  secretSteps(cluster);
 });

@@ -18,6 +18,9 @@ import {
 const readyLimitMs = 60_000;
 const stopLimitMs = 30_000;
 
+/** Where a daemon that runs as root keeps the secrets and configs of its tasks. */
+export const secretsFolder = '/run/shoal-secrets';
+
 /** A private Docker Engine: own network, mounts and host name; nothing of it is left when it was stopped. */
 export interface Dockerd extends AsyncDisposable {
   readonly socketPath: string;
@@ -147,6 +150,15 @@ class PrivateDockerd implements Dockerd {
       atEnd: endScript,
       atEndArgument: this.#pidPath,
     });
+    // Hosts share /run. Each gets its own folder for secrets, which goes with it.
+    const script = 'mkdir -p -m 700 "$1" "$2"; mount --bind "$1" "$2"';
+    await this.#namespaces.exec('sh', [
+      '-ec',
+      script,
+      'own',
+      join(this.#directory, 'secrets'),
+      secretsFolder,
+    ]);
     await (this.#options.connect ?? connectToNothing)(this.#namespaces);
   }
 

@@ -9,7 +9,7 @@ import {
 } from '../../e2e/lib/clients.ts';
 import { ShoalNode } from '../../e2e/lib/shoal-node.ts';
 import { callSocket, type SocketAnswer } from '../../../deploy/quickstart/socket-http.ts';
-import { startDockerd, type Dockerd } from '../lib/dockerd.ts';
+import { secretsFolder, startDockerd, type Dockerd } from '../lib/dockerd.ts';
 import type { Namespaces } from '../lib/namespaces.ts';
 import { addressOf, outsideAddress, type Network } from './network.ts';
 
@@ -135,6 +135,8 @@ export class Host {
     this.#isPaused = false;
     await this.engine.halt('SIGKILL');
     await this.engine.endContainers();
+    const emptyTmpfs = 'for each in "$1"/*; do umount -l "$each"; rm -rf "$each"; done; true';
+    await this.engine.exec('sh', ['-c', emptyTmpfs, 'empty', secretsFolder]);
   }
 
   async powerOn(): Promise<void> {

@@ -72,6 +72,13 @@ describe.each([
     });
   });
 
+  test.each(['Driver', 'Templating'])('with a %s is refused by name', async (field) => {
+    expect(await create({ [field]: { Name: 'x' } })).toMatchObject({
+      status: 501,
+      json: { message: `${field} is not supported yet` },
+    });
+  });
+
   test('cannot be created twice at the same time', async () => {
     const commit = rig.cluster.proposer.holdOnce();
     const first = create();

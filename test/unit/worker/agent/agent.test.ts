@@ -15,6 +15,8 @@ import {
   newNetwork,
   newNetworkAllocation,
   newNodeStatus,
+  newSecret,
+  newSecretContent,
   newServiceEndpoint,
   newTaskAddress,
   newTaskDesired,
@@ -24,7 +26,14 @@ import {
   Table,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { newNetworkSpec, newPortConfig, newServiceSpec } from '../../../../proto/gen/specs.ts';
+import {
+  newContainerSpec,
+  newFileReference,
+  newTaskSpec,
+  newNetworkSpec,
+  newPortConfig,
+  newServiceSpec,
+} from '../../../../proto/gen/specs.ts';
 import { dispatcherHandlers } from '../../../../proto/rpc/dispatcher.ts';
 import { Agent } from '../../../../worker/agent/agent.ts';
 import type { EndpointServer } from '../../../../worker/agent/port-sink.ts';
@@ -38,6 +47,7 @@ import { nodeId, StoreProposer } from '../../../lib/store-proposer.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 import { MemoryFiles } from '../../../lib/memory-files.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
+import { taskView } from '../../../../manager/controlapi/task-view.ts';
 
 const one = nodeId('one');
 
@@ -71,8 +81,15 @@ class FakeEndpointServer implements EndpointServer {
   }
 }
 
+/** Random waits end between two milliseconds, but a timestamp must be a whole number. */
+class WholeClock extends VirtualClock {
+  override wallMs(): number {
+    return Math.floor(super.wallMs());
+  }
+}
+
 class Rig {
-  readonly clock = new VirtualClock();
+  readonly clock = new WholeClock();
   readonly proposer = new StoreProposer();
   readonly acks = new EndpointAcks();
   readonly executor = new FakeExecutor();
@@ -149,9 +166,9 @@ class Rig {
     await this.agent?.[Symbol.asyncDispose]();
   }
 
-  async task(id: string, slot = 1): Promise<void> {
+  async task(id: string, slot = 1, serviceId = 'web'): Promise<void> {
     this.proposer.fixture.task(id, {
-      serviceId: 'web',
+      serviceId,
       slot,
       desired: newTaskDesired({ state: TaskState.running }),
       placement: newTaskPlacement({ nodeId: 'one', placedAtMs: 1 }),
@@ -467,4 +484,96 @@ test('a node whose manager falls silent turns to another before three short hear
   expect(rig.channels).toHaveLength(1);
   await rig.clock.advance(2.5 * periodMs);
   expect(rig.channels).toHaveLength(2);
+});
+
+describe('a task with a secret', () => {
+  const data = Uint8Array.from(Buffer.from('hunter2'));
+  const file = { data, uid: 7, gid: 0, mode: 0o440 };
+
+  beforeEach(() => {
+    const { fixture } = rig.proposer;
+    const value = newSecret({ id: 'k', content: newSecretContent({ data }) });
+    fixture.change({ ops: [createOp({ kind: 'secret', value })] });
+    const secrets = [
+      newFileReference({ id: 'k', name: 'key', target: 't', uid: '7', mode: 0o440 }),
+    ];
+    const task = newTaskSpec({ container: newContainerSpec({ secrets }) });
+    fixture.service('app', { spec: newServiceSpec({ name: 'app', task }) });
+  });
+
+  /** Kills the daemon during `call`, and starts one that reaches no manager. */
+  async function interrupt(call: 'prepare' | 'start', isReboot: boolean): Promise<void> {
+    const release = rig.executor.hold(call);
+    await rig.startAgent();
+    await rig.task('a', 1, 'app');
+    await rig.killAgent();
+    release();
+    if (isReboot) rig.files.clear();
+    rig.isReachable = false;
+    await rig.startAgent();
+    await rig.clock.advance(3000);
+  }
+
+  test('has its file while it runs; then file and data go', async () => {
+    const agent = await rig.startAgent();
+    await rig.task('a', 1, 'app');
+    expect(rig.taskState('a')).toBe(TaskState.running);
+    expect([...rig.files.ofTask]).toEqual([['a', [file]]]);
+    const release = rig.executor.hold('stop');
+    await rig.want('a', TaskState.shutdown);
+    expect(agent.heldFileIds).toEqual([]);
+    expect(rig.files.ofTask.size).toBe(1);
+    release();
+    await rig.clock.settle();
+    expect(rig.files.ofTask.size).toBe(0);
+  });
+
+  test('that is removed while the node is away loses file and data, as does one that the journal forgot', async () => {
+    const agent = await rig.startAgent();
+    await rig.task('a', 1, 'app');
+    await rig.files.write('forgotten', [file]);
+    for (const channel of rig.channels) channel.disconnect();
+    await rig.remove('a');
+    await rig.clock.advance(1000);
+    expect([agent.heldFileIds, await rig.files.list()]).toEqual([[], []]);
+  });
+
+  test.each(['prepare', 'start'] as const)(
+    'waits for a manager after a reboot during %s',
+    async (call) => {
+      await interrupt(call, true);
+      expect(rig.executor.calls.filter((made) => made === `${call} a`)).toHaveLength(1);
+      rig.isReachable = true;
+      await rig.clock.advance(7000);
+      expect(rig.taskState('a')).toBe(TaskState.running);
+      expect(rig.files.ofTask.get('a')).toEqual([file]);
+    },
+  );
+
+  test('starts without a manager when only the daemon was restarted', async () => {
+    await interrupt('start', false);
+    expect(rig.executor.containers.get('a')?.state).toBe('running');
+  });
+
+  test('is rejected when the secret was removed before it reached the node', async () => {
+    await rig.task('a', 1, 'app');
+    rig.proposer.fixture.change({ ops: [deleteOp(Table.secrets, 'k')] });
+    await rig.startAgent();
+    expect(rig.taskState('a')).toBe(TaskState.rejected);
+    expect(errorOf('a')).toBe('secret not found: key');
+    expect(rig.executor.calls).toEqual([]);
+  });
+
+  test('is rejected with the cause when the node cannot store the file', async () => {
+    rig.files.writeFailure = new ShoalError('storageFailed', 'no tmpfs');
+    await rig.startAgent();
+    await rig.task('a', 1, 'app');
+    expect([rig.taskState('a'), errorOf('a')]).toEqual([TaskState.rejected, 'no tmpfs']);
+  });
+
+  function errorOf(id: string) {
+    const { view } = rig.proposer;
+    const task = view.task(asId<'task'>(id));
+    return task && taskView(task, view).status.error;
+  }
 });

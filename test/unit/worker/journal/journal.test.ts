@@ -4,13 +4,18 @@ import { crc32 } from '../../../../common/pure/crc.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newAssignment, newEndpointSet, newTaskReport } from '../../../../proto/gen/dispatcher.ts';
-import { newJournalMark, newJournalRecord } from '../../../../proto/gen/node.ts';
+import {
+  encodeJournalRecord,
+  newJournalMark,
+  newJournalRecord,
+} from '../../../../proto/gen/node.ts';
 import type { JournalRecord, JournalRecordRecord } from '../../../../proto/gen/node.ts';
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import type { JournalContent } from '../../../../worker/journal/journal.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
 
 const directory = '/root/worker/journal';
 const path = `${directory}/journal`;
@@ -276,5 +281,40 @@ describe('a disk that fails', () => {
     await file.write(0, Uint8Array.of(0));
     on.failOn({ operation: 'read', nth: 1 });
     await expect(open(on)).rejects.toBeInstanceOf(ShoalError);
+  });
+});
+
+describe('registry credentials', () => {
+  const container = newContainerSpec({ image: 'own:1', registryAuth: 'hunter2' });
+  const value = newAssignment({ taskId: 'a', spec: newTaskSpec({ container }) });
+  const withLogin = record({ kind: 'assign', value });
+
+  async function expectWithheld(on: MemoryDisk, journal: Journal): Promise<void> {
+    const text = Buffer.from(await on.readFile(path)).toString('latin1');
+    expect(text).toContain('own:1');
+    expect(text).not.toContain('hunter2');
+    expect(journal.content.assignments.get('a')).toMatchObject({ incomplete: true });
+  }
+
+  test('are not written', async () => {
+    const on = disk();
+    await using journal = await open(on);
+    journal.append([withLogin]);
+    await journal.flush();
+    await expectWithheld(on, journal);
+  });
+
+  test('that an earlier version wrote are removed when the journal is opened', async () => {
+    const on = disk();
+    const bytes = encodeJournalRecord(withLogin);
+    const head = Buffer.alloc(8);
+    head.writeUInt32LE(bytes.length, 0);
+    head.writeUInt32LE(crc32(bytes), 4);
+    await on.makeDirectory(directory);
+    const file = await on.open(path, 'create');
+    await file.write(0, Buffer.concat([head, bytes]));
+    await file.close();
+    await using journal = await open(on);
+    await expectWithheld(on, journal);
   });
 });

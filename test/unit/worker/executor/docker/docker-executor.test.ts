@@ -170,6 +170,19 @@ describe('images', () => {
     expect(engine.callCount('pull')).toBe(2);
   });
 
+  it('are not pulled for a task from the journal, which lacks its credentials', async () => {
+    const { executor, engine, run } = makeWorld();
+    engine.addImage({ reference: 'own:1', isLocal: false });
+    const adopted = assignmentOf('t1', { image: 'own:1' }, { incomplete: true });
+    expect(await run(failureOf(executor.prepare(adopted, silent, signal)))).toMatchObject({
+      code: 'unavailable',
+    });
+    expect(engine.callCount('pull')).toBe(0);
+    await run(executor.prepare(assignmentOf('t2', {}, { incomplete: true }), silent, signal));
+    await run(executor.prepare({ ...adopted, incomplete: false }, silent, signal));
+    expect(engine.containers()).toHaveLength(2);
+  });
+
   it('that cannot be had are named together with what the registry said', async () => {
     const { executor, run } = makeWorld();
     const task = assignmentOf('t1', { image: 'none/such:1' });
