@@ -10,6 +10,7 @@ import { ShoalError } from '../pure/errors.ts';
 const tmpfsMagic = 0x01_02_19_94;
 const mountDeadlineMs = 10_000;
 const readableByAll = 0o004;
+const executableByAny = 0o111;
 
 /**
  * Task files in `<base>/<node id>/<task id>/files/`. Where that folder is not on a tmpfs, one is mounted on the node's folder.
@@ -34,7 +35,9 @@ export class TmpfsFiles implements TaskFiles {
       const folder = `${this.#root}/${taskId}`;
       await removeTree(folder);
       try {
-        await fs.mkdir(`${folder}/new`, { recursive: true, mode: 0o700 });
+        await fs.mkdir(folder, { mode: 0o700 });
+        if (files.some(({ mode }) => (mode & executableByAny) !== 0)) await allowPrograms(folder);
+        await fs.mkdir(`${folder}/new`, { mode: 0o700 });
         for (const [index, file] of files.entries()) await writeOne(`${folder}/new/${index}`, file);
         await fs.rename(`${folder}/new`, `${folder}/files`);
       } catch (error) {
@@ -62,7 +65,6 @@ export class TmpfsFiles implements TaskFiles {
   removeAll(): Promise<void> {
     return this.#inOrder('cannot be removed', async () => {
       for (const name of await namesIn(this.#root)) await removeTree(`${this.#root}/${name}`);
-      if (await isMountPoint(this.#root)) await run('umount', '--lazy', this.#root);
       await removeTree(this.#root);
     });
   }
@@ -77,7 +79,7 @@ export class TmpfsFiles implements TaskFiles {
     await fs.mkdir(this.#root, { recursive: true, mode: 0o700 });
     if (await isTmpfs(this.#root)) return;
     try {
-      await run('mount', '-t', 'tmpfs', '-o', 'nodev,nosuid,noexec,mode=0700', 'shoal', this.#root);
+      await mountTmpfs(this.#root, 'noexec');
     } catch (cause) {
       throw new Error(`it is not on a tmpfs, and mounting one failed: ${textOf(cause)}`, { cause });
     }
@@ -115,6 +117,25 @@ async function writeOne(path: string, { data, uid, gid, mode }: TaskFile): Promi
   });
 }
 
+/**
+ * A config may be a script. Bind mounts inherit `noexec`, which /run usually has, so such a task gets a tmpfs of its own. If that fails, the
+ * files are still on a tmpfs and can be read.
+ */
+async function allowPrograms(folder: string): Promise<void> {
+  const probe = `${folder}/probe`;
+  await fs.writeFile(probe, '', { mode: 0o700 });
+  const isAllowed = await fs.access(probe, fs.constants.X_OK).then(
+    () => true,
+    () => false,
+  );
+  await fs.rm(probe);
+  if (!isAllowed) await mountTmpfs(folder, 'exec').catch(() => undefined);
+}
+
+async function mountTmpfs(path: string, programs: 'exec' | 'noexec'): Promise<void> {
+  await run('mount', '-t', 'tmpfs', '-o', `${programs},nodev,nosuid,mode=0700`, 'shoal', path);
+}
+
 async function isTmpfs(path: string): Promise<boolean> {
   return (await fs.statfs(path)).type === tmpfsMagic;
 }
@@ -137,7 +158,9 @@ async function namesIn(path: string): Promise<string[]> {
   }
 }
 
+/** Removes a folder, and a tmpfs that is mounted on it. */
 async function removeTree(path: string): Promise<void> {
+  if (await isMountPoint(path)) await run('umount', '--lazy', path);
   await fs.rm(path, { recursive: true, force: true });
 }
 

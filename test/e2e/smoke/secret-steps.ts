@@ -83,7 +83,7 @@ async function createVault(via: Host): Promise<void> {
   const create = async (kind: string, data: string) => {
     const body = { Name: 'vault', Data: Buffer.from(data).toString('base64') };
     const answer = await via.api('POST', `/${kind}s/create`, body);
-    expect(answer.status, answer.text).toBe(201);
+    expect(answer).toMatchObject({ status: 201 });
     return (JSON.parse(answer.text) as { ID: string }).ID;
   };
   const secret = { SecretID: await create('secret', password), SecretName: 'vault' };
