@@ -6,6 +6,8 @@ export const limits = {
   setOps: 500,
   /** Operations that a decider puts into one set; at their usual size far below `setBytes`. */
   deciderChunkOps: 100,
+  /** Task addresses after which a decider begins another set. Each takes about 135 bytes. */
+  deciderChunkAddresses: 1000,
   /** Encoded bytes of one change set. */
   setBytes: 262_144,
   /** Encoded bytes of a set that only creates one secret or config. */

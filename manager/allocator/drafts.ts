@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import {
   Facet,
   newTaskNetwork,
@@ -10,6 +9,7 @@ import type { Op, Read } from '../../proto/gen/changeset.ts';
 import type { Draft } from '../store/decider.ts';
 import { giveBack, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import { taskChunks } from '../store/task-chunks.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { heldAddresses } from './allocation-index.ts';
@@ -81,8 +81,7 @@ export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation):
  */
 export function releaseDrafts(view: StoreView, tasks: readonly TaskRow[]): Draft[] {
   const drafts: Draft[] = [];
-  for (let start = 0; start < tasks.length; start += limits.deciderChunkOps) {
-    const chunk = tasks.slice(start, start + limits.deciderChunkOps);
+  for (const chunk of taskChunks(tasks, ({ addresses }) => addresses)) {
     drafts.push({
       reason: 'addresses of ended tasks given back',
       reads: chunk.flatMap(readsOfRelease),

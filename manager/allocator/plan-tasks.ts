@@ -1,8 +1,8 @@
-import { limits } from '../../common/pure/limits.ts';
 import { newTaskNetwork, type TaskNetwork } from '../../proto/gen/objects.ts';
 import type { Budget, DecideTime, Draft } from '../store/decider.ts';
 import { take, withUnknown } from '../store/ops.ts';
 import type { TaskRow } from '../store/rows.ts';
+import { taskChunks } from '../store/task-chunks.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressKey, type AddressPool } from './address-pool.ts';
 import { attachmentsOf } from './attachments.ts';
@@ -32,16 +32,10 @@ export function planTasks(
   budget: Budget,
 ): { readonly sets: readonly Draft[]; readonly more: boolean } {
   const sets: Draft[] = [];
-  let chunk: TaskPlan[] = [];
-  for (const plan of newsOf(input, now)) {
-    chunk.push(plan);
-    if (chunk.length < limits.deciderChunkOps) continue;
+  for (const chunk of taskChunks(newsOf(input, now), ({ network }) => network.addresses)) {
     sets.push(draftOf(chunk));
     if (!budget.spend(chunk.length)) return { sets, more: true };
-    chunk = [];
   }
-  if (chunk.length > 0) sets.push(draftOf(chunk));
-  budget.spend(chunk.length);
   return { sets, more: false };
 }
 

@@ -1,4 +1,3 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { Facet, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import {
@@ -12,6 +11,7 @@ import {
 import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { deleteOp, giveBack, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import { taskChunks } from '../../store/task-chunks.ts';
 import { taskPortions } from '../../store/task-portions.ts';
 import { statusOf } from '../../store/task-row.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -139,8 +139,7 @@ function inChunks(
 ): Decision {
   const sets: Draft[] = [];
   let done = 0;
-  while (done < tasks.length) {
-    const chunk = tasks.slice(done, done + limits.deciderChunkOps);
+  for (const chunk of taskChunks(tasks, ({ addresses }) => addresses)) {
     sets.push(draftOf(chunk));
     done += chunk.length;
     if (!budget.spend(chunk.length)) break;

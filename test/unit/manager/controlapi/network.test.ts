@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 
 import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
 import { asId } from '../../../../common/pure/ids.ts';
+import { limits } from '../../../../common/pure/limits.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import {
   createNetworkChange,
@@ -11,8 +12,11 @@ import {
 import { updateServiceChange } from '../../../../manager/controlapi/service-update.ts';
 import { createServiceChange } from '../../../../manager/controlapi/service.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
+import type { Decider } from '../../../../manager/store/decider.ts';
 import { evaluateSet } from '../../../../manager/store/evaluate.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
+import { encodeChangeSet, newChangeSet } from '../../../../proto/gen/changeset.ts';
 import {
   newAttachment,
   newCluster,
@@ -76,18 +80,20 @@ function on(...targets: readonly string[]) {
   return { ...base, task: base.task && { ...base.task, networks } };
 }
 
-/** Runs the allocator until it has nothing left to do. */
-function allocate() {
-  const allocator = new Allocator();
+/** Runs the allocator, or another decider, until it has nothing left to do. */
+function allocate(decider: Decider = new Allocator()) {
   for (let round = 0; round < 3; round += 1) {
-    for (const key of [...allocator.allKeys(view())].flat()) {
-      const { sets } = allocator.decide(
+    for (const key of [...decider.allKeys(view())].flat()) {
+      const { sets } = decider.decide(
         view(),
         key,
         { nowMs: 1, clusterMs: 1 },
         { spend: () => true },
       );
-      for (const set of sets) rig.proposer.fixture.change(set);
+      for (const set of sets) {
+        expect(encodeChangeSet(newChangeSet(set)).length).toBeLessThan(limits.setBytes);
+        rig.proposer.fixture.change(set);
+      }
     }
   }
 }
@@ -207,6 +213,26 @@ describe('a service', () => {
       ],
     });
   });
+
+  test.each([new Allocator(), new ReaperDecider()])(
+    'with many networks and tasks gets its addresses, and the $name releases them, in sets that fit',
+    async (decider) => {
+      const { fixture } = rig.proposer;
+      const names = Array.from({ length: 50 }, (_, index) => String(index).padStart(25, 'n'));
+      rig.ids = [...names, 'web'];
+      for (const name of names) await create(name);
+      const serviceId = await rig.create(on(...names));
+      const ids = Array.from({ length: 100 }, (_, index) => String(index).padStart(25, 't'));
+      const desired = newTaskDesired({ state: TaskState.running });
+      for (const [slot, id] of ids.entries()) fixture.task(id, { serviceId, slot, desired });
+      allocate();
+      expect(view().claimCount(`address/${names[0]}`)).toBe(101);
+      const value = newTaskDesired({ state: TaskState.remove });
+      fixture.change({ ops: ids.map((id) => putValue(id, { kind: 'taskDesired', value })) });
+      allocate(decider);
+      expect(view().claimCount(`address/${names[0]}`)).toBe(1);
+    },
+  );
 
   test.each([
     [on('a', 'A'), 'more than once'],

@@ -1,0 +1,20 @@
+import { limits } from '../../common/pure/limits.ts';
+
+/** Cuts tasks into the chunks of one change set each. Every address adds a claim to the set, so tasks on many networks make smaller chunks. */
+export function* taskChunks<Task>(
+  tasks: Iterable<Task>,
+  addressesOf: (task: Task) => readonly unknown[],
+): Generator<readonly Task[], undefined> {
+  let chunk: Task[] = [];
+  let addresses = 0;
+  for (const task of tasks) {
+    chunk.push(task);
+    addresses += addressesOf(task).length;
+    if (chunk.length < limits.deciderChunkOps && addresses < limits.deciderChunkAddresses) continue;
+    yield chunk;
+    chunk = [];
+    addresses = 0;
+  }
+  if (chunk.length > 0) yield chunk;
+  return undefined;
+}
