@@ -200,6 +200,10 @@ export const limits = {
   endpointSetTasks: 8192,
   /** Encoded bytes of the spec of a service, a node or the cluster. */
   specBytes: 196_608,
+  /** Encoded bytes of the spec of a network. Every assignment of a task on the network repeats it. */
+  networkSpecBytes: 4096,
+  /** Networks of one service. */
+  serviceNetworks: 100,
   /** Encoded bytes of the name and labels of a secret or config. */
   secretSpecBytes: 16_384,
   /** Pools from which the networks of a cluster get their subnets. */
@@ -430,6 +434,11 @@ invariant(limits.specBytes < limits.setBytes, 'a set must hold the largest spec'
 invariant(
   limits.rpcBatchBytes + 2 * limits.specBytes < limits.rpcMessageBytes,
   'a message must hold a batch and one row more, with spec and labels',
+);
+invariant(
+  2 * limits.specBytes + limits.serviceNetworks * (limits.networkSpecBytes + 512) <
+    limits.rpcMessageBytes,
+  'a message must hold an assignment with all its networks',
 );
 invariant(limits.entryOps < limits.watchQueueEvents, 'one entry must not leave a watcher behind');
 invariant(limits.watchQueueEvents < limits.watchHistoryEvents, 'the history holds every queue');

@@ -98,6 +98,11 @@ function checkTask(task: TaskSpec | undefined): void {
   if (task?.container === undefined)
     throw new ShoalError('invalidArgument', 'mismatched Runtime and *Spec fields');
   if (task.runtime !== '' && task.runtime !== 'container') notYet('TaskTemplate.Runtime');
+  if (task.networks.length > limits.serviceNetworks)
+    refuse(
+      'TaskTemplate.Networks',
+      `a service can have at most ${limits.serviceNetworks} networks`,
+    );
   checkContainer(task.container);
   checkLimits(task.limits);
   checkLimits(task.reservations === undefined ? undefined : { ...task.reservations, pids: 0 });

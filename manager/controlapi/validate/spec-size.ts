@@ -11,10 +11,11 @@ export interface SpecSize {
 
 /** A spec travels whole in change sets and in messages to nodes. @throws ShoalError `invalidSpec {field}` */
 export function checkSpecSize({ kind, bytes, fields }: SpecSize): void {
-  if (bytes <= limits.specBytes) return;
+  const bytesMax = kind === 'network' ? limits.networkSpecBytes : limits.specBytes;
+  if (bytes <= bytesMax) return;
   throw new ShoalError(
     'invalidSpec',
-    `${kind} spec is too large: ${bytes} bytes, at most ${limits.specBytes}: shorten ${fields}`,
+    `${kind} spec is too large: ${bytes} bytes, at most ${bytesMax}: shorten ${fields}`,
     { fields: { field: 'Spec' } },
   );
 }

@@ -160,6 +160,7 @@ describe('a new network', () => {
       'invalidArgument',
       "doesn't contain ip-range",
     ],
+    [{ labels: new Map([['a', 'x'.repeat(4096)]]) }, 'invalidSpec', 'at most 4096'],
     [{ subnet: 'fd00::/64' }, 'notImplemented', 'IPv6'],
     [{ ipv6Enabled: true }, 'notImplemented', 'IPv6'],
     [{ driverOptions: new Map([['encrypted', '']]) }, 'notImplemented', 'encrypted'],
@@ -236,12 +237,16 @@ describe('a service', () => {
 
   test.each([
     [on('a', 'A'), 'more than once'],
+    [on(...Array.from({ length: 101 }, () => 'a')), 'at most 100 networks'],
     [on('host', 'a'), 'cannot be attached to other networks'],
     [{ ...on('host'), ...published }, 'cannot publish ports in ingress mode'],
-  ])('with networks that exclude each other is refused (%#)', async (wanted, text) => {
-    await create('a');
-    await expect(rig.create(wanted)).rejects.toThrow(text);
-  });
+  ])(
+    'with too many networks, or some that exclude each other, is refused (%#)',
+    async (wanted, text) => {
+      await create('a');
+      await expect(rig.create(wanted)).rejects.toThrow(text);
+    },
+  );
 });
 
 describe('removing a network', () => {
