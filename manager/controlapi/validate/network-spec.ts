@@ -14,7 +14,7 @@ import { encodeNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts
 import { checkName } from './service-spec.ts';
 import { checkSpecSize } from './spec-size.ts';
 
-/** Names that mean a network mode to the engine. */
+/** Names that mean a network mode to the engine. Lookups ignore case, so `Host` would make `host` ambiguous. */
 const reservedNames: ReadonlySet<string> = new Set(['bridge', 'default', 'host', 'none']);
 /** A /30 holds the gateway and one more address. */
 const subnetPrefixMax = 30;
@@ -26,7 +26,7 @@ const unusableRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0
  * @throws ShoalError `invalidSpec {field}`, `invalidArgument {field}` for its addresses, `permissionDenied` for a reserved name, `notImplemented {field}`
  */
 export function checkNetworkSpec(spec: NetworkSpec): void {
-  if (reservedNames.has(spec.name)) {
+  if (reservedNames.has(spec.name.toLowerCase())) {
     // Docker's text, with its trailing space.
     const message = `operation is not permitted on predefined ${spec.name} network `;
     throw new ShoalError('permissionDenied', message);

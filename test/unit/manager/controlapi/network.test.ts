@@ -144,6 +144,7 @@ describe('a new network', () => {
 
   test.each<[Partial<NetworkSpec>, string, string]>([
     [{ name: 'A' }, 'nameConflict', 'network name is taken'],
+    [{ name: 'Host' }, 'permissionDenied', 'predefined Host network'],
     [{ subnet: '10.5.0.128/25' }, 'invalidSpec', 'overlaps with 10.5.0.0/24 of network a'],
     [{ subnet: '10.218.1.0/24' }, 'invalidSpec', "10.218.0.0/20 of the nodes' tunnel addresses"],
     [{ subnet: '10.0.1.0/24' }, 'invalidSpec', 'shadow route 10.0.0.0/16 on node host-n1'],
