@@ -1,5 +1,6 @@
 import {
   encodeEndpointSet,
+  encodeNetworkMember,
   encodeNodeNetwork,
   encodePeer,
   newEndpointSet,
@@ -13,9 +14,6 @@ import type {
   Peer,
 } from '../../proto/gen/dispatcher.ts';
 import { batches } from './batches.ts';
-
-/** Members in one part of a set: some 50 KB with two networks each. */
-const partMembers = 256;
 
 type Part =
   | { readonly kind: 'put'; readonly set: EndpointSet }
@@ -49,13 +47,11 @@ function* partsOf({ topology, put, remove }: NetworkUpdate): Iterable<Part> {
   for (const peer of topology?.peers ?? []) yield { kind: 'peer', peer };
   for (const id of remove) yield { kind: 'remove', id };
   for (const set of put) {
-    const { serviceId, members } = set;
-    const isSplit = members.length > partMembers;
-    yield { kind: 'put', set: isSplit ? { ...set, members: [] } : set };
-    for (let at = 0; isSplit && at < members.length; at += partMembers) {
-      const part = members.slice(at, at + partMembers);
-      yield { kind: 'put', set: newEndpointSet({ serviceId, members: part }) };
-    }
+    const parts = [...batches(set.members, (member) => encodeNetworkMember(member).length)];
+    yield { kind: 'put', set: parts.length > 1 ? { ...set, members: [] } : set };
+    if (parts.length === 1) continue;
+    for (const { rows: members } of parts)
+      yield { kind: 'put', set: newEndpointSet({ serviceId: set.serviceId, members }) };
   }
 }
 

@@ -126,6 +126,18 @@ test('a service too large for one message arrives whole', async () => {
   expect(topology.networks).toHaveLength(1);
 });
 
+test('few members with long lists of DNS servers arrive in several messages', async () => {
+  const dns = specs.newDnsConfig({ nameservers: Array.from({ length: 1000 }, () => '192.0.2.53') });
+  const task = specs.newTaskSpec({
+    networks: [specs.newNetworkAttachmentConfig({ target: 'back' })],
+    container: specs.newContainerSpec({ dns }),
+  });
+  await change(putValue('db', { kind: 'serviceSpec', value: specs.newServiceSpec({ task }) }));
+  for (let slot = 0; slot < 100; slot += 1) addTask(`t${slot}`, `1.${slot}`, { slot });
+  const { endpoints } = await connect('two');
+  expect(joinRound(endpoints.messages).put[0].members).toHaveLength(100);
+});
+
 test('the stop of a task behind a VIP waits for the nodes that route, not for a node of the last release', async () => {
   addTask('a', '0.3', { status: running });
   const one = await connect('one');
