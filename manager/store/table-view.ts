@@ -8,16 +8,8 @@ import type {
   TaskId,
 } from '../../common/pure/ids.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { nameKey, networkBucket, nodeBucket, portsKey, referencesOf } from './buckets.ts';
-import type {
-  AuthorityRow,
-  ClusterRow,
-  NetworkRow,
-  NodeRow,
-  ServiceRow,
-  SpecRevisionRow,
-  TaskRow,
-} from './rows.ts';
+import { nameKey, networkBucket, nodeBucket, portsKey } from './buckets.ts';
+import type { AuthorityRow, ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from './rows.ts';
 import type { ListedTable, RowOf, StoredTable } from './tables.ts';
 import type { AttachmentRow } from './tables/attachments.ts';
 import type { SecretRow } from './tables/secrets.ts';
@@ -138,16 +130,5 @@ export abstract class TableView {
   /** The networks, secrets or configs with `name`, in any case. */
   named<TableKey extends NamedTable>(table: TableKey, name: string): readonly RowOf[TableKey][] {
     return this.rowsBy(table, nameKey(name));
-  }
-
-  /** The tasks, in any state, whose spec names the network, secret or config of `bucket`. Scans all tasks. */
-  *tasksUsing(bucket: string): Iterable<TaskRow> {
-    let revision: SpecRevisionRow | undefined;
-    let isUser = false;
-    for (const task of this.tasks()) {
-      if (task.revision !== revision) isUser = referencesOf(task.revision.spec).includes(bucket);
-      revision = task.revision;
-      if (isUser) yield task;
-    }
   }
 }

@@ -105,9 +105,7 @@ describe('a store at level 2', () => {
       expect(outcomeAfter(() => fixture.task('t', { serviceId: 'web' }))).toBe('refused');
       expect(ids(view.servicesUsing(bucket))).toEqual(['web']);
       fixture.change({ ops: [putValue('web', { kind: 'serviceSpec', value: newServiceSpec() })] });
-      fixture.task('later', { serviceId: 'web' });
       expect(view.servicesUsing(bucket)).toEqual([]);
-      expect(ids(view.tasksUsing(bucket))).toEqual(['t']);
     },
   );
 
