@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
@@ -18,8 +19,8 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if ((container?.secrets.length ?? 0) + (container?.configs.length ?? 0) > 0)
     needed.push(Capability.secrets);
   if (networks.length > 0) needed.push(Capability.networks);
-  const drivers = networks.map(({ target }) => view.network(asId<'network'>(target))?.spec.driver);
-  if (drivers.includes('') || drivers.includes('overlay')) needed.push(Capability.overlay);
+  const rows = networks.flatMap(({ target }) => view.network(asId<'network'>(target)) ?? []);
+  if (rows.some((row) => isOverlay(row.spec))) needed.push(Capability.overlay);
   // At level 1 these labels have no meaning, and managers that are not upgraded yet place such tasks on any node.
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
   if (view.level >= 2 && labels.some((name) => name.startsWith('shoal.')))

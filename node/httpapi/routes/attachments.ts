@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { isJsonObject, type JsonObject, parseExactJson } from '../../../proto/http/json.ts';
+import { isJsonObject, type JsonObject } from '../../../proto/http/json.ts';
 import type { BridgedNetwork, ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody, readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
@@ -15,6 +15,7 @@ import {
   isUserDefined,
   networkRefs,
   objectAt,
+  parseObject,
   readEndpoint,
   readEndpoints,
   readNameservers,
@@ -55,7 +56,7 @@ async function createContainer(scope: Scope): Promise<Response | undefined> {
   const { attachments, engine, call } = scope;
   if (Number(call.request.headers.get('content-length')) > limits.apiBodyBytes) return undefined;
   const bytes = await readBody(call);
-  const body = parseObject(bytes);
+  const body = parseObject(decoder.decode(bytes));
   const networks = new Map<string, BridgedNetwork>();
   for (const ref of networkRefs(body)) {
     const network = await findAttachable(scope, ref);
@@ -101,7 +102,7 @@ async function connect(scope: Scope): Promise<Response | undefined> {
   if (ref === '') throw new ShoalError('invalidArgument', 'Container must name a container');
   const inspected = await engineGet(scope, `/containers/${encodeURIComponent(ref)}/json`);
   if (inspected.status !== 200) return relayAnswer(inspected);
-  const container = parseObject(inspected.body);
+  const container = parseObject(decoder.decode(inspected.body));
   const id = new JsonFields(container).text('Id');
   const settings = objectAt(isJsonObject(json) ? json : {}, 'EndpointConfig');
   const request = {
@@ -180,16 +181,6 @@ function withoutGateways(
 ): readonly string[] {
   const gateways = new Set(attachments.knownNetworks().map(({ network }) => network.gateway));
   return nameservers.filter((server) => !gateways.has(server));
-}
-
-/** Empty for anything but a JSON object: the engine then gets the bytes and reports the error. */
-function parseObject(bytes: Uint8Array): JsonObject {
-  try {
-    const value = parseExactJson(decoder.decode(bytes));
-    return isJsonObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }
 
 function fieldsOf(answer: EngineAnswer): JsonFields {

@@ -6,7 +6,7 @@ import type { Call, Route } from '../call.ts';
 import { type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
-import { objectAt } from '../shapes/container-networks.ts';
+import { objectAt, parseObject } from '../shapes/container-networks.ts';
 
 const decoder = new TextDecoder();
 
@@ -70,7 +70,7 @@ function shownContainer(
 
 /** Adds the bridge of each cluster network that `--filter network=` names. The engine reports malformed filters. */
 function engineQuery(query: URLSearchParams, networks: readonly BridgedNetwork[]): URLSearchParams {
-  const filters = parseFilters(query.get('filters') ?? '{}');
+  const filters = parseObject(query.get('filters') ?? '{}');
   const given = filters['network'];
   const refs: readonly JsonValue[] = Array.isArray(given)
     ? (given as readonly JsonValue[])
@@ -87,13 +87,4 @@ function engineQuery(query: URLSearchParams, networks: readonly BridgedNetwork[]
   const changed = new URLSearchParams(query);
   changed.set('filters', JSON.stringify({ ...filters, network }));
   return changed;
-}
-
-function parseFilters(text: string): JsonObject {
-  try {
-    const value = parseExactJson(text);
-    return isJsonObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }

@@ -1,4 +1,4 @@
-import { isJsonObject, isNamed } from '../../../proto/http/json.ts';
+import { isJsonObject, isNamed, parseExactJson } from '../../../proto/http/json.ts';
 import type { JsonObject, JsonValue } from '../../../proto/http/json.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { BridgedNetwork, EndpointRequest } from '../../../worker/attachments/port.ts';
@@ -71,6 +71,16 @@ export function engineEndpoint(settings: JsonObject, address: string): JsonObjec
     DNSNames: null,
     NetworkID: '',
   });
+}
+
+/** Empty for anything but a JSON object: the engine then gets the text and reports the error. */
+export function parseObject(text: string): JsonObject {
+  try {
+    const value = parseExactJson(text);
+    return isJsonObject(value) ? value : {};
+  } catch {
+    return {};
+  }
 }
 
 /** The object in field `name`, matched in any case as the engine does; empty when there is none. */
