@@ -7,10 +7,12 @@ import {
   newEndpointSpec,
   newPlacement,
   newTaskSpec,
+  type FileReference,
   type ServiceSpec,
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../store/constraint.ts';
+import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from './described.ts';
@@ -95,6 +97,16 @@ function placementBytes(task: TaskSpec): Uint8Array {
 
 /** What a container is made of: all but where it runs and who pulls its image. */
 function workBytes(task: TaskSpec): Uint8Array {
-  const container = task.container && { ...task.container, registryAuth: '' };
+  const container = task.container && {
+    ...task.container,
+    registryAuth: '',
+    secrets: byTarget(task.container.secrets),
+    configs: byTarget(task.container.configs),
+  };
   return encodeTaskSpec({ ...task, container, placement: undefined });
+}
+
+/** `docker stack deploy` sends the targets of one secret or config in another order each time. */
+function byTarget(references: readonly FileReference[]): readonly FileReference[] {
+  return references.toSorted((one, two) => compareText(one.target, two.target));
 }
