@@ -449,7 +449,7 @@ test('a task that is taken off the network of the swarm fails with the reason an
   await onEngine('network', 'disconnect', '-f', 'shoal_ingress', id);
   const failed = await taskWhere(({ state }) => state === 'failed');
   expect(failed.error).toMatch(
-    /^the container was disconnected from the network of its address 10\.0\.0\.\d+$/,
+    /^the container was disconnected from the network of its address 10\.219\.0\.\d+$/,
   );
   await taskWhere(({ state }) => state === 'running');
   await removeWeb();
