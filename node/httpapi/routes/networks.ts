@@ -134,7 +134,9 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
   const network = await (wanted === 'swarm' ? findInSwarm(scope) : findUnlessLocal(scope));
   if (network !== undefined) {
     const bridge = (await local.bridges()).get(network.meta.id);
-    const containers = bridge === undefined ? null : await local.containers(bridge);
+    // As in swarm mode, where every node has the ingress network, its map is never null.
+    const none = network.spec.ingress ? {} : null;
+    const containers = bridge === undefined ? none : await local.containers(bridge);
     return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });
   }
   if (wanted !== 'swarm') return undefined;

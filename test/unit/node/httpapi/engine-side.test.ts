@@ -55,7 +55,7 @@ describe('networks', () => {
   test("inspect finds the cluster's; all others pass through", async () => {
     expect((await api.ask('GET', '/networks/ingress?verbose=true')).json).toMatchObject({
       Id: fakeNetworkId,
-      Containers: null,
+      Containers: {},
     });
     expect(await api.passesThrough('GET', '/networks/bridge')).toBe(true);
     expect(await api.passesThrough('GET', '/networks/ingress?scope=local')).toBe(true);
