@@ -1,18 +1,13 @@
-/**
- * Whole clusters on virtual time, from fixed seeds, from seeds that once failed and from a few fresh ones. A seed that fails prints what
- * happened last and how to run it again.
- */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+/** Whole clusters on virtual time, from fixed seeds. */
+import { describe } from 'vitest';
 
-import { optionsOf, parseReplay, parseReplayLine, replayCommand, type Replay } from './replay.ts';
-import { failureReport } from './report.ts';
-import { runSeed, type RunResult } from './run-seed.ts';
+import { testFixedSeeds } from './seed-tests.ts';
 
-/** The last one parts managers in one direction, which the others do not. */
-const smokeSeeds = [...Array.from({ length: 18 }, (_, index) => index + 1), 23];
-const freshSeeds = 2;
+/** Chosen to be short and to reach each rare thing several times, so that a change of timing rarely loses one. */
+const seeds = [
+  3, 9, 10, 11, 13, 14, 17, 23, 28, 33, 34, 35, 37, 43, 48, 58, 60, 64, 67, 68, 77, 81, 84, 90, 94,
+  102, 103, 105, 798_250_478, 798_250_479,
+];
 
 /** What the fixed seeds must come across between them, or they no longer test it. */
 const rareThings = [
@@ -58,40 +53,6 @@ const rareThings = [
   'log: removing a container without a task',
 ];
 
-async function runWell(replay: Replay): Promise<RunResult> {
-  const { seed, keep } = replay;
-  const kept = keep === undefined ? {} : { keep };
-  const result = await runSeed({ seed, options: optionsOf(replay), ...kept });
-  if (result.violation !== undefined) process.stderr.write(failureReport(result, replay));
-  expect(result.violation, `replay: ${replayCommand(replay)}`).toBeUndefined();
-  return result;
-}
-
-/** Lines of `seeds.txt` that name a world. */
-function keptSeeds(): string[] {
-  const text = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8');
-  return text.split('\n').filter((line) => /^\d/.test(line));
-}
-
 describe('a simulated cluster keeps its invariants and converges once faults end', () => {
-  const seen = new Set<string>();
-
-  test.each(smokeSeeds)('fixed seed %i', async (seed) => {
-    for (const name of (await runWell(parseReplay(seed, {}))).seen) seen.add(name);
-  });
-
-  test('the fixed seeds reach every rare thing that is declared', () => {
-    expect(rareThings.filter((name) => !seen.has(name))).toEqual([]);
-  });
-
-  test.each(keptSeeds())('seed %s, which once failed', async (line) => {
-    await runWell(parseReplayLine(line));
-  });
-
-  test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {
-    const first = Date.now() % 1_000_000_000;
-    process.stdout.write(`fresh seeds: ${first} to ${first + freshSeeds - 1}\n`);
-    for (let count = 0; count < freshSeeds; count += 1)
-      await runWell(parseReplay(first + count, {}));
-  });
+  testFixedSeeds(seeds, rareThings);
 });

@@ -15,6 +15,7 @@ const simpler: readonly Partial<SimOptions>[] = [
   { peerMs: 0.2 },
   { skewMs: 0 },
   { disasters: 0 },
+  { stackClients: 0 },
   { trailingEntries: 5000 },
   { workers: 0 },
   { workers: 1 },

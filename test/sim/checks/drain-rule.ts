@@ -45,7 +45,11 @@ function checkVips(world: World, view: StoreView, task: TaskRow): void {
   const addresses = task.addresses
     .filter(({ networkId }) => view.network(asId(networkId))?.spec.ingress === false)
     .map(({ address }) => withoutPrefix(address));
-  if (addresses.length > 0) world.seen.add('stop came after all VIPs had switched');
+  const vips = view.service(task.serviceId)?.endpoint?.virtualIps ?? [];
+  const hadVip = task.addresses.some(({ networkId }) =>
+    vips.some((vip) => vip.networkId === networkId),
+  );
+  if (addresses.length > 0 && hadVip) world.seen.add('stop came after all VIPs had switched');
   for (const { name, kernel } of world.nodes) {
     if (
       kernel.nftables

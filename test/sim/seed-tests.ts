@@ -1,0 +1,28 @@
+// What the test files of whole clusters share. A seed that fails prints what happened last and how to run it again.
+import { expect, test } from 'vitest';
+
+import { optionsOf, parseReplay, replayCommand, type Replay } from './replay.ts';
+import { failureReport } from './report.ts';
+import { runSeed, type RunResult } from './run-seed.ts';
+
+export async function runWell(replay: Replay): Promise<RunResult> {
+  const { seed, keep } = replay;
+  const kept = keep === undefined ? {} : { keep };
+  const result = await runSeed({ seed, options: optionsOf(replay), ...kept });
+  if (result.violation !== undefined) process.stderr.write(failureReport(result, replay));
+  expect(result.violation, `replay: ${replayCommand(replay)}`).toBeUndefined();
+  return result;
+}
+
+/** Declares a test for each seed, and one that the seeds together come across `rareThings`. */
+export function testFixedSeeds(seeds: readonly number[], rareThings: readonly string[]): void {
+  const seen = new Set<string>();
+
+  test.each(seeds)('fixed seed %i', async (seed) => {
+    for (const name of (await runWell(parseReplay(seed, {}))).seen) seen.add(name);
+  });
+
+  test('the fixed seeds reach every rare thing that is declared', () => {
+    expect(rareThings.filter((name) => !seen.has(name))).toEqual([]);
+  });
+}
