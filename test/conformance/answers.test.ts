@@ -50,7 +50,8 @@ async function askAll(): Promise<readonly Answered[]> {
   rig.runTask(textAt(created, 'ID'));
   await readAll(inside);
   await readEach(inside);
-  for (const [method, target] of notThere) await inside.ask(method, target, { Driver: 'overlay' });
+  for (const [method, target] of refusedCalls)
+    await inside.ask(method, target, { Driver: 'overlay' });
   await inside.get('/distribution/web/json');
   await readEvents(inside, rig);
   await inside.ask('POST', '/swarm/leave?force=1');
@@ -63,8 +64,8 @@ const distribution = {
   Platforms: [{ architecture: 'amd64', os: 'linux' }],
 };
 
-/** What is refused by its name. */
-const notThere: readonly (readonly [string, string])[] = [
+/** Requests that are refused. */
+const refusedCalls: readonly (readonly [string, string])[] = [
   ['POST', '/networks/create'],
   ['DELETE', '/networks/ingress'],
   ['DELETE', '/nodes/n1'],

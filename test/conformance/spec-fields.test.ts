@@ -22,8 +22,8 @@ import {
 } from '../lib/api/spec-samples.ts';
 import { fileKinds } from '../../common/pure/file-references.ts';
 import { createOp } from '../../manager/store/ops.ts';
-import { newSecret } from '../../proto/gen/objects.ts';
-import { newSecretSpec } from '../../proto/gen/specs.ts';
+import { newNetwork, newSecret } from '../../proto/gen/objects.ts';
+import { newNetworkSpec, newSecretSpec } from '../../proto/gen/specs.ts';
 
 const definitions = ApiDefinitions.load();
 
@@ -57,16 +57,28 @@ function basisOf(path: string): JsonValue {
     const reference = { File: { Name: 't' }, [`${noun}ID`]: 'id', [`${noun}Name`]: 'name' };
     return withValue(minimal, stepsOf(`TaskTemplate.ContainerSpec.${noun}s`), [reference]);
   }
+  if (path.startsWith('TaskTemplate.Networks.'))
+    return withValue(minimal, stepsOf('TaskTemplate.Networks'), [{ Target: 'net1' }]);
   if (path.includes('.Ports.')) {
     return withValue(minimal, stepsOf('EndpointSpec.Ports'), [{ TargetPort: 1 }]);
   }
   return minimal;
 }
 
-async function expectService(path: string, sample: Sample): Promise<void> {
+/** A cluster that has what the samples refer to. */
+function furnishedRig(): ApiRig {
   const rig = new ApiRig();
   const value = newSecret({ id: 'id', spec: newSecretSpec({ name: 'name' }) });
-  rig.store.change({ ops: fileKinds.map((kind) => createOp({ kind, value })) });
+  const networks = ['ingress', 'net1', 'net2'].map((id) => {
+    const spec = newNetworkSpec({ name: id, ingress: id === 'ingress' });
+    return createOp({ kind: 'network', value: newNetwork({ id, spec }) });
+  });
+  rig.store.change({ ops: [...fileKinds.map((kind) => createOp({ kind, value })), ...networks] });
+  return rig;
+}
+
+async function expectService(path: string, sample: Sample): Promise<void> {
+  const rig = furnishedRig();
   const answer = await rig.post('/services/create', specWith(path, valueOf(sample)));
   if ('refused' in sample) {
     const message = `${sample.as} is not supported yet`;
@@ -97,9 +109,9 @@ describe('a field of a service', () => {
   });
 });
 
-/** Of the template, what is not for the container: the scheduler, the loop or the manager take it, or the agent writes files by it. */
+/** Of the template, what is not for the container: the scheduler, the loop, the allocator or the manager take it, or the agent writes files by it. */
 const notForTheContainer =
-  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Resources\.Reservations)\b|StopGracePeriod|Isolation|\.(?:Secrets|Configs)\./;
+  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Networks|Resources\.Reservations)\b|StopGracePeriod|Isolation|\.(?:Secrets|Configs)\./;
 
 /** What the container of a spec is made of. */
 function containerOf(spec: JsonValue): JsonValue {
@@ -190,10 +202,10 @@ test.skipIf(definitions === undefined).each<[string, Samples]>([
   expect(Object.keys(samples).sort()).toEqual(definitions?.leavesOf(name).toSorted());
 });
 
-test('networks of the kind that ended with API 1.43 are refused up to then', async () => {
-  const spec = { ...minimal, Networks: [{ Target: 'net' }] };
-  expect(await new ApiRig().post('/v1.43/services/create', spec)).toMatchObject({
-    status: 501,
-    json: { message: 'Networks is not supported yet' },
-  });
+test('networks of the kind that ended with API 1.43 move into the task template up to then', async () => {
+  const rig = furnishedRig();
+  const spec = { ...minimal, Networks: [{ Target: 'net1' }] };
+  expect(await rig.post('/v1.43/services/create', spec)).toMatchObject({ status: 201 });
+  const shown = (await rig.get('/services/s1')).json;
+  expect(shown).toMatchObject({ Spec: { TaskTemplate: { Networks: [{ Target: 'net1' }] } } });
 });

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
+import * as attachments from '../../proto/gen/attachments.ts';
 import * as changeset from '../../proto/gen/changeset.ts';
 import * as dispatcher from '../../proto/gen/dispatcher.ts';
 import * as logs from '../../proto/gen/logs.ts';
@@ -37,6 +38,7 @@ export interface Codec {
 }
 
 const modules: Readonly<Record<string, unknown>> = {
+  ...attachments,
   ...changeset,
   ...dispatcher,
   ...logs,
