@@ -2,11 +2,11 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { appendFile, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { callSocket } from '../../../deploy/quickstart/socket-http.ts';
 import type { Dockerd } from '../../integration/lib/dockerd.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
@@ -153,13 +153,15 @@ export class ShoalNode implements AsyncDisposable {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  /** Pings first, because each `shoal status` starts a process that competes with the starting daemon for the CPU. */
+  /** Connects first, because each `shoal status` starts a process that competes with the starting daemon for the CPU. */
   async #answers(): Promise<boolean> {
-    const { socketPath } = this;
+    const socket = connect(this.socketPath);
     try {
-      await callSocket({ socketPath, method: 'GET', path: '/_ping', limitMs: 5000 });
+      await once(socket, 'connect');
     } catch {
       return false;
+    } finally {
+      socket.destroy();
     }
     return (await this.shoal('status')).code === 0;
   }

@@ -135,11 +135,8 @@ describe.each(findDockerClients())('docker $version', ({ program }) => {
     expect(await refusal(...create, '--mode', 'global-job', 'nginx')).toContain(
       'Mode.GlobalJob is not supported yet',
     );
-    expect(await refusal(...create, '--endpoint-mode', 'dnsrr', 'nginx')).toContain(
-      'EndpointSpec.Mode "dnsrr" is not supported yet',
-    );
-    expect(await refusal('network', 'create', '-d', 'overlay', 'n')).toContain(
-      'Driver "overlay" is not supported yet',
+    expect(await refusal('network', 'create', '-d', 'overlay', '--ipv6', 'n')).toContain(
+      'IPv6 is not supported yet',
     );
     expect(await docker('secret', 'ls')).toContain('ID');
     expect(await docker('config', 'ls')).toContain('ID');

@@ -48,6 +48,13 @@ export const knownProblems: readonly KnownProblem[] = [
     reason: 'swarm mode refuses to remove managers, and nodes that are not down, like this',
   },
   {
+    route: /^DELETE \/networks\/\{id\}$/,
+    status: 400,
+    at: nowhere,
+    text: noStatus,
+    reason: 'swarm mode refuses to remove a network that is in use like this',
+  },
+  {
     route: /^POST \/swarm\/unlock$/,
     status: 409,
     at: nowhere,
