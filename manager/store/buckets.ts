@@ -2,7 +2,7 @@ import type { ServiceSpec } from '../../proto/gen/specs.ts';
 
 /*
  * A bucket is a set of rows with a version, so that a decision can rely on "no other row came or went". Its version is the revision of the
- * last set that added or removed a row, or 0. Whoever deletes an object reads its bucket.
+ * last set that added or removed a row, or 0. A change set that deletes an object reads its bucket.
  *
  * Each table has a bucket of its rows under the table's name (`nodes`, `secrets`), except clusters, authorities and tasks. Each of those
  * rows has a bucket `<kind>/<id>` of the rows that refer to it. Its version is forgotten when the object is gone.

@@ -73,7 +73,7 @@ export interface SessionParts {
   readonly sink: SessionSink;
   /** Gives the manager the logs that it asks for; without it there are none. */
   readonly logs?: LogSource;
-  /** The manager has taken the session. `signal` aborts when the session ends. */
+  /** The manager has taken the session. `signal` aborts with the session. */
   readonly opened: (signal: AbortSignal) => void;
 }
 

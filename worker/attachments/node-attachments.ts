@@ -44,7 +44,7 @@ export class NodeAttachments implements ContainerAttachments {
     await this.#reconciler.run(signal);
   }
 
-  /** Called for each new session. `signal` aborts when the session ends. */
+  /** Called for each new session. `signal` aborts with the session. */
   sessionOpened(channel: RpcChannel, signal: AbortSignal): void {
     this.#link.open(channel, signal);
     this.#reconciler.requestPass();
