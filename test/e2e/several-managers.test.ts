@@ -81,13 +81,13 @@ describe('every manager', () => {
     ).toBe('b');
   });
 
-  test('lets other hosts reach its two ports with TLS and what is published, and no more', async () => {
+  test('lets other hosts reach its two TLS ports, VXLAN and what is published, and no more', async () => {
     for (const host of swarm.managers) {
       const { stdout } = await host.engine.exec('ss', ['-Hltun']);
       const places = stdout.match(/\S+:\d+(?= )/g) ?? [];
       const open = places.filter((place) => !place.startsWith('127.'));
       const ports = new Set(open.map((place) => Number(place.split(':').at(-1))));
-      expect(ports).toEqual(new Set([2377, 2378, 8080]));
+      expect(ports).toEqual(new Set([2377, 2378, 4789, 8080]));
     }
   });
 
