@@ -27,7 +27,8 @@ const rounds = isFull ? 5 : 1;
 const signal = new AbortController().signal;
 const network = newNodeNetwork({
   id: 'benchnetwork0000000000000',
-  name: 'bench',
+  name: 'ingress',
+  ingress: true,
   subnet: '10.77.0.0/24',
   gateway: '10.77.0.1',
 });
@@ -113,7 +114,7 @@ async function launch(executor: DockerExecutor, task: Assignment): Promise<void>
 async function launchStraight(engine: EngineClient, task: Assignment): Promise<void> {
   const node = { nodeId: 'node', hostname: 'bench', platform: undefined };
   const address = task.addresses[0]?.address.split('/')[0] ?? '';
-  const body = containerBody(task, node, [{ networkName: 'shoal_bench', address, aliases: [] }]);
+  const body = containerBody(task, node, [{ networkName: 'shoal_ingress', address, aliases: [] }]);
   const { Id: id } = await engine.createContainer(`web.${task.taskId}`, body, signal);
   await engine.startContainer(id, signal);
 }
