@@ -19,21 +19,21 @@ import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { Allocator } from './allocator/allocator.ts';
-import { attachmentHandlers } from './attachment-handlers.ts';
+import { attachmentHandlers } from './cluster/attachment-handlers.ts';
 import { takeBackup } from './backup/take.ts';
 import { Joining } from './ca/joining.ts';
 import type { NodeSigner } from './ca/port.ts';
 import { UnlockKeyFollower, type KeyFile } from './ca/unlock-key.ts';
 import { CallBroker } from './calls/call-broker.ts';
 import { RootRotationDecider } from './ca/rotation-decider.ts';
-import { clusterHandlers } from './cluster-services.ts';
+import { clusterHandlers } from './cluster/cluster-handlers.ts';
 import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
 import type { ConsensusPort, Leadership } from './consensus/port.ts';
 import { clusterEvent } from './controlapi/cluster-events.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
-import { foundingSet } from './founding.ts';
-import type { Founding } from './founding.ts';
+import { bootstrapSet } from './cluster/bootstrap.ts';
+import type { Bootstrap } from './cluster/bootstrap.ts';
 import { ControlLoop } from './loop/control-loop.ts';
 import type { LoopOptions } from './loop/ports.ts';
 import { LogBroker } from './logbroker/log-broker.ts';
@@ -50,10 +50,10 @@ import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
 import { RestartDecider } from './orchestrator/restart/restart.ts';
 import { UpdateDecider } from './orchestrator/update/update.ts';
 import { hasRoom } from './scheduler/has-room.ts';
-import { managersOf, OtherManagers } from './other-managers.ts';
+import { managersOf, PeerManagers } from './cluster/peer-managers.ts';
 import type { SetRequest } from './proposer/port.ts';
 import { Proposer, type GroupMessage } from './proposer/proposer.ts';
-import { recoverySet } from './recovering.ts';
+import { recoverySet } from './cluster/recovery.ts';
 import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import type { StoreEvent } from './store/events.ts';
@@ -85,7 +85,7 @@ export interface ManagerParts {
   /** Takes what the store, the proposer and the loop count; nobody when absent. */
   readonly metrics?: Metrics;
   /** Only when the cluster is being founded. */
-  readonly founding: Founding | undefined;
+  readonly bootstrap: Bootstrap | undefined;
   /** Consensus began alone because the quorum was lost: the cluster begins this incarnation. Absent otherwise. */
   readonly recoversAs?: number | undefined;
   /** Ids of sessions: nobody can guess them. */
@@ -120,7 +120,7 @@ export class Manager implements AsyncDisposable {
   readonly #logs: LogBroker;
   readonly #group = new TaskGroup();
   readonly #ids: Random;
-  readonly #others: OtherManagers;
+  readonly #others: PeerManagers;
   readonly #membership: Membership;
   readonly #stateVotes: StateVotes;
   readonly #unlockKey: UnlockKeyFollower | undefined;
@@ -138,7 +138,7 @@ export class Manager implements AsyncDisposable {
     this.#parts = parts;
     this.#ids = parts.random.fork('ids');
     const { consensus, clock, log, metrics = noMetrics } = parts;
-    this.#others = this.#newOtherManagers();
+    this.#others = this.#newPeerManagers();
     this.#stateVotes = this.#newStateVotes();
     this.#proposer = new Proposer({
       consensus,
@@ -259,11 +259,11 @@ export class Manager implements AsyncDisposable {
   }
 
   async #begin(signal: AbortSignal): Promise<void> {
-    const { founding, knownManagers, recoversAs } = this.#parts;
+    const { bootstrap, knownManagers, recoversAs } = this.#parts;
     await this.#proposer.ready(signal);
-    if (founding !== undefined) {
+    if (bootstrap !== undefined) {
       this.#noteEvents();
-      await this.#found(foundingSet(founding), signal);
+      await this.#found(bootstrapSet(bootstrap), signal);
     } else if (recoversAs !== undefined) {
       await this.#proposer.barrier(signal);
       await this.#found(
@@ -283,7 +283,7 @@ export class Manager implements AsyncDisposable {
     }
     this.#begun.resolve();
     // What came before was shown when it happened, here or elsewhere.
-    if (founding === undefined) this.#noteEvents();
+    if (bootstrap === undefined) this.#noteEvents();
     this.#followNodes();
     this.#spawn('unlock key', async (inner) => await this.#unlockKey?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#dispatcher.run(inner));
@@ -461,9 +461,9 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  #newOtherManagers(): OtherManagers {
+  #newPeerManagers(): PeerManagers {
     const { nodeId, managerAddress, dialer, consensus, clock } = this.#parts;
-    return new OtherManagers({
+    return new PeerManagers({
       nodeId,
       address: managerAddress,
       dialer,

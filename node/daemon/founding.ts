@@ -9,7 +9,7 @@ import type { Random } from '../../common/pure/random.ts';
 import { foundAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import { newUnlockKey } from '../../manager/ca/unlock-key.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
 import type { Identity } from '../roles/identity.ts';
 import {
@@ -33,7 +33,7 @@ export async function planFounding(
   parts: { readonly random: Random; readonly entropy: Entropy; readonly clock: Clock },
   request: InitRequest,
   interfaces: Interfaces,
-): Promise<{ readonly identity: Identity; readonly founding: Founding }> {
+): Promise<{ readonly identity: Identity; readonly bootstrap: Bootstrap }> {
   const listen = parseListenAddress(request.listenAddress, interfaces);
   const advertise = chooseAdvertiseAddress(request.advertiseAddress, listen, interfaces);
   checkDataPath(request.dataPathAddress, request.dataPathPort, interfaces);
@@ -81,7 +81,7 @@ export async function planFounding(
       listenAddress: hostPortText(listen),
       managers: [{ nodeId, address: managerAddress, raftId }],
     },
-    founding: {
+    bootstrap: {
       setId: newId(random),
       clusterId,
       nodeId,

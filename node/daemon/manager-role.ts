@@ -166,7 +166,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     random: parts.random.fork(`manager ${Buffer.from(entropy.bytes(8)).toString('hex')}`),
     log,
     ...(parts.metrics === undefined ? {} : { metrics: parts.metrics }),
-    founding: parts.founding,
+    bootstrap: parts.bootstrap,
     recoversAs: identity.recoversAs,
     newSessionId: () => Buffer.from(entropy.bytes(16)).toString('hex'),
     turn: () => new Promise((resolve) => setImmediate(resolve)),

@@ -16,8 +16,8 @@ import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { EventMemory } from '../../manager/controlapi/event-memory.ts';
 import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec.ts';
-import type { Founding } from '../../manager/founding.ts';
-import { laterIncarnation } from '../../manager/recovering.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import { laterIncarnation } from '../../manager/cluster/recovery.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import { IdentityFile } from '../identity/identity.ts';
@@ -198,7 +198,7 @@ export class Node implements NodeControl, AsyncDisposable {
       const identity = new KeptIdentity(this.#identityFile, plan.identity, false);
       this.#identity = identity;
       await this.#unfinished.set();
-      await this.#begin(identity, plan.founding);
+      await this.#begin(identity, plan.bootstrap);
       // What makes the node a member: a crash before this leaves an inactive node, and `start` clears what is left of the attempt.
       await identity.save();
       await this.#unfinished.clear();
@@ -437,8 +437,8 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#step({ kind: 'failed', message: messageOf(error) });
   }
 
-  /** @param founding only when the cluster is being founded */
-  async #begin(identity: KeptIdentity, founding?: Founding): Promise<void> {
+  /** @param bootstrap only when the cluster is being founded */
+  async #begin(identity: KeptIdentity, bootstrap?: Bootstrap): Promise<void> {
     // What was under way when the daemon was told to stop must not keep it from that.
     if (this.#isDisposed) throw new ShoalError('cancelled', 'the daemon ends');
     const { failed, nets, ...parts } = this.#parts;
@@ -451,7 +451,7 @@ export class Node implements NodeControl, AsyncDisposable {
       identity,
       net,
       host: roleHost({ ...parts, identity, nets, net, noteEvent }),
-      founding,
+      bootstrap,
       degraded: (message) => {
         if (this.#roles === roles) this.#step({ kind: 'failed', message });
       },

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { divergence, isDivergence } from '../../manager/membership/state-votes.ts';
 import { mayRunManager } from '../lifecycle/role.ts';
 import type { IdentityStore } from './identity.ts';
@@ -20,7 +20,7 @@ export interface ManagerSupervisorParts {
   readonly clock: Clock;
   readonly log: Log;
   /** Passed to the first manager only. */
-  readonly founding: Founding | undefined;
+  readonly bootstrap: Bootstrap | undefined;
   /** Runs in the background after each successful start. */
   readonly serving: (signal: AbortSignal) => Promise<void>;
   /** Reports a failure that the worker survives. `what` prefixes the error's message. */
@@ -33,12 +33,12 @@ export interface ManagerSupervisorParts {
 /** Starts, restarts and stops the node's manager. At most one manager runs at a time. */
 export class ManagerSupervisor {
   readonly #parts: ManagerSupervisorParts;
-  #founding: Founding | undefined;
+  #bootstrap: Bootstrap | undefined;
   #manager: LocalManager | undefined;
 
   constructor(parts: ManagerSupervisorParts) {
     this.#parts = parts;
-    this.#founding = parts.founding;
+    this.#bootstrap = parts.bootstrap;
   }
 
   /** The manager, while it serves. */
@@ -54,7 +54,7 @@ export class ManagerSupervisor {
   async start(): Promise<boolean> {
     const { identity, membership, group } = this.#parts;
     // A user waits for `swarm init`, with or without --force-new-cluster: fail at once.
-    if (this.#founding !== undefined || identity.current.recoversAs !== undefined) {
+    if (this.#bootstrap !== undefined || identity.current.recoversAs !== undefined) {
       await membership.rejoinIfLogLost(group.signal);
       return await this.#startOnce();
     }
@@ -108,8 +108,8 @@ export class ManagerSupervisor {
   /** @returns false if the node lost the role before the manager served */
   async #startOnce(): Promise<boolean> {
     const { identity, membership, group, serving } = this.#parts;
-    const founding = this.#founding;
-    this.#founding = undefined;
+    const bootstrap = this.#bootstrap;
+    this.#bootstrap = undefined;
     group.signal.throwIfAborted();
     const { raftId } = identity.current;
     await this.#prepare();
@@ -118,7 +118,7 @@ export class ManagerSupervisor {
     group.signal.throwIfAborted();
     const isSameMember = identity.current.raftId === raftId && identity.current.role === 'manager';
     if (!isSameMember || !mayRunManager(membership.role)) return false;
-    const manager = this.#newManager(founding);
+    const manager = this.#newManager(bootstrap);
     this.#manager = manager;
     try {
       await manager.start();
@@ -143,12 +143,12 @@ export class ManagerSupervisor {
       await identity.change({ hasLog: true });
   }
 
-  #newManager(founding: Founding | undefined): LocalManager {
+  #newManager(bootstrap: Bootstrap | undefined): LocalManager {
     const { identity, membership, host } = this.#parts;
     const { raftId } = identity.current;
     const manager: LocalManager = host.newManager({
       identity: identity.current,
-      founding,
+      bootstrap,
       keyFile: {
         unlockKey: () => identity.current.unlockKey ?? '',
         seal: (unlockKey) => identity.change({ unlockKey }),

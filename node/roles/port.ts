@@ -2,7 +2,7 @@ import type { ClusterApi } from '../../common/ports/cluster-api.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { KeyFile } from '../../manager/ca/unlock-key.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { Credentials, Identity } from './identity.ts';
@@ -44,7 +44,7 @@ export interface WorkerSession {
 export interface ManagerLaunch {
   readonly identity: Identity;
   /** Set only for the manager that bootstraps the cluster. */
-  readonly founding: Founding | undefined;
+  readonly bootstrap: Bootstrap | undefined;
   readonly keyFile: KeyFile;
   /** Persists the incarnation that the manager serves. The manager awaits it before it listens. */
   readonly saveIncarnation: (incarnation: number) => Promise<void>;

@@ -5,7 +5,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { IdentityStore } from './identity.ts';
 import { ManagerSelector } from './manager-selector.ts';
@@ -33,7 +33,7 @@ export interface RolesParts {
   readonly random: Random;
   readonly log: Log;
   /** Set only while the cluster is being bootstrapped. */
-  readonly founding: Founding | undefined;
+  readonly bootstrap: Bootstrap | undefined;
   /** Reports a problem that the operator must fix. Whatever runs keeps running. */
   readonly degraded: (reason: string) => void;
   /** The node holds the role that the cluster wants. Clears an earlier `degraded`. */

@@ -1,7 +1,7 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../common/run/rpc/memory-channel.ts';
-import { attachmentHandlers } from '../../manager/attachment-handlers.ts';
+import { attachmentHandlers } from '../../manager/cluster/attachment-handlers.ts';
 import { createOp } from '../../manager/store/ops.ts';
 import { newCluster, newClusterLifecycle, newNetwork } from '../../proto/gen/objects.ts';
 import { newNetworkAllocation } from '../../proto/gen/objects.ts';

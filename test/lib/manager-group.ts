@@ -11,12 +11,12 @@ import { driverOptions, type DriverOptions } from '../../manager/consensus/optio
 import type { Leadership } from '../../manager/consensus/port.ts';
 import type { Peers } from '../../manager/consensus/peers.ts';
 import { Standing } from '../../manager/consensus/standing.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { Manager } from '../../manager/manager.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
-import { managersOf } from '../../manager/other-managers.ts';
-import { laterIncarnation } from '../../manager/recovering.ts';
+import { managersOf } from '../../manager/cluster/peer-managers.ts';
+import { laterIncarnation } from '../../manager/cluster/recovery.ts';
 import { OwnAddress } from '../../node/daemon/own-address.ts';
 import { IdentityFile } from '../../node/identity/identity.ts';
 import { KeptIdentity } from '../../node/identity/kept-identity.ts';
@@ -24,7 +24,7 @@ import { newestLevel } from '../../manager/store/levels.ts';
 import type { ManagerAddress } from '../../proto/gen/dispatcher.ts';
 import { newJoinRequest } from '../../proto/gen/managers.ts';
 import { joiningClient } from '../../proto/rpc/managers.ts';
-import { clusterId, simFounding } from '../sim/founding.ts';
+import { clusterId, simBootstrap } from '../sim/bootstrap.ts';
 import { calmOptions } from '../sim/options.ts';
 import { fixedEntropy, testCipher } from './consensus.ts';
 import { KeptLog } from './kept-log.ts';
@@ -69,7 +69,7 @@ interface Life {
 }
 
 interface BeginOptions {
-  readonly founding?: Founding;
+  readonly bootstrap?: Bootstrap;
   /** It goes on alone. */
   readonly recovers?: boolean;
 }
@@ -120,8 +120,8 @@ export class ManagerGroup {
 
   async found(): Promise<void> {
     const nodeId = newId<'node'>(this.#random);
-    const founding: Founding = {
-      ...simFounding(nodeId, this.#random.fork('founding'), calmOptions(1)),
+    const bootstrap: Bootstrap = {
+      ...simBootstrap(nodeId, this.#random.fork('founding'), calmOptions(1)),
       raftId: 1,
       managerAddress: addressOf(hostOf(1)),
     };
@@ -136,7 +136,7 @@ export class ManagerGroup {
       life: undefined,
     };
     this.members.push(member);
-    await this.#begin(member, { founding });
+    await this.#begin(member, { bootstrap });
   }
 
   /** Another manager joins through the first one that lives. */
@@ -273,7 +273,7 @@ export class ManagerGroup {
   }
 
   async #begin(member: Member, options: BeginOptions = {}): Promise<void> {
-    const { founding, recovers = false } = options;
+    const { bootstrap, recovers = false } = options;
     this.#lives += 1;
     const random = this.#random.fork(`life ${this.#lives}`);
     const ended = new AbortController();
@@ -307,7 +307,7 @@ export class ManagerGroup {
       clock,
       random: random.fork('manager'),
       log: new KeptLog(),
-      founding,
+      bootstrap,
       recoversAs,
       newSessionId: () => random.u32().toString(16),
       turn: (signal) => clock.sleep(0, signal),

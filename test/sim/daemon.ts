@@ -11,9 +11,9 @@ import type { Random } from '../../common/pure/random.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { MemoryRpcServer } from '../../common/run/rpc/memory-channel.ts';
 import type { Leadership } from '../../manager/consensus/port.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import type { Manager } from '../../manager/manager.ts';
-import { laterIncarnation } from '../../manager/recovering.ts';
+import { laterIncarnation } from '../../manager/cluster/recovery.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import { sweepNode } from '../../node/daemon/sweep.ts';
 import { createApi } from '../../node/httpapi/api.ts';
@@ -96,7 +96,7 @@ export interface DaemonParts {
 
 export interface StartOptions {
   /** The cluster that begins with this node, and what the node is in it. */
-  readonly founding?: Founding;
+  readonly bootstrap?: Bootstrap;
   readonly identity?: Identity;
 }
 
@@ -279,21 +279,21 @@ export class Daemon {
     await this.#endRoles();
   }
 
-  async #start({ founding, identity }: StartOptions): Promise<void> {
+  async #start({ bootstrap, identity }: StartOptions): Promise<void> {
     const known = identity ?? (await this.#load());
     if (known === undefined) await this.#clearWaste();
     this.#hasLooked = true;
     if (known === undefined || this.#isEnding) return;
-    const kept = new KeptIdentity(this.#file, known, founding === undefined);
+    const kept = new KeptIdentity(this.#file, known, bootstrap === undefined);
     this.#identity = kept;
-    const roles = this.#newRoles(kept, founding);
+    const roles = this.#newRoles(kept, bootstrap);
     this.#roles = roles;
     try {
       await roles.start();
     } catch (error) {
       if (this.#roles === roles) throw error;
     }
-    if (founding !== undefined) await kept.save();
+    if (bootstrap !== undefined) await kept.save();
   }
 
   /** A locked node serves its tasks without a session until its operator has entered the key. */
@@ -342,7 +342,7 @@ export class Daemon {
     if (!this.life.isDead && !this.#isEnding) this.#parts.failed(error);
   };
 
-  #newRoles(identity: KeptIdentity, founding: Founding | undefined): Roles {
+  #newRoles(identity: KeptIdentity, bootstrap: Bootstrap | undefined): Roles {
     const host: RoleHost = {
       startWorker: (session) => this.#startWorker(identity, session),
       newManager: (launch) => this.#newManager(launch),
@@ -365,7 +365,7 @@ export class Daemon {
       clock: this.clock,
       random: this.#parts.random,
       log: this.#log,
-      founding,
+      bootstrap,
       degraded: (reason) => {
         if (!expectedErrors.test(reason)) this.#failed(new Error(reason));
         else if (!this.life.isDead) this.#parts.degraded(reason);

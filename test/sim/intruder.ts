@@ -5,7 +5,7 @@ import { newReportStatusRequest, newTaskReport } from '../../proto/gen/dispatche
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import { dispatcherMethods } from '../../proto/rpc/dispatcher.ts';
 import { foreignMessage } from './checks/task-rules.ts';
-import { clusterId } from './founding.ts';
+import { clusterId } from './bootstrap.ts';
 import { oneOf } from './options.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { SimNode } from './sim-node.ts';

@@ -8,7 +8,7 @@ import { certificatesClient, joiningClient } from '../../proto/rpc/managers.ts';
 import type { Identity } from '../../node/roles/identity.ts';
 import type { RenewalParts } from '../../node/roles/port.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { clusterId } from './founding.ts';
+import { clusterId } from './bootstrap.ts';
 
 /** SubjectPublicKeyInfo of a key on P-256, up to the point. */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';

@@ -160,7 +160,7 @@ function newManager(
   consensus: SimConsensus,
   entropy: ManagerParts['entropy'],
 ): Manager {
-  const { identity, options, clock, random, log, dialer, founding, removed, failed } = parts;
+  const { identity, options, clock, random, log, dialer, bootstrap, removed, failed } = parts;
   const sessions = random.fork('sessions');
   return new Manager({
     nodeId: identity.nodeId,
@@ -177,7 +177,7 @@ function newManager(
     clock,
     random: random.fork('manager'),
     log,
-    founding,
+    bootstrap,
     newSessionId: () => sessions.u32().toString(16) + sessions.u32().toString(16),
     turn: (signal) => clock.sleep(0, signal),
     loopOptions: { fixedBudgetRows: options.budgetRows },

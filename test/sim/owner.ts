@@ -2,7 +2,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { Daemon } from './daemon.ts';
-import { joinTokens } from './founding.ts';
+import { joinTokens } from './bootstrap.ts';
 import { oneOf } from './options.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';

@@ -2,7 +2,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { asId, newId } from '../../common/pure/ids.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 import type { Leadership } from '../../manager/consensus/port.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import type { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../../node/roles/identity.ts';
 import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
@@ -14,7 +14,7 @@ import { registryAuth, revealsSecret } from './confidential.ts';
 import { Connections } from './connections.ts';
 import { ContainerHosts } from './container-hosts.ts';
 import { Daemon, identityFolder } from './daemon.ts';
-import { joinTokens, simFounding } from './founding.ts';
+import { joinTokens, simBootstrap } from './bootstrap.ts';
 import { privateImage } from './images.ts';
 import { founderIdentity, joinCluster } from './joining.ts';
 import type { SimOptions } from './options.ts';
@@ -200,9 +200,9 @@ export class World {
       advertiseAddress: `${founder.address}:2377`,
     });
     const random = this.random.fork('founding');
-    const founding = simFounding(founder.nodeId, random, this.options);
-    const { unlockKey } = founding.foundation.keys;
-    await this.boot(founder, { founding, identity: { ...identity, unlockKey } });
+    const bootstrap = simBootstrap(founder.nodeId, random, this.options);
+    const { unlockKey } = bootstrap.foundation.keys;
+    await this.boot(founder, { bootstrap, identity: { ...identity, unlockKey } });
     for (const node of others) await this.#join(node);
     for (const node of others) this.spawn('boot', () => this.boot(node));
     while (this.serving.length < this.options.managers) await this.sleep(1);
@@ -211,7 +211,7 @@ export class World {
   /** Starts the daemon of a machine that runs; resolves once it serves. */
   async boot(
     node: SimNode,
-    founding?: { readonly founding: Founding; readonly identity: Identity },
+    bootstrap?: { readonly bootstrap: Bootstrap; readonly identity: Identity },
   ): Promise<void> {
     node.runs += 1;
     const daemon = this.#newDaemon(node);
@@ -219,7 +219,7 @@ export class World {
     node.bootedAtMs = this.clock.nowMs();
     this.trace.add(node.name, `daemon ${node.runs} starts`);
     this.#connections.dropOld(node);
-    await daemon.start(founding);
+    await daemon.start(bootstrap);
   }
 
   kill(node: SimNode): void {

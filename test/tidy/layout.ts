@@ -50,7 +50,7 @@ const managerRow = [
   'manager/backup',
   'manager/events',
 ];
-const managerShell = [...managerRow, 'manager/controlapi', 'manager'];
+const managerShell = [...managerRow, 'manager/controlapi', 'manager/cluster', 'manager'];
 const managerAll = ['manager/raft', ...managerPure, 'manager/controlapi/validate', ...managerShell];
 const managerEdge = [
   'manager/consensus/transport',
@@ -115,6 +115,13 @@ function manager(): Folder[] {
       ...managerPure,
       'manager/controlapi/validate',
       ...managerRow,
+    ]),
+    folder('shell', 'manager/cluster', [
+      ...shared,
+      'manager/raft',
+      ...managerPure,
+      ...managerRow,
+      'manager/controlapi',
     ]),
     folder('shell', 'manager', [...shared, ...managerAll], { flat: true }),
     ...managerEdge.map((path) =>

@@ -30,7 +30,7 @@ import {
 import { deleteOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { ManagerGroup } from '../../lib/manager-group.ts';
-import { joinTokens } from '../../sim/founding.ts';
+import { joinTokens } from '../../sim/bootstrap.ts';
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 

@@ -7,7 +7,7 @@ import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { newJoinRequest } from '../../../proto/gen/managers.ts';
 import { joiningClient } from '../../../proto/rpc/managers.ts';
 import { ManagerGroup } from '../../lib/manager-group.ts';
-import { joinTokens } from '../../sim/founding.ts';
+import { joinTokens } from '../../sim/bootstrap.ts';
 
 const { signal } = new AbortController();
 /** SubjectPublicKeyInfo of a key on P-256. */

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 
 import { asId } from '../../../common/pure/ids.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
-import { foundingSet } from '../../../manager/founding.ts';
+import { bootstrapSet } from '../../../manager/cluster/bootstrap.ts';
 import { Manager, type ManagerParts } from '../../../manager/manager.ts';
 import { encodeSet } from '../../../manager/proposer/encode-set.ts';
 import { cutSnapshot } from '../../../manager/store/snapshot.ts';
@@ -17,7 +17,7 @@ import { noSigner } from '../../lib/no-signer.ts';
 import { FakeConsensus } from '../../lib/proposer-rig.ts';
 import { VirtualClock } from '../../lib/virtual-clock.ts';
 import { drawOptions } from '../../sim/options.ts';
-import { simFounding } from '../../sim/founding.ts';
+import { simBootstrap } from '../../sim/bootstrap.ts';
 
 const nodeId = asId<'node'>('n'.repeat(25));
 
@@ -35,8 +35,8 @@ function snapshotPieces(): {
   readonly pieces: Uint8Array[];
 } {
   const store = new Store();
-  const founding = simFounding(nodeId, seededRandom(1), drawOptions(1));
-  const encoded = encodeSet(foundingSet(founding), 1);
+  const bootstrap = simBootstrap(nodeId, seededRandom(1), drawOptions(1));
+  const encoded = encodeSet(bootstrapSet(bootstrap), 1);
   if (encoded.kind === 'refused') throw new Error('the founding set is refused');
   const data = encodeBatch(newBatch({ sets: [decodeChangeSet(encoded.bytes)] }));
   store.apply({ index: 1, term: 1, data });
@@ -64,7 +64,7 @@ function newManager(
     clock,
     random: seededRandom(2),
     log: new KeptLog(),
-    founding: undefined,
+    bootstrap: undefined,
     newSessionId: () => 'session',
     turn: (signal) => clock.sleep(0, signal),
     loopOptions: { fixedBudgetRows: 64 },

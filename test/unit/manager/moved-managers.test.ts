@@ -2,7 +2,7 @@
 // other and at once, all of them. Each of them takes changes afterwards, and the cluster knows where all are.
 import { afterEach, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
-import { managersOf } from '../../../manager/other-managers.ts';
+import { managersOf } from '../../../manager/cluster/peer-managers.ts';
 import { spec } from '../../lib/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager-group.ts';
 

@@ -6,7 +6,7 @@ import { newId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { loadBackupState, takeOver } from '../../../../manager/backup/restore.ts';
 import { encodeSnapshot, takeBackup } from '../../../../manager/backup/take.ts';
-import { foundingSet } from '../../../../manager/founding.ts';
+import { bootstrapSet } from '../../../../manager/cluster/bootstrap.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
 import { deleteOp } from '../../../../manager/store/ops.ts';
 import { removedRaftIds } from '../../../../manager/store/raft-ids.ts';
@@ -14,17 +14,17 @@ import { stateHash } from '../../../../manager/store/snapshot.ts';
 import { newNodeStatus, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
 import { StoreFixture } from '../../../lib/store-fixture.ts';
-import { simFounding } from '../../../sim/founding.ts';
+import { simBootstrap } from '../../../sim/bootstrap.ts';
 import { calmOptions } from '../../../sim/options.ts';
 
 const { signal } = new AbortController();
 const clock = { sleep: async () => undefined, wallMs: () => 1_767_225_600_000 };
 const random = seededRandom(1);
-const founding = simFounding('old', random, calmOptions(1));
+const bootstrap = simBootstrap('old', random, calmOptions(1));
 
 function founded(): StoreFixture {
   const fixture = new StoreFixture();
-  const { claims, ops } = foundingSet(founding);
+  const { claims, ops } = bootstrapSet(bootstrap);
   fixture.change({ claims, ops });
   return fixture;
 }
@@ -72,8 +72,8 @@ test('a snapshot of a newer format asks for an upgrade', async () => {
 });
 
 test.each([
-  ['10.0.0.9:2377', founding.managerAddress],
-  [founding.managerAddress, ''],
+  ['10.0.0.9:2377', bootstrap.managerAddress],
+  [bootstrap.managerAddress, ''],
 ])('a node at %s becomes the only manager of a new incarnation', async (managerAddress, fenced) => {
   const fixture = founded();
   const status = newNodeStatus({ state: NodeState.nodeReady });
@@ -99,7 +99,7 @@ test.each([
   expect(managers.map(({ id }) => id)).toEqual(['new']);
   expect(view.cluster().lifecycle).toMatchObject({ incarnation: 5, founderRaftId: 77 });
   expect(view.revision).toBeGreaterThan(fixture.view.revision + 2 ** 32);
-  expect(removedRaftIds(view)).toEqual([founding.raftId]);
+  expect(removedRaftIds(view)).toEqual([bootstrap.raftId]);
   expect(view.node('old').lifecycle.formerManagerAddress).toBe(fenced);
   expect(['old', 'down', 'w599'].map((id) => view.node(id).status.state)).toEqual([
     NodeState.nodeDown,

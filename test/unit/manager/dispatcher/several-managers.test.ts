@@ -9,7 +9,7 @@ import {
   MemoryRpcServer,
   type MemoryRpcChannel,
 } from '../../../../common/run/rpc/memory-channel.ts';
-import { OtherManagers } from '../../../../manager/other-managers.ts';
+import { PeerManagers } from '../../../../manager/cluster/peer-managers.ts';
 import type { SetOutcome } from '../../../../manager/proposer/port.ts';
 import { deleteOp } from '../../../../manager/store/ops.ts';
 import type { Op } from '../../../../proto/gen/changeset.ts';
@@ -45,7 +45,7 @@ let b: DispatcherRig;
 let way: Way;
 let channels: MemoryRpcChannel[];
 let managersOfB: MemoryRpcServer;
-let others: OtherManagers;
+let others: PeerManagers;
 let leading: AbortController;
 
 beforeEach(() => {
@@ -68,7 +68,7 @@ beforeEach(() => {
     }),
     a.clock,
   );
-  others = new OtherManagers({
+  others = new PeerManagers({
     nodeId: nodeId('manager-a'),
     address: '10.0.0.1:2377',
     dialer: {

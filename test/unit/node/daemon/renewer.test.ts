@@ -7,7 +7,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { clusterHandlers } from '../../../../manager/cluster-services.ts';
+import { clusterHandlers } from '../../../../manager/cluster/cluster-handlers.ts';
 import { Renewer } from '../../../../node/daemon/certificates/renewer.ts';
 import type { Credentials } from '../../../../node/roles/identity.ts';
 import { newSessionMessage } from '../../../../proto/gen/dispatcher.ts';

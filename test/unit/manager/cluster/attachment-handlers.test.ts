@@ -1,12 +1,12 @@
 // The manager's side of attachable networks, called over in-memory RPC against a real store.
 import { beforeEach, expect, test } from 'vitest';
-import { limits } from '../../../common/pure/limits.ts';
-import { removeNetworkChange } from '../../../manager/controlapi/network.ts';
-import { removeNodeChange } from '../../../manager/controlapi/node.ts';
-import { newAttachmentSpec } from '../../../proto/gen/specs.ts';
-import { attachmentsClient } from '../../../proto/rpc/attachments.ts';
-import { AttachmentRig } from '../../lib/attachment-rig.ts';
-import { drive } from '../../lib/drive.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { removeNetworkChange } from '../../../../manager/controlapi/network.ts';
+import { removeNodeChange } from '../../../../manager/controlapi/node.ts';
+import { newAttachmentSpec } from '../../../../proto/gen/specs.ts';
+import { attachmentsClient } from '../../../../proto/rpc/attachments.ts';
+import { AttachmentRig } from '../../../lib/attachment-rig.ts';
+import { drive } from '../../../lib/drive.ts';
 
 const options = { signal: new AbortController().signal };
 let rig: AttachmentRig;

@@ -1,7 +1,7 @@
 import { asId, newId, type ClusterId, type NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { formatUnlockKey, unlockKeyBytes } from '../../common/pure/unlock-key.ts';
-import type { Founding } from '../../manager/founding.ts';
+import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { newAuthorityKeys } from '../../proto/gen/objects.ts';
 import { newClusterSpec, NodeAvailability } from '../../proto/gen/specs.ts';
 import { clusterId as logClusterId, memberId } from '../lib/consensus.ts';
@@ -18,7 +18,7 @@ const firstUnlockKey = formatUnlockKey(new Uint8Array(unlockKeyBytes));
 const text = new TextEncoder();
 
 /** What the simulated cluster begins with. Its authority signs nothing: certificates are tested elsewhere. */
-export function simFounding(nodeId: NodeId, random: Random, options: SimOptions): Founding {
+export function simBootstrap(nodeId: NodeId, random: Random, options: SimOptions): Bootstrap {
   return {
     setId: newId(random),
     clusterId,

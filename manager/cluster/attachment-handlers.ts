@@ -1,23 +1,23 @@
-import type { RequestContext } from '../common/ports/cluster-api.ts';
-import type { RpcHandler, ServerCall } from '../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../common/pure/errors.ts';
-import { asId, type NodeId } from '../common/pure/ids.ts';
-import type { DetachRequest, ListAttachmentsResponse } from '../proto/gen/attachments.ts';
-import { newAttachmentSpec } from '../proto/gen/specs.ts';
-import { attachmentsHandlers } from '../proto/rpc/attachments.ts';
-import { bareAddress } from './allocator/address-source.ts';
+import type { RequestContext } from '../../common/ports/cluster-api.ts';
+import type { RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { asId, type NodeId } from '../../common/pure/ids.ts';
+import type { DetachRequest, ListAttachmentsResponse } from '../../proto/gen/attachments.ts';
+import { newAttachmentSpec } from '../../proto/gen/specs.ts';
+import { attachmentsHandlers } from '../../proto/rpc/attachments.ts';
+import { bareAddress } from '../allocator/address-source.ts';
 import {
   attachChange,
   type AttachCursors,
   detachChange,
   requireNode,
   updateAttachmentChange,
-} from './controlapi/attachment.ts';
-import { findNetwork } from './controlapi/network.ts';
-import { type Change, submitAnyway, submitChange, type SubmitParts } from './controlapi/submit.ts';
-import { nodeNetworkOf } from './dispatcher/assignment.ts';
-import type { AttachmentRow } from './store/tables/attachments.ts';
-import type { StoreView } from './store/view.ts';
+} from '../controlapi/attachment.ts';
+import { findNetwork } from '../controlapi/network.ts';
+import { type Change, submitAnyway, submitChange, type SubmitParts } from '../controlapi/submit.ts';
+import { nodeNetworkOf } from '../dispatcher/assignment.ts';
+import type { AttachmentRow } from '../store/tables/attachments.ts';
+import type { StoreView } from '../store/view.ts';
 
 export interface AttachmentHandlersParts extends SubmitParts {
   readonly newAttachmentId: () => string;

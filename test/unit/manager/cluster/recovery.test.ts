@@ -1,18 +1,18 @@
 // What the last manager writes when it begins anew after a lost quorum: the other managers are workers without raft ids, and revisions jump.
 import { expect, test } from 'vitest';
-import { asId } from '../../../common/pure/ids.ts';
-import { newClaim } from '../../../proto/gen/changeset.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { newClaim } from '../../../../proto/gen/changeset.ts';
 import {
   newCluster,
   newClusterLifecycle,
   newNode,
   newNodeLifecycle,
-} from '../../../proto/gen/objects.ts';
-import { newClusterSpec, newNodeSpec, NodeRole } from '../../../proto/gen/specs.ts';
-import { laterIncarnation, recoverySet } from '../../../manager/recovering.ts';
-import { createOp } from '../../../manager/store/ops.ts';
-import { removedRaftIds } from '../../../manager/store/raft-ids.ts';
-import { StoreProposer } from '../../lib/store-proposer.ts';
+} from '../../../../proto/gen/objects.ts';
+import { newClusterSpec, newNodeSpec, NodeRole } from '../../../../proto/gen/specs.ts';
+import { laterIncarnation, recoverySet } from '../../../../manager/cluster/recovery.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
+import { removedRaftIds } from '../../../../manager/store/raft-ids.ts';
+import { StoreProposer } from '../../../lib/store-proposer.ts';
 
 const signal = new AbortController().signal;
 

@@ -1,14 +1,14 @@
 // Who may call what a manager answers to others, over memory RPC: the certificate lets a caller in, and the store says what it is now.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { PeerIdentity } from '../../../common/ports/identity.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
-import { Joining } from '../../../manager/ca/joining.ts';
-import { clusterHandlers } from '../../../manager/cluster-services.ts';
-import { renumber } from '../../../manager/membership/roles.ts';
-import type { ForwardedOutcome } from '../../../manager/proposer/port.ts';
-import { newStateCheck } from '../../../proto/gen/changeset.ts';
+import type { PeerIdentity } from '../../../../common/ports/identity.ts';
+import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
+import { Joining } from '../../../../manager/ca/joining.ts';
+import { clusterHandlers } from '../../../../manager/cluster/cluster-handlers.ts';
+import { renumber } from '../../../../manager/membership/roles.ts';
+import type { ForwardedOutcome } from '../../../../manager/proposer/port.ts';
+import { newStateCheck } from '../../../../proto/gen/changeset.ts';
 import {
   newJoinRequest,
   newObservation,
@@ -21,13 +21,17 @@ import {
   newRootRequest,
   newSubmitRequest,
   SubmitResult,
-} from '../../../proto/gen/managers.ts';
-import { newNodeLifecycle } from '../../../proto/gen/objects.ts';
-import { NodeRole } from '../../../proto/gen/specs.ts';
-import { certificatesClient, joiningClient, managersClient } from '../../../proto/rpc/managers.ts';
-import { noSigner } from '../../lib/no-signer.ts';
-import { nodeId, StoreProposer } from '../../lib/store-proposer.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+} from '../../../../proto/gen/managers.ts';
+import { newNodeLifecycle } from '../../../../proto/gen/objects.ts';
+import { NodeRole } from '../../../../proto/gen/specs.ts';
+import {
+  certificatesClient,
+  joiningClient,
+  managersClient,
+} from '../../../../proto/rpc/managers.ts';
+import { noSigner } from '../../../lib/no-signer.ts';
+import { nodeId, StoreProposer } from '../../../lib/store-proposer.ts';
+import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const options = { signal: new AbortController().signal };
 const appliedIndex = 41;

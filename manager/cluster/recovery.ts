@@ -1,13 +1,13 @@
-import type { ClusterId, NodeId, SetId } from '../common/pure/ids.ts';
-import { ShoalError } from '../common/pure/errors.ts';
-import type { Claim, Op } from '../proto/gen/changeset.ts';
-import { newNodeLifecycle, type NodeLifecycle } from '../proto/gen/objects.ts';
-import { NodeRole } from '../proto/gen/specs.ts';
-import type { SetRequest } from './proposer/port.ts';
-import { giveBack, homeOf, putOp, readOf, take } from './store/ops.ts';
-import { givenUpRaftId, raftIdSpace } from './store/raft-ids.ts';
-import type { NodeRow } from './store/rows.ts';
-import type { StoreView } from './store/view.ts';
+import type { ClusterId, NodeId, SetId } from '../../common/pure/ids.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import type { Claim, Op } from '../../proto/gen/changeset.ts';
+import { newNodeLifecycle, type NodeLifecycle } from '../../proto/gen/objects.ts';
+import { NodeRole } from '../../proto/gen/specs.ts';
+import type { SetRequest } from '../proposer/port.ts';
+import { giveBack, homeOf, putOp, readOf, take } from '../store/ops.ts';
+import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
 
 /** The last manager, as its node knows it. */
 interface Survivor {

@@ -1,8 +1,8 @@
-import type { PeerIdentity } from '../common/ports/identity.ts';
-import type { RpcHandler, ServerCall } from '../common/ports/rpc.ts';
-import { ShoalError } from '../common/pure/errors.ts';
-import type { NodeId } from '../common/pure/ids.ts';
-import type { StateCheck } from '../proto/gen/changeset.ts';
+import type { PeerIdentity } from '../../common/ports/identity.ts';
+import type { RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import type { NodeId } from '../../common/pure/ids.ts';
+import type { StateCheck } from '../../proto/gen/changeset.ts';
 import {
   newMoveResponse,
   newSubmitResponse,
@@ -11,19 +11,19 @@ import {
   type Observation,
   type SubmitRequest,
   type SubmitResponse,
-} from '../proto/gen/managers.ts';
+} from '../../proto/gen/managers.ts';
 import {
   certificatesHandlers,
   joiningHandlers,
   managersHandlers,
   nodesHandlers,
-} from '../proto/rpc/managers.ts';
-import type { Joining } from './ca/joining.ts';
-import type { LogBroker } from './logbroker/log-broker.ts';
-import type { DropReason, ForwardedOutcome } from './proposer/port.ts';
-import type { Proposer } from './proposer/proposer.ts';
+} from '../../proto/rpc/managers.ts';
+import type { Joining } from '../ca/joining.ts';
+import type { LogBroker } from '../logbroker/log-broker.ts';
+import type { DropReason, ForwardedOutcome } from '../proposer/port.ts';
+import type { Proposer } from '../proposer/proposer.ts';
 
-export interface ClusterServicesParts {
+export interface ClusterHandlersParts {
   readonly proposer: Pick<Proposer, 'submitForwarded'>;
   readonly appliedIndex: () => number;
   readonly joining: Joining;
@@ -36,7 +36,7 @@ export interface ClusterServicesParts {
 }
 
 /** What a manager answers to other managers, to nodes that join, and to those that need another certificate. */
-export function clusterHandlers(parts: ClusterServicesParts): readonly RpcHandler[] {
+export function clusterHandlers(parts: ClusterHandlersParts): readonly RpcHandler[] {
   const { joining, observe, compare, logs } = parts;
   return [
     ...joiningHandlers({
@@ -79,7 +79,7 @@ export function clusterHandlers(parts: ClusterServicesParts): readonly RpcHandle
 }
 
 /** @throws ShoalError `permissionDenied` */
-function requireManager({ isManager }: ClusterServicesParts, { nodeId }: PeerIdentity): void {
+function requireManager({ isManager }: ClusterHandlersParts, { nodeId }: PeerIdentity): void {
   if (isManager(nodeId)) return;
   throw new ShoalError('permissionDenied', 'the node is no manager of this cluster', {
     fields: { nodeId },
@@ -87,7 +87,7 @@ function requireManager({ isManager }: ClusterServicesParts, { nodeId }: PeerIde
 }
 
 async function submit(
-  { proposer, appliedIndex }: ClusterServicesParts,
+  { proposer, appliedIndex }: ClusterHandlersParts,
   request: SubmitRequest,
   signal: AbortSignal,
 ): Promise<SubmitResponse> {

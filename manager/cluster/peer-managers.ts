@@ -1,19 +1,23 @@
-import type { Clock } from '../common/ports/clock.ts';
-import type { RpcChannel, RpcDialer } from '../common/ports/rpc.ts';
-import { isShoalError } from '../common/pure/errors.ts';
-import type { NodeId } from '../common/pure/ids.ts';
-import type { StateCheck } from '../proto/gen/changeset.ts';
-import { newManagerAddress, type ManagerAddress } from '../proto/gen/dispatcher.ts';
-import { newCompareRequest, newObserveRequest, type Observation } from '../proto/gen/managers.ts';
-import type { NodeLifecycle } from '../proto/gen/objects.ts';
-import { managersClient } from '../proto/rpc/managers.ts';
-import type { PeerAddress, ToConsensus } from './consensus/port.ts';
-import { consensusAddress } from './membership/addresses.ts';
-import { leaderLink } from './membership/leader-link.ts';
-import { ManagerLinks, type ManagerLink } from './membership/manager-links.ts';
-import type { LeaderLink } from './proposer/port.ts';
-import { removedRaftIds } from './store/raft-ids.ts';
-import type { StoreView } from './store/view.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import type { NodeId } from '../../common/pure/ids.ts';
+import type { StateCheck } from '../../proto/gen/changeset.ts';
+import { newManagerAddress, type ManagerAddress } from '../../proto/gen/dispatcher.ts';
+import {
+  newCompareRequest,
+  newObserveRequest,
+  type Observation,
+} from '../../proto/gen/managers.ts';
+import type { NodeLifecycle } from '../../proto/gen/objects.ts';
+import { managersClient } from '../../proto/rpc/managers.ts';
+import type { PeerAddress, ToConsensus } from '../consensus/port.ts';
+import { consensusAddress } from '../membership/addresses.ts';
+import { leaderLink } from '../membership/leader-link.ts';
+import { ManagerLinks, type ManagerLink } from '../membership/manager-links.ts';
+import type { LeaderLink } from '../proposer/port.ts';
+import { removedRaftIds } from '../store/raft-ids.ts';
+import type { StoreView } from '../store/view.ts';
 
 /** Wait before another manager is asked again for what its nodes say, milliseconds. */
 const observeRetryMs = 200;
@@ -21,7 +25,7 @@ const observeRetryMs = 200;
 /** Wait before another manager is asked again for what the log has made of it, milliseconds. */
 const compareRetryMs = 1000;
 
-export interface OtherManagersParts {
+export interface PeerManagersParts {
   readonly nodeId: NodeId;
   /** host:port of this manager's own cluster services. */
   readonly address: string;
@@ -38,10 +42,10 @@ export interface OtherManagersParts {
 }
 
 /** What one manager has to do with the others: where they are, for consensus and for itself, and what their nodes say. */
-export class OtherManagers implements AsyncDisposable {
+export class PeerManagers implements AsyncDisposable {
   /** The way to whoever leads. */
   readonly leader: LeaderLink;
-  readonly #parts: OtherManagersParts;
+  readonly #parts: PeerManagersParts;
   readonly #links: ManagerLinks;
   /** Ids of the nodes whose managers answer this one. */
   readonly #answering = new Set<string>();
@@ -53,7 +57,7 @@ export class OtherManagers implements AsyncDisposable {
   #told = '';
   #toldBelonging = '';
 
-  constructor(parts: OtherManagersParts) {
+  constructor(parts: PeerManagersParts) {
     this.#parts = parts;
     this.#ownAddress = parts.address;
     this.#links = new ManagerLinks(parts.dialer, {

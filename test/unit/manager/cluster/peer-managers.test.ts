@@ -1,19 +1,19 @@
 // What one manager tells its consensus of the others, and whether they answer it, over channels played by hand.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ShoalError } from '../../../common/pure/errors.ts';
-import { TaskGroup } from '../../../common/run/task-group.ts';
-import type { ToConsensus } from '../../../manager/consensus/port.ts';
-import { managersOf, OtherManagers } from '../../../manager/other-managers.ts';
-import { createOp } from '../../../manager/store/ops.ts';
-import { raftIdSpace } from '../../../manager/store/raft-ids.ts';
-import { newClaim } from '../../../proto/gen/changeset.ts';
-import { newManagerAddress } from '../../../proto/gen/dispatcher.ts';
-import { encodeObservation, newObservation } from '../../../proto/gen/managers.ts';
-import { newCluster, newNodeLifecycle } from '../../../proto/gen/objects.ts';
-import { NodeRole } from '../../../proto/gen/specs.ts';
-import { putValue, StoreFixture } from '../../lib/store-fixture.ts';
-import { nodeId } from '../../lib/store-proposer.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { TaskGroup } from '../../../../common/run/task-group.ts';
+import type { ToConsensus } from '../../../../manager/consensus/port.ts';
+import { managersOf, PeerManagers } from '../../../../manager/cluster/peer-managers.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
+import { raftIdSpace } from '../../../../manager/store/raft-ids.ts';
+import { newClaim } from '../../../../proto/gen/changeset.ts';
+import { newManagerAddress } from '../../../../proto/gen/dispatcher.ts';
+import { encodeObservation, newObservation } from '../../../../proto/gen/managers.ts';
+import { newCluster, newNodeLifecycle } from '../../../../proto/gen/objects.ts';
+import { NodeRole } from '../../../../proto/gen/specs.ts';
+import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
+import { nodeId } from '../../../lib/store-proposer.ts';
+import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 /** One stream that the other side holds open. */
 interface OpenStream {
@@ -30,7 +30,7 @@ let comparisons: OpenStream[];
 let gone: string[];
 let compared: string[];
 let failures: unknown[];
-let others: OtherManagers;
+let others: PeerManagers;
 
 beforeEach(() => {
   clock = new VirtualClock();
@@ -38,7 +38,7 @@ beforeEach(() => {
   group = new TaskGroup();
   [posted, streams, comparisons] = [[], [], []];
   [gone, compared, failures] = [[], [], []];
-  others = new OtherManagers({
+  others = new PeerManagers({
     nodeId: nodeId('self'),
     address: '10.0.0.1:2377',
     dialer: {
