@@ -9,7 +9,7 @@ import {
   DaemonError,
   exitCodes,
 } from './commands/context.ts';
-import { at } from './render/reading.ts';
+import { at } from './render/json-fields.ts';
 import { printable } from './render/text.ts';
 
 // `import 'node:http'` fires every lazy getter of the module and costs 37 ms; this costs 4.

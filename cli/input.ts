@@ -1,5 +1,5 @@
 import { CliError } from './commands/context.ts';
-import { at } from './render/reading.ts';
+import { at } from './render/json-fields.ts';
 
 /** Node's own messages contain the path, which the caller may have to keep out of its error. */
 const reasons: Readonly<Record<string, string>> = {

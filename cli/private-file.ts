@@ -1,5 +1,5 @@
 import { CliError } from './commands/context.ts';
-import { at } from './render/reading.ts';
+import { at } from './render/json-fields.ts';
 
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'its directory does not exist',

@@ -2,12 +2,12 @@ import { Command, CommanderError, Option } from 'commander';
 
 import { packageVersion } from '../common/platform/package-version.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
-import { readCommand } from './command-facts.ts';
+import { describeCommand } from './describe-command.ts';
 import { exitCodes } from './commands/context.ts';
 import { addDataVerbs } from './data-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
-import type { CommandFacts } from './render/command-facts.ts';
+import type { CommandInfo } from './render/command-info.ts';
 import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
@@ -30,7 +30,7 @@ export interface Program {
   run(argv: readonly string[]): Promise<number>;
 
   /** All commands and options, for completion and the reference page. */
-  describe(): CommandFacts;
+  describe(): CommandInfo;
 }
 
 const defaultHost = 'unix:///var/run/shoal.sock';
@@ -80,9 +80,9 @@ export function buildProgram(ports: ProgramPorts): Program {
   addNetworkVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
-  const describe = (): CommandFacts => {
+  const describe = (): CommandInfo => {
     lazy.fillAll();
-    return readCommand(program);
+    return describeCommand(program);
   };
   return {
     run: async (argv) => {
@@ -130,7 +130,7 @@ async function runProgram(
 }
 
 async function complete(
-  tree: CommandFacts,
+  tree: CommandInfo,
   words: readonly string[],
   { out, run }: ProgramPorts,
 ): Promise<number> {

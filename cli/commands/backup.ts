@@ -1,6 +1,6 @@
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { at, textAt } from '../render/reading.ts';
+import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { decryptBackup, newEncrypter } from './age.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';

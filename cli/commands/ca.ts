@@ -1,6 +1,6 @@
 import { renewExpiredLabel } from '../../common/pure/certificate-policy.ts';
 import { nextCount } from '../../common/pure/wide-integer.ts';
-import { at, isTrueAt, listAt, pairsAt, textAt, type Json } from '../render/reading.ts';
+import { at, isTrueAt, listAt, pairsAt, textAt, type Json } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { parseCertExpiry } from './spec/quantities.ts';

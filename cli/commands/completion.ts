@@ -1,5 +1,5 @@
 import { limits } from '../../common/pure/limits.ts';
-import type { CommandFacts } from '../render/command-facts.ts';
+import type { CommandInfo } from '../render/command-info.ts';
 import {
   type Candidate,
   candidateLines,
@@ -8,7 +8,7 @@ import {
   type WantedNames,
 } from '../render/complete.ts';
 import { dataKinds } from '../render/data-kinds.ts';
-import { textAt } from '../render/reading.ts';
+import { textAt } from '../render/json-fields.ts';
 import { replicasText } from '../render/service-list.ts';
 import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
@@ -29,7 +29,7 @@ export interface CompletionPorts {
  * daemon; one that does not answer at once, or at all, adds none, and nothing is said of it.
  */
 export async function runComplete(
-  tree: CommandFacts,
+  tree: CommandInfo,
   words: readonly string[],
   { out, run }: CompletionPorts,
 ): Promise<void> {

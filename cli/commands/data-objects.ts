@@ -3,13 +3,13 @@ import { encodeBase64 } from '../../common/pure/base64.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { DataKind } from '../render/data-kinds.ts';
 import { renderDataList, renderDataObject, sortDataObjects } from '../render/data-objects.ts';
-import { textAt } from '../render/reading.ts';
+import { textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
 import { apiPath, askList, idOf, parseFilters, printJson } from './resources.ts';
 import type { ListFlags } from './service-ls.ts';
-import { parsePairs } from './spec/words.ts';
+import { parsePairs } from './spec/shell-words.ts';
 
 export interface DataCreateFlags {
   readonly label?: readonly string[];

@@ -1,5 +1,5 @@
 import { formatObjects } from '../render/format.ts';
-import type { Json } from '../render/reading.ts';
+import type { Json } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { isNotFound, printJson } from './resources.ts';
 

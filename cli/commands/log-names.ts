@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt } from '../render/reading.ts';
+import { type Json, numberAt, textAt } from '../render/json-fields.ts';
 import { shortId } from '../render/text.ts';
 import { readService, type ServiceView } from '../render/views.ts';
 import type { CommandContext } from './context.ts';

@@ -1,6 +1,6 @@
 /** The verbs of `shoal network`. */
 import { networkIdText, renderNetworkList, sortNetworks } from '../render/network-list.ts';
-import { listAt, textAt } from '../render/reading.ts';
+import { listAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';

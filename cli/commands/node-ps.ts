@@ -1,4 +1,4 @@
-import { textAt } from '../render/reading.ts';
+import { textAt } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { askList, getNode, isNotFound, listServices, parseFilters } from './resources.ts';
 import { printTasks, type ServicePsFlags } from './service-ps.ts';

@@ -1,4 +1,4 @@
-import { at, type Json, numberAt, textAt } from '../render/reading.ts';
+import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, editsMax, getNode, isOutOfSequence } from './resources.ts';

@@ -1,4 +1,4 @@
-import { type Json, listAt, textAt } from '../render/reading.ts';
+import { type Json, listAt, textAt } from '../render/json-fields.ts';
 import {
   type InfoView,
   type NodeView,

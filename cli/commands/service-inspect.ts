@@ -1,4 +1,4 @@
-import { type Json, listAt, textAt } from '../render/reading.ts';
+import { type Json, listAt, textAt } from '../render/json-fields.ts';
 import { renderService } from '../render/service-text.ts';
 import type { CommandContext } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';

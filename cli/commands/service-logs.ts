@@ -3,7 +3,7 @@ import { type LogFrame, LogFrames } from '../../common/pure/log-frames.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from '../render/log-line.ts';
-import { isTrueAt, type Json } from '../render/reading.ts';
+import { isTrueAt, type Json } from '../render/json-fields.ts';
 import { printable, printableLog } from '../render/text.ts';
 import { type ByteSink, CliError, type CommandContext, exitCodes, usageError } from './context.ts';
 import { LogNames } from './log-names.ts';

@@ -1,4 +1,4 @@
-import type { Json } from '../render/reading.ts';
+import type { Json } from '../render/json-fields.ts';
 import { renderTaskList, sortTasks, type TaskNames } from '../render/task-list.ts';
 import { readService, readTask, type ServiceView } from '../render/views.ts';
 import { CliError, type CommandContext } from './context.ts';

@@ -1,5 +1,5 @@
 import { limits } from '../../common/pure/limits.ts';
-import { at, type Json, numberAt } from '../render/reading.ts';
+import { at, type Json, numberAt } from '../render/json-fields.ts';
 import { readService } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, getService, printWarnings } from './resources.ts';

@@ -1,4 +1,4 @@
-import { at, type Json, numberAt, textAt } from '../render/reading.ts';
+import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { apiPath, editsMax, getService, isOutOfSequence, printWarnings } from './resources.ts';
 import { readEnvFiles } from './spec/env-file.ts';

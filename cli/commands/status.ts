@@ -1,4 +1,4 @@
-import type { Json } from '../render/reading.ts';
+import type { Json } from '../render/json-fields.ts';
 import { renderStatus } from '../render/status.ts';
 import { readInfo, readNode, readService, readTask } from '../render/views.ts';
 import { type CommandContext, DaemonError } from './context.ts';

@@ -1,4 +1,4 @@
-import { at, textAt } from '../render/reading.ts';
+import { at, textAt } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
 
 export interface UnlockKeyFlags {

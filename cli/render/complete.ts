@@ -1,4 +1,4 @@
-import type { ArgumentFacts, CommandFacts, OptionFacts } from './command-facts.ts';
+import type { ArgumentInfo, CommandInfo, OptionInfo } from './command-info.ts';
 
 /** A word that may stand where the cursor is. */
 export interface Candidate {
@@ -25,10 +25,10 @@ export interface Completion {
 
 /** What was read of a command line up to the cursor. */
 interface Position {
-  readonly command: CommandFacts;
+  readonly command: CommandInfo;
   readonly argumentsGiven: readonly string[];
   /** The option whose value comes next. */
-  readonly option: OptionFacts | undefined;
+  readonly option: OptionInfo | undefined;
   /** After `--`, or in what belongs to the container. */
   readonly isPastOptions: boolean;
   readonly host: string | undefined;
@@ -38,7 +38,7 @@ interface Position {
  * Says what may stand at the end of a command line.
  * @param words what follows the program's name; the last one is under the cursor and may be empty.
  */
-export function completeWords(tree: CommandFacts, words: readonly string[]): Completion {
+export function completeWords(tree: CommandInfo, words: readonly string[]): Completion {
   let position: Position = {
     command: tree,
     argumentsGiven: [],
@@ -101,13 +101,13 @@ function completeLast(position: Position, partial: string): Last {
   return completeArgument(command, argumentsGiven);
 }
 
-function commandCandidates(command: CommandFacts): readonly Candidate[] {
+function commandCandidates(command: CommandInfo): readonly Candidate[] {
   return command.commands
     .filter((each) => !each.isHidden)
     .map(({ name, description }) => ({ value: name, description }));
 }
 
-function optionCandidates(command: CommandFacts, partial: string): readonly Candidate[] {
+function optionCandidates(command: CommandInfo, partial: string): readonly Candidate[] {
   const equals = partial.indexOf('=');
   if (equals !== -1) {
     const option = command.options.find((each) => each.long === partial.slice(0, equals));
@@ -116,11 +116,11 @@ function optionCandidates(command: CommandFacts, partial: string): readonly Cand
   return command.options.map(({ long, description }) => ({ value: long, description }));
 }
 
-function choiceCandidates(option: OptionFacts, prefix: string): readonly Candidate[] {
+function choiceCandidates(option: OptionInfo, prefix: string): readonly Candidate[] {
   return option.choices.map((choice) => ({ value: prefix + choice, description: '' }));
 }
 
-function completeArgument(command: CommandFacts, given: readonly string[]): Last {
+function completeArgument(command: CommandInfo, given: readonly string[]): Last {
   const argument = argumentAt(command, given.length);
   if (argument === undefined) return nothing;
   const candidates = argument.choices.map((value) => ({ value, description: '' }));
@@ -133,7 +133,7 @@ function wantedNames(placeholder: string): WantedNames | undefined {
   return kind === undefined ? undefined : { kind, suffix: placeholder.includes('=') ? '=' : '' };
 }
 
-function argumentAt(command: CommandFacts, index: number): ArgumentFacts | undefined {
+function argumentAt(command: CommandInfo, index: number): ArgumentInfo | undefined {
   const last = command.arguments.at(-1);
   return command.arguments[index] ?? (last?.isVariadic === true ? last : undefined);
 }

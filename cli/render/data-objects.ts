@@ -5,7 +5,7 @@ import { readUtf8 } from '../../common/pure/utf8.ts';
 import { humanDuration } from './age.ts';
 import type { DataKind } from './data-kinds.ts';
 import { formatListing, isPlainTable, listingOf } from './format.ts';
-import { type Json, pairsAt, textAt } from './reading.ts';
+import { type Json, pairsAt, textAt } from './json-fields.ts';
 import { renderTable } from './table.ts';
 import { compareNatural, printable, printableLog } from './text.ts';
 

@@ -6,7 +6,7 @@ import { Template } from '../../common/pure/template/template.ts';
 import { asString, fromJson, isFields, structOf } from '../../common/pure/template/value.ts';
 import type { Functions, TemplateFunction, Value } from '../../common/pure/template/value.ts';
 import { formatFunctions, headerFunctions } from './format-functions.ts';
-import type { Json } from './reading.ts';
+import type { Json } from './json-fields.ts';
 import { renderTable } from './table.ts';
 import { printable } from './text.ts';
 

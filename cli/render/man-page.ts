@@ -1,8 +1,8 @@
-import type { ArgumentFacts, CommandFacts, OptionFacts } from './command-facts.ts';
+import type { ArgumentInfo, CommandInfo, OptionInfo } from './command-info.ts';
 
 /** What the manual page is generated from. */
 export interface ManPageSources {
-  readonly tree: CommandFacts;
+  readonly tree: CommandInfo;
   readonly version: string;
   /** The output of `shoal daemon --help`; the daemon's options are not in the tree. */
   readonly daemonHelp: string;
@@ -40,7 +40,7 @@ export function renderManPage({ tree, version, daemonHelp, exitCodeHelp }: ManPa
   ].join('\n');
 }
 
-function commandLines(command: CommandFacts, parent: string): readonly string[] {
+function commandLines(command: CommandInfo, parent: string): readonly string[] {
   const path = `${parent} ${command.name}`;
   if (command.isHidden) return [];
   const options = command.options.filter(({ long }) => long !== '--help');
@@ -63,12 +63,12 @@ function commandLines(command: CommandFacts, parent: string): readonly string[] 
   ];
 }
 
-function usageOf({ name, isRequired, isVariadic }: ArgumentFacts): string {
+function usageOf({ name, isRequired, isVariadic }: ArgumentInfo): string {
   const word = isVariadic ? `${name}...` : name;
   return isRequired ? `<${word}>` : `[${word}]`;
 }
 
-function optionLines(option: OptionFacts): readonly string[] {
+function optionLines(option: OptionInfo): readonly string[] {
   const { flags, description, choices, defaultText, variable } = option;
   return item(
     flags,

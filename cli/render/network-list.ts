@@ -1,5 +1,5 @@
 import { formatListing, isPlainTable, type Row } from './format.ts';
-import { isTrueAt, type Json, pairsAt, textAt } from './reading.ts';
+import { isTrueAt, type Json, pairsAt, textAt } from './json-fields.ts';
 import { renderTable } from './table.ts';
 import { compareNatural, shortId } from './text.ts';
 

@@ -1,6 +1,6 @@
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { humanBytes } from './quantities.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './reading.ts';
+import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
 import { capitalize, printable } from './text.ts';
 
 type Row = readonly [name: string, value: string];

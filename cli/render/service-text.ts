@@ -1,7 +1,7 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { humanDuration } from './age.ts';
 import { goDuration, humanBytes } from './quantities.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, pairsAt, textAt } from './reading.ts';
+import { at, isTrueAt, type Json, listAt, numberAt, pairsAt, textAt } from './json-fields.ts';
 import { printable } from './text.ts';
 import { readService } from './views.ts';
 

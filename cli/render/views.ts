@@ -1,5 +1,5 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './reading.ts';
+import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
 
 /** A published port, of a service or of one task. */
 export interface PortView {

@@ -1,5 +1,5 @@
 import { exitCodeHelp } from '../../cli/program.ts';
-import type { ArgumentFacts, CommandFacts, OptionFacts } from '../../cli/render/command-facts.ts';
+import type { ArgumentInfo, CommandInfo, OptionInfo } from '../../cli/render/command-info.ts';
 
 const envFileSection = [
   '## Env files',
@@ -16,7 +16,7 @@ const envFileSection = [
 ];
 
 /** The page about the command line, made of its tree of commands. */
-export function renderReference(tree: CommandFacts): string {
+export function renderReference(tree: CommandInfo): string {
   const commands = leaves(tree, 'shoal');
   return [
     '# The command line',
@@ -49,9 +49,9 @@ export function renderReference(tree: CommandFacts): string {
 
 /** The verbs whose insides are shown: those that are no groups. The daemon has a page of its own. */
 function leaves(
-  command: CommandFacts,
+  command: CommandInfo,
   path: string,
-): readonly { readonly path: string; readonly command: CommandFacts }[] {
+): readonly { readonly path: string; readonly command: CommandInfo }[] {
   return command.commands
     .filter((each) => each.name !== 'daemon')
     .flatMap((each) => {
@@ -67,7 +67,7 @@ function exitCodeTable(): readonly string[] {
   return ['| exit code | meaning |', '|---|---|', ...rows];
 }
 
-function section(path: string, command: CommandFacts): readonly string[] {
+function section(path: string, command: CommandInfo): readonly string[] {
   const words = command.arguments.map(argumentText).join(' ');
   const options = command.options.filter(({ long }) => long !== '--help');
   const usage = [path, options.length > 0 ? '[options]' : '', words].filter((text) => text !== '');
@@ -89,19 +89,19 @@ function section(path: string, command: CommandFacts): readonly string[] {
   ];
 }
 
-function argumentText({ name, isRequired, isVariadic }: ArgumentFacts): string {
+function argumentText({ name, isRequired, isVariadic }: ArgumentInfo): string {
   const words = isVariadic ? `${name}...` : name;
   return isRequired ? `<${words}>` : `[${words}]`;
 }
 
-function optionTable(options: readonly OptionFacts[]): readonly string[] {
+function optionTable(options: readonly OptionInfo[]): readonly string[] {
   const rows = options
     .filter(({ long }) => long !== '--help')
     .map((option) => `| \`${escape(option.flags)}\` | ${escape(meaning(option))} |`);
   return ['| option | meaning |', '|---|---|', ...rows];
 }
 
-function meaning({ description, choices, defaultText, variable }: OptionFacts): string {
+function meaning({ description, choices, defaultText, variable }: OptionInfo): string {
   const notes = [
     choices.length > 0 ? `one of ${choices.join(', ')}` : '',
     defaultText === '' ? '' : `default ${defaultText}`,

@@ -6,7 +6,7 @@ import type { ProxySpawner } from '../../worker/proxy/client.ts';
 import { ProxyControl } from '../../worker/proxy/control.ts';
 import { NameTable } from '../../worker/proxy/name-table.ts';
 import { Proxy } from '../../worker/proxy/proxy.ts';
-import { SnapshotFile } from '../../worker/proxy/snapshot-file.ts';
+import { EndpointsFile } from '../../worker/proxy/endpoints-file.ts';
 import { KeptLog } from './kept-log.ts';
 import { MemoryDatagrams } from './memory-datagrams.ts';
 import type { MemoryNetwork } from './memory-net.ts';
@@ -52,7 +52,7 @@ export class VirtualProxyProcess implements ProxySpawner {
       proxy,
       names,
       dnsStats: newDnsStats,
-      snapshot: new SnapshotFile(this.#disk, this.snapshotPath, this.log),
+      snapshot: new EndpointsFile(this.#disk, this.snapshotPath, this.log),
       log: this.log,
       pid: this.spawned,
       build: 'virtual',

@@ -11,7 +11,7 @@ import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.
 import { Proposer } from '../../manager/proposer/proposer.ts';
 import { Store } from '../../manager/store/store.ts';
 import { IdentityFile } from '../../node/identity/identity.ts';
-import { SnapshotFile } from '../../worker/proxy/snapshot-file.ts';
+import { EndpointsFile } from '../../worker/proxy/endpoints-file.ts';
 import { runCommand } from '../e2e/lib/clients.ts';
 import { sweepStore } from '../sim/checks/sweep.ts';
 import type { Rig } from './rig.ts';
@@ -108,7 +108,7 @@ async function complaintsOfContainers(rig: Rig, tasks: readonly ShownTask[]): Pr
 async function complaintsOfEndpoints(rig: Rig, tasks: readonly ShownTask[]): Promise<string[]> {
   const { log } = processLog('error', {});
   const path = join(rig.node.dataRoot, 'proxy', 'endpoints.bin');
-  const served = await new SnapshotFile(new NodeDisk(), path, log).load();
+  const served = await new EndpointsFile(new NodeDisk(), path, log).load();
   const live = new Set(tasks.filter(isLive).map(({ id }) => id));
   const complaints: string[] = [];
   for (const set of served?.sets ?? []) {

@@ -21,8 +21,8 @@ import type {
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
-import { joinRound } from './endpoint-round.ts';
-import { Latest } from './latest.ts';
+import { mergeEndpointsMessages } from './merge-endpoints.ts';
+import { LatestValueSender } from './latest-value-sender.ts';
 import type { Reporter } from './reporter.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
@@ -91,13 +91,13 @@ export class Session {
   #clusterIncarnation = 0;
   #heartbeatPeriodMs = 5_000;
   #isReturning = false;
-  readonly #endpointsVersion = new Latest<number>();
-  readonly #description: Latest<NodeDescription>;
+  readonly #endpointsVersion = new LatestValueSender<number>();
+  readonly #description: LatestValueSender<NodeDescription>;
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
     this.#client = dispatcherClient(parts.channel);
-    this.#description = new Latest(parts.hello.description);
+    this.#description = new LatestValueSender(parts.hello.description);
   }
 
   /** Runs until it is over. @throws ShoalError why it did */
@@ -226,7 +226,7 @@ export class Session {
       if (message.appliesTo !== version) return;
       round.push(message);
       if (!message.last) continue;
-      this.#parts.sink.endpoints(joinRound(round), message.version);
+      this.#parts.sink.endpoints(mergeEndpointsMessages(round), message.version);
       round = [];
       version = message.version;
     }

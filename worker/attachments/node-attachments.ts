@@ -4,7 +4,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type AttachmentSpec, newAttachmentSpec } from '../../proto/gen/specs.ts';
-import { ManagerLink } from './manager-link.ts';
+import { SessionClient } from './session-client.ts';
 import type {
   AttachRequest,
   BridgedNetwork,
@@ -31,7 +31,7 @@ export interface NodeAttachmentsParts extends Omit<ReconcilerParts, 'link'> {
 /** The node's side of attachable networks. */
 export class NodeAttachments implements ContainerAttachments {
   readonly #parts: NodeAttachmentsParts;
-  readonly #link = new ManagerLink();
+  readonly #link = new SessionClient();
   readonly #reconciler: AttachmentReconciler;
 
   constructor(parts: NodeAttachmentsParts) {

@@ -13,7 +13,7 @@ import { encodeAttachmentSpec, newAttachmentSpec } from '../../proto/gen/specs.t
 import type { AttachmentSpec } from '../../proto/gen/specs.ts';
 import type { AttachmentsClient } from '../../proto/rpc/attachments.ts';
 import { followEngineEvents } from './engine-events.ts';
-import type { ManagerLink } from './manager-link.ts';
+import type { SessionClient } from './session-client.ts';
 import { nameOf, ownerOf } from './owner.ts';
 
 /** Interval between passes while the node has attachments: the engine reports no event when a stopped container is disconnected. Milliseconds. */
@@ -24,15 +24,15 @@ const retryMs = 2000;
 const creationGraceMs = 60_000;
 
 /** The bridges of the cluster's networks on this node's engine. */
-export interface Bridges {
+export interface AttachmentBridges {
   engineName(network: NodeNetwork): string;
   ensure(network: NodeNetwork, signal: AbortSignal): Promise<void>;
 }
 
 export interface ReconcilerParts {
   readonly engine: EngineApi;
-  readonly link: ManagerLink;
-  readonly bridges: Bridges;
+  readonly link: SessionClient;
+  readonly bridges: AttachmentBridges;
   readonly clock: Clock;
   readonly log: Log;
 }

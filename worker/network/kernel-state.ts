@@ -6,7 +6,7 @@ import { acceptRuleCalls, hasUserChain } from '../routing/kernel/accept-rule.ts'
 import {
   nodeEntries,
   serviceEntries,
-  type IngressFacts,
+  type IngressInfo,
 } from '../routing/kernel/desired-entries.ts';
 import { publishedKey } from '../routing/kernel/frontend-entries.ts';
 import {
@@ -48,7 +48,7 @@ export interface KernelStateParts {
   readonly tools: KernelTools;
   readonly log: Log;
   readonly desired: () => DesiredState;
-  readonly hasOtherGateway: IngressFacts['hasOtherGateway'];
+  readonly hasOtherGateway: IngressInfo['hasOtherGateway'];
   readonly countRepairs: CountRepairs;
   /** Called with the changes that the kernel has taken. */
   readonly changed: (changes: readonly Change[], plan: NodePlan) => void;
@@ -236,7 +236,7 @@ export class KernelState {
     return plan;
   }
 
-  #facts(): IngressFacts {
+  #facts(): IngressInfo {
     return {
       boundPorts: this.#boundPorts ?? new Set(),
       hasOtherGateway: this.#parts.hasOtherGateway,

@@ -22,7 +22,7 @@ import type {
 import { overlayMtu } from '../routing/kernel/node-plan.ts';
 import { backendAddresses } from '../routing/kernel/desired-entries.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
-import { BridgeKeeper } from './bridge-keeper.ts';
+import { BridgeReconciler } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
@@ -60,7 +60,7 @@ export interface NodeNetworksParts {
 export class NodeNetworks implements NetworkSink {
   readonly #parts: NodeNetworksParts;
   readonly #bridges: Bridges;
-  readonly #keeper: BridgeKeeper;
+  readonly #keeper: BridgeReconciler;
   readonly #kernel: KernelState;
   readonly #stale: StaleState;
   readonly #encryption: Encryption;
@@ -86,7 +86,7 @@ export class NodeNetworks implements NetworkSink {
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
-    this.#keeper = new BridgeKeeper({
+    this.#keeper = new BridgeReconciler({
       nodeId,
       clock,
       bridges: this.#bridges,

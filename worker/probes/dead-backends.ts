@@ -20,7 +20,7 @@ import {
   someBackend,
   type DeadContainers,
   type Exclusions,
-} from '../routing/liveness/rotation.ts';
+} from '../routing/liveness/exclusions.ts';
 import { LostTasks, type LostTasksParts } from './lost-tasks.ts';
 import { deadContainersMetric, peerLossesMetric, peersMetric, peerStates } from './metrics.ts';
 import type { PeerSockets } from './port.ts';

@@ -7,7 +7,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
 import type { PeerReport } from '../../proto/gen/node.ts';
 import { isSameDead, ReportTable } from '../routing/liveness/report-table.ts';
-import { noneDead, type DeadContainers } from '../routing/liveness/rotation.ts';
+import { noneDead, type DeadContainers } from '../routing/liveness/exclusions.ts';
 import type { PeerSockets, ReportSocket } from './port.ts';
 
 /** A new report is sent again after each of these waits, in case it was lost. Milliseconds. */

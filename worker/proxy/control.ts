@@ -22,13 +22,13 @@ import {
 import { Channel, proxyProtocol } from './channel.ts';
 import type { NameTable } from './name-table.ts';
 import type { Proxy } from './proxy.ts';
-import type { SnapshotFile } from './snapshot-file.ts';
+import type { EndpointsFile } from './endpoints-file.ts';
 
 export interface ControlDependencies {
   readonly proxy: Proxy;
   readonly names: NameTable;
   readonly dnsStats: () => DnsStats;
-  readonly snapshot: SnapshotFile;
+  readonly snapshot: EndpointsFile;
   readonly log: Log;
   readonly pid: number;
   readonly build: string;

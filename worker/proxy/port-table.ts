@@ -5,7 +5,7 @@ import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { newPortFailure, type PortFailure } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
-import { comparePorts, portKey, type PortPlan } from '../routing/port-plan.ts';
+import { comparePorts, portKey, type ProxyPortPlan } from '../routing/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
 /** A port that could not be bound is tried again after this; each further failure doubles it. */
@@ -53,7 +53,7 @@ export class PortTable {
   }
 
   /** New connections use the plan's targets at once. Listeners are closed and bound afterwards. */
-  async follow(plan: PortPlan): Promise<void> {
+  async follow(plan: ProxyPortPlan): Promise<void> {
     const gone = new Map(this.#ports);
     const fresh: PortListener[] = [];
     for (const published of plan.ports) {

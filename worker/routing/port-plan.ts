@@ -27,7 +27,7 @@ export interface PublishedPort {
 }
 
 /** What the proxy is to listen on. */
-export interface PortPlan {
+export interface ProxyPortPlan {
   /** Sorted by port and protocol; each pair once. */
   readonly ports: readonly PublishedPort[];
   /** Ports that are asked for and cannot be served, sorted by port and protocol. */
@@ -44,7 +44,7 @@ const highestPort = 65_535;
  * It skips ports in host mode and ports that have no number yet. Of two services that ask for one port (the
  * allocator never allows it; a stale journal might) the one with the lower id gets it, and the other is a failure.
  */
-export function planPorts(sets: readonly EndpointSet[]): PortPlan {
+export function planPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
   const ports = new Map<string, PublishedPort>();
   const failures: PortFailure[] = [];
   for (const set of sets.toSorted((left, right) => compareText(left.serviceId, right.serviceId))) {

@@ -1,7 +1,7 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 
 /** What the step needs to know of the task's container. */
-export interface ContainerFacts {
+export interface ContainerInfo {
   readonly state: 'created' | 'running' | 'exited';
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   readonly exitCode: number;
@@ -20,13 +20,13 @@ export type ActionFailure =
     };
 
 /** Everything that one step looks at. */
-export interface TaskFacts {
+export interface TaskStepInput {
   readonly desired: TaskState;
   /** State reported last; ASSIGNED when nothing was. */
   readonly state: TaskState;
   /** The error reported with a state up to RUNNING: why the task is being stopped. Empty while nothing is wrong. Managers send such a task no connections. */
   readonly unfit: string;
-  readonly container: ContainerFacts | undefined;
+  readonly container: ContainerInfo | undefined;
   readonly failure: ActionFailure | undefined;
   /** Addresses of the task that its running container has not: somebody took it off the network. */
   readonly lostAddresses: readonly string[];
@@ -58,7 +58,7 @@ const wait: TaskStep = { report: undefined, action: 'none' };
  *
  * A task that is unfit to run is stopped first and FAILED after, for its replacement must not run beside it: both would write to one volume.
  */
-export function stepTask(facts: TaskFacts): TaskStep {
+export function stepTask(facts: TaskStepInput): TaskStep {
   if (facts.state > TaskState.running) return stepTerminal(facts);
   if (facts.desired > TaskState.running) return stepDown(facts);
   if (facts.unfit !== '') return stepUnfit(facts, facts.unfit);
@@ -75,19 +75,19 @@ export function stepTask(facts: TaskFacts): TaskStep {
 }
 
 /** A task that is over keeps its dead container for its logs; one that still runs (given up, or adopted late) is stopped. One that never started has no logs, and is removed. */
-function stepTerminal(facts: TaskFacts): TaskStep {
+function stepTerminal(facts: TaskStepInput): TaskStep {
   if (facts.container?.state === 'created') return act('remove');
   return facts.container?.state === 'running' ? act('stop') : wait;
 }
 
-function stepDown(facts: TaskFacts): TaskStep {
+function stepDown(facts: TaskStepInput): TaskStep {
   if (facts.container?.state === 'running') return stopRunning(facts, facts.unfit);
   const action = facts.container?.state === 'created' ? 'remove' : 'none';
   return { report: change(facts, TaskState.shutdown, 'shutdown', ''), action };
 }
 
 /** What was found once holds, also when the daemon began anew or the container has become well meanwhile. */
-function stepUnfit(facts: TaskFacts, reason: string): TaskStep {
+function stepUnfit(facts: TaskStepInput, reason: string): TaskStep {
   if (facts.container?.state === 'running') return stopRunning(facts, reason);
   const error = reason === unhealthy ? unhealthyError(facts.container?.exitCode ?? 0) : reason;
   return report(facts, TaskState.failed, 'started', error);
@@ -103,7 +103,7 @@ function unhealthyError(exitCode: number): string {
  * Stops a container that runs, for `reason` where the task is unfit. The task is not over before its container is. Only where the engine fails to
  * stop it for long is it given up, so that an update does not wait for ever; the stop is tried on.
  */
-function stopRunning(facts: TaskFacts, reason: string): TaskStep {
+function stopRunning(facts: TaskStepInput, reason: string): TaskStep {
   const { failure } = facts;
   if (failure?.action !== 'stop') return stopFor(facts, 'stopping', reason);
   if (!failure.isLasting) return stopFor(facts, 'stopping failed', reason || failure.message);
@@ -111,13 +111,13 @@ function stopRunning(facts: TaskFacts, reason: string): TaskStep {
   return { report: change, action: 'stop' };
 }
 
-function stopFor(facts: TaskFacts, message: string, error: string): TaskStep {
+function stopFor(facts: TaskStepInput, message: string, error: string): TaskStep {
   if (error === facts.unfit) return act('stop');
   const state = facts.state < TaskState.starting ? TaskState.starting : facts.state;
   return { report: { state, message, error }, action: 'stop' };
 }
 
-function stepFailed(facts: TaskFacts, failure: ActionFailure): TaskStep {
+function stepFailed(facts: TaskStepInput, failure: ActionFailure): TaskStep {
   if (failure.action === 'prepare')
     return report(facts, TaskState.rejected, 'preparing', failure.message);
   return report(
@@ -128,18 +128,18 @@ function stepFailed(facts: TaskFacts, failure: ActionFailure): TaskStep {
   );
 }
 
-function stepWithoutContainer(facts: TaskFacts): TaskStep {
+function stepWithoutContainer(facts: TaskStepInput): TaskStep {
   if (facts.state >= TaskState.starting)
     return report(facts, TaskState.failed, 'started', 'the container is gone');
   return { report: change(facts, TaskState.preparing, 'preparing', ''), action: 'prepare' };
 }
 
-function stepCreated(facts: TaskFacts): TaskStep {
+function stepCreated(facts: TaskStepInput): TaskStep {
   if (facts.desired < TaskState.running) return report(facts, TaskState.ready, 'prepared', '');
   return { report: change(facts, TaskState.starting, 'starting', ''), action: 'start' };
 }
 
-function stepRunning(facts: TaskFacts, container: ContainerFacts): TaskStep {
+function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
   const [lost] = facts.lostAddresses;
   if (lost !== undefined) {
     return stopRunning(
@@ -159,7 +159,7 @@ function stepRunning(facts: TaskFacts, container: ContainerFacts): TaskStep {
   }
 }
 
-function stepExited(facts: TaskFacts, container: ContainerFacts): TaskStep {
+function stepExited(facts: TaskStepInput, container: ContainerInfo): TaskStep {
   if (container.error !== '') return report(facts, TaskState.failed, 'started', container.error);
   if (container.exitCode === 0) return report(facts, TaskState.complete, 'finished', '');
   return report(facts, TaskState.failed, 'started', `task: non-zero exit (${container.exitCode})`);
@@ -169,13 +169,13 @@ function act(action: 'stop' | 'remove'): TaskStep {
   return { report: undefined, action };
 }
 
-function report(facts: TaskFacts, state: TaskState, message: string, error: string): TaskStep {
+function report(facts: TaskStepInput, state: TaskState, message: string, error: string): TaskStep {
   return { report: change(facts, state, message, error), action: 'none' };
 }
 
 /** A report only where it moves the task forward. */
 function change(
-  facts: TaskFacts,
+  facts: TaskStepInput,
   state: TaskState,
   message: string,
   error: string,

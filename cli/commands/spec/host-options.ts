@@ -1,5 +1,5 @@
 import { HostOptionLabel, listItems } from '../../../common/pure/host-options.ts';
-import { at, type Json, textAt } from '../../render/reading.ts';
+import { at, type Json, textAt } from '../../render/json-fields.ts';
 import { type Draft, draftIfAny, given } from './template.ts';
 
 /** Flags that set `shoal.container.*` labels. The manager validates the values. */

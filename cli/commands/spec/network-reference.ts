@@ -1,6 +1,6 @@
 import { usageError } from '../context.ts';
 import { listFields } from './csv.ts';
-import { parsePairs } from './words.ts';
+import { parsePairs } from './shell-words.ts';
 
 /** An element of the API's `TaskTemplate.Networks`. */
 export interface NetworkReference {

@@ -1,7 +1,7 @@
 import { parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
 import { usageError } from '../context.ts';
 import { type Draft, draft } from './template.ts';
-import { parsePairs } from './words.ts';
+import { parsePairs } from './shell-words.ts';
 
 /** The flags of `network create` as they were written. */
 export interface NetworkFlags {

@@ -1,5 +1,5 @@
 import { type DataKind, dataKinds } from '../../render/data-kinds.ts';
-import { at, type Json, listAt, textAt } from '../../render/reading.ts';
+import { at, type Json, listAt, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { askList, findSwarmNetwork } from '../resources.ts';

@@ -1,5 +1,5 @@
 import { limits } from '../../../common/pure/limits.ts';
-import { at, type Json, listAt, numberAt, textAt } from '../../render/reading.ts';
+import { at, type Json, listAt, numberAt, textAt } from '../../render/json-fields.ts';
 import { usageError } from '../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
 import { parseMount } from './mount.ts';
@@ -21,7 +21,7 @@ import {
   updateDefaults,
   updateFields,
 } from './template.ts';
-import { parseEnv, parsePairs, splitWords } from './words.ts';
+import { parseEnv, parsePairs, splitWords } from './shell-words.ts';
 import { nextCount } from '../../../common/pure/wide-integer.ts';
 
 /** The flags of `service update` as they were written; lists hold every use of a flag. */

@@ -20,7 +20,7 @@ import {
   updateDefaults,
   updateFields,
 } from './template.ts';
-import { parseEnv, parsePairs } from './words.ts';
+import { parseEnv, parsePairs } from './shell-words.ts';
 
 /** The flags of `service create` as they were written; lists hold every use of a flag. */
 export interface ServiceFlags extends TemplateFlags, HostOptionFlags {

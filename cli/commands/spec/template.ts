@@ -6,7 +6,7 @@ import {
   parseNanoCpus,
   parseRatio,
 } from './quantities.ts';
-import { splitWords } from './words.ts';
+import { splitWords } from './shell-words.ts';
 
 /** Flags that mean the same when a service is created and when it is updated: each sets one field. */
 export interface TemplateFlags extends PolicyFlags {

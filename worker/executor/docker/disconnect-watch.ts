@@ -3,12 +3,12 @@ import type { EngineEvent } from '../../../common/ports/engine-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { ContainerTable } from './container-table.ts';
-import type { EventQueue } from './event-queue.ts';
+import type { ExecutorEventQueue } from './executor-event-queue.ts';
 
 export interface DisconnectWatchParts {
   readonly clock: Clock;
   readonly table: ContainerTable;
-  readonly queue: EventQueue;
+  readonly queue: ExecutorEventQueue;
 }
 
 /**

@@ -27,7 +27,7 @@ import { containerView } from './container-view.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
 import { endedWithEngine } from './engine-shutdown.ts';
 import { EngineWatch } from './engine-watch.ts';
-import { EventQueue } from './event-queue.ts';
+import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
@@ -201,7 +201,7 @@ export class DockerExecutor implements Executor {
   }
 
   async *events(signal: AbortSignal): AsyncGenerator<ExecutorEvent, void> {
-    const queue = new EventQueue();
+    const queue = new ExecutorEventQueue();
     const watch = new EngineWatch({ ...this.#parts, table: this.#table }, queue);
     await using group = new TaskGroup(signal);
     group.spawn('engine watch', (inner) => watch.run(inner));

@@ -8,7 +8,7 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { TaskNetworks } from '../networks.ts';
 import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
-import type { EventQueue } from './event-queue.ts';
+import type { ExecutorEventQueue } from './executor-event-queue.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 
 /** Events that mean "look at this container". Health checks make three exec events a run: those are left out. */
@@ -45,7 +45,7 @@ export interface EngineWatchParts {
 /** Follows the engine's events, keeps the table, and tells a queue; for as long as its signal lives, whatever the engine does. */
 export class EngineWatch {
   readonly #parts: EngineWatchParts;
-  readonly #queue: EventQueue;
+  readonly #queue: ExecutorEventQueue;
   /** What was told last; undefined = nothing yet. */
   #isAvailable: boolean | undefined;
   /** Connections in a row that failed or did not last. */
@@ -53,7 +53,7 @@ export class EngineWatch {
   /** Since when there is a connection; undefined = there is none. */
   #connectedAtMs: number | undefined;
 
-  constructor(parts: EngineWatchParts, queue: EventQueue) {
+  constructor(parts: EngineWatchParts, queue: ExecutorEventQueue) {
     this.#parts = parts;
     this.#queue = queue;
   }

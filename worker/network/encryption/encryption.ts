@@ -8,10 +8,10 @@ import type { NodePlan } from '../../routing/kernel/node-plan.ts';
 import { planWireGuard } from '../../routing/kernel/wireguard-plan.ts';
 import type { CountRepairs } from '../metrics.ts';
 import { Serial } from '../serial.ts';
-import { KeyFile, type KeyFileParts } from './key-file.ts';
+import { WireGuardKeyFile, type WireGuardKeyFileParts } from './key-file.ts';
 import { WireGuardDevices } from './wireguard-devices.ts';
 
-export interface EncryptionParts extends KeyFileParts {
+export interface EncryptionParts extends WireGuardKeyFileParts {
   readonly nodeId: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -42,7 +42,7 @@ export interface EncryptionStatus {
 export class Encryption {
   readonly #parts: EncryptionParts;
   readonly #devices: WireGuardDevices;
-  readonly #keyFile: KeyFile;
+  readonly #keyFile: WireGuardKeyFile;
   readonly #serial = new Serial();
   readonly #requested = new Wakeup();
   #publicKey = '';
@@ -56,7 +56,7 @@ export class Encryption {
   constructor(parts: EncryptionParts) {
     this.#parts = parts;
     this.#devices = new WireGuardDevices(parts.commands, parts.nodeId);
-    this.#keyFile = new KeyFile(parts);
+    this.#keyFile = new WireGuardKeyFile(parts);
   }
 
   get status(): EncryptionStatus {

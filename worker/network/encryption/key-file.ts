@@ -4,7 +4,7 @@ import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
 import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
 import { commandError } from '../kernel-tools.ts';
 
-export interface KeyFileParts {
+export interface WireGuardKeyFileParts {
   readonly commands: Commands;
   readonly disk: Disk;
   /** The worker's folder of the data root. It is removed when the node leaves. */
@@ -12,11 +12,11 @@ export interface KeyFileParts {
 }
 
 /** The node's WireGuard private key. `wg` gets it only on standard input or by the file's path. */
-export class KeyFile {
+export class WireGuardKeyFile {
   readonly path: string;
-  readonly #parts: KeyFileParts;
+  readonly #parts: WireGuardKeyFileParts;
 
-  constructor(parts: KeyFileParts) {
+  constructor(parts: WireGuardKeyFileParts) {
     this.#parts = parts;
     this.path = `${parts.directory}/wireguard.key`;
   }

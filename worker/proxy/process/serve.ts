@@ -10,7 +10,7 @@ import { NodeNet } from '../../../common/platform/net.ts';
 import { ProxyControl } from '../control.ts';
 import { NameTable } from '../name-table.ts';
 import { Proxy } from '../proxy.ts';
-import { SnapshotFile } from '../snapshot-file.ts';
+import { EndpointsFile } from '../endpoints-file.ts';
 import { ControlSocket, isServed } from './control-socket.ts';
 import { Forwarder } from './dns/forwarder.ts';
 import { HostResolvers } from './dns/host-resolvers.ts';
@@ -18,7 +18,7 @@ import { Responder } from './dns/responder.ts';
 import { DnsServer } from './dns/server.ts';
 import { proxyFiles } from './files.ts';
 import { HandleNet } from './handle-net.ts';
-import { hostAddresses, openFilesMax } from './host-facts.ts';
+import { hostAddresses, openFilesMax } from './host-info.ts';
 import { NodeDatagrams } from './node-datagrams.ts';
 import { tcpHandles } from './tcp-handles.ts';
 
@@ -75,7 +75,7 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
     proxy,
     names,
     dnsStats: () => responder.stats(),
-    snapshot: new SnapshotFile(new NodeDisk(), files.snapshot, log),
+    snapshot: new EndpointsFile(new NodeDisk(), files.snapshot, log),
     log,
     pid: process.pid,
     build,

@@ -7,7 +7,7 @@ import { addressWithin, plainId, tunnelMac, type NodePlan } from './node-plan.ts
 import { replyEntries } from './reply-path.ts';
 
 /** What the node itself knows about its published ports. */
-export interface IngressFacts {
+export interface IngressInfo {
   /** The keys of the ports that the proxy has bound. */
   readonly boundPorts: ReadonlySet<string>;
   /** True for a local task whose default route is not on ingress. */
@@ -57,7 +57,7 @@ export function nodeEntries({ tunnel, peers, networks }: NodePlan): Entry[] {
 }
 
 /** The routes, VIPs and published ports of one service, on the networks that have a bridge on this node. */
-export function serviceEntries(set: EndpointSet, plan: NodePlan, facts: IngressFacts): Entry[] {
+export function serviceEntries(set: EndpointSet, plan: NodePlan, facts: IngressInfo): Entry[] {
   if (plan.tunnel === undefined) return [];
   const reachable = set.members.flatMap((member) => reachableAddresses(member, plan));
   const entries = reachable.flatMap(({ memberId, networkId, address, via, isIngress }) => {

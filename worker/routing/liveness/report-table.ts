@@ -1,6 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
 import type { PeerReport } from '../../../proto/gen/node.ts';
-import { noneDead, type DeadContainers } from './rotation.ts';
+import { noneDead, type DeadContainers } from './exclusions.ts';
 
 /** An attached container can start while its daemon is down, so a report of one ends unless it is repeated. */
 const attachmentExpiryMs = 3.5 * limits.peerReportMs;

@@ -6,7 +6,7 @@ import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import { hostNetworksOf } from '../../../../node/daemon/host-networks.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { joinRound } from '../../../../worker/agent/endpoint-round.ts';
+import { mergeEndpointsMessages } from '../../../../worker/agent/merge-endpoints.ts';
 import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
 import { putValue } from '../../../lib/store-fixture.ts';
 
@@ -155,7 +155,7 @@ test('a service too large for one message arrives whole', async () => {
   for (let slot = 0; slot < 10_000; slot += 1)
     addTask(String(slot).padStart(25, 't'), `${1 + (slot >> 8)}.${slot & 255}`, { slot });
   const { endpoints } = await connect('two');
-  const { put, topology } = joinRound(endpoints.messages);
+  const { put, topology } = mergeEndpointsMessages(endpoints.messages);
   expect(endpoints.messages.length).toBeGreaterThan(1);
   expect(put).toMatchObject([{ serviceId: 'db', networks: [{ vip: '10.1.0.2' }] }]);
   expect(new Set(put[0].members.map(({ id }) => id)).size).toBe(10_000);
@@ -171,7 +171,7 @@ test('few members with long lists of DNS servers arrive in several messages', as
   await change(putValue('db', { kind: 'serviceSpec', value: specs.newServiceSpec({ task }) }));
   for (let slot = 0; slot < 100; slot += 1) addTask(`t${slot}`, `1.${slot}`, { slot });
   const { endpoints } = await connect('two');
-  expect(joinRound(endpoints.messages).put[0].members).toHaveLength(100);
+  expect(mergeEndpointsMessages(endpoints.messages).put[0].members).toHaveLength(100);
 });
 
 test('the stop of a task behind a VIP waits for the nodes that route, not for a node of the last release', async () => {

@@ -5,16 +5,16 @@ import { TaskState } from '../../../../proto/gen/objects.ts';
 import { stepTask } from '../../../../worker/task/step.ts';
 import type {
   ActionFailure,
-  ContainerFacts,
-  TaskFacts,
+  ContainerInfo,
+  TaskStepInput,
   TaskStep,
 } from '../../../../worker/task/step.ts';
 
-const created: ContainerFacts = { state: 'created', health: 'none', exitCode: 0, error: '' };
-const running: ContainerFacts = { ...created, state: 'running' };
-const exited: ContainerFacts = { ...created, state: 'exited' };
+const created: ContainerInfo = { state: 'created', health: 'none', exitCode: 0, error: '' };
+const running: ContainerInfo = { ...created, state: 'running' };
+const exited: ContainerInfo = { ...created, state: 'exited' };
 
-function facts(fields: Partial<TaskFacts>): TaskFacts {
+function facts(fields: Partial<TaskStepInput>): TaskStepInput {
   return {
     desired: TaskState.running,
     state: TaskState.assigned,
@@ -41,7 +41,7 @@ function words({ report, action }: TaskStep): string {
 }
 
 describe('a task that is wanted', () => {
-  test.each<[string, Partial<TaskFacts>, string]>([
+  test.each<[string, Partial<TaskStepInput>, string]>([
     ['has no container yet', {}, '320 preparing | prepare'],
     ['still has none', { state: TaskState.preparing }, '- | prepare'],
     ['lost it before the start', { state: TaskState.ready }, '- | prepare'],
@@ -166,7 +166,7 @@ describe('a task that is wanted', () => {
 
 describe('a task that is to stop', () => {
   const desired = TaskState.shutdown;
-  test.each<[string, Partial<TaskFacts>, string]>([
+  test.each<[string, Partial<TaskStepInput>, string]>([
     ['never began', {}, '640 shutdown | none'],
     ['is prepared', { state: TaskState.ready, container: created }, '640 shutdown | remove'],
     ['runs', { state: TaskState.running, container: running }, '- | stop'],
@@ -213,7 +213,7 @@ const container = fc.record({
   error: fc.constantFrom('', 'no such file'),
 } as const);
 
-const anyFacts: fc.Arbitrary<TaskFacts> = fc.record({
+const anyFacts: fc.Arbitrary<TaskStepInput> = fc.record({
   desired: fc.constantFrom(
     TaskState.ready,
     TaskState.running,

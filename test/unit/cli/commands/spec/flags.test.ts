@@ -10,7 +10,7 @@ import {
   parseMemoryBytes,
   parseNanoCpus,
 } from '../../../../../cli/commands/spec/quantities.ts';
-import { parseEnv, parsePairs, splitWords } from '../../../../../cli/commands/spec/words.ts';
+import { parseEnv, parsePairs, splitWords } from '../../../../../cli/commands/spec/shell-words.ts';
 
 function refusalOf(read: () => unknown): string {
   try {

@@ -3,17 +3,17 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newProxyEndpoints } from '../../../../proto/gen/node.ts';
-import { SnapshotFile } from '../../../../worker/proxy/snapshot-file.ts';
+import { EndpointsFile } from '../../../../worker/proxy/endpoints-file.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 
 const path = '/proxy/endpoints.bin';
 
-async function newFile(): Promise<{ disk: MemoryDisk; log: KeptLog; file: SnapshotFile }> {
+async function newFile(): Promise<{ disk: MemoryDisk; log: KeptLog; file: EndpointsFile }> {
   const disk = new MemoryDisk({ random: seededRandom(1) });
   await disk.makeDirectory('/proxy');
   const log = new KeptLog();
-  return { disk, log, file: new SnapshotFile(disk, path, log) };
+  return { disk, log, file: new EndpointsFile(disk, path, log) };
 }
 
 function snapshotOf(version: number): ReturnType<typeof newProxyEndpoints> {
@@ -24,7 +24,7 @@ function snapshotOf(version: number): ReturnType<typeof newProxyEndpoints> {
   });
 }
 
-describe('SnapshotFile', () => {
+describe('EndpointsFile', () => {
   it('gives back the newest of what was saved', async () => {
     const { file } = await newFile();
     expect(await file.load()).toBeUndefined();

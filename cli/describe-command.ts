@@ -1,9 +1,9 @@
 import type { Argument, Command, Option } from 'commander';
 
-import type { ArgumentFacts, CommandFacts, OptionFacts } from './render/command-facts.ts';
+import type { ArgumentInfo, CommandInfo, OptionInfo } from './render/command-info.ts';
 
 /** What lies in a tree of commands, for those who cannot know the library that reads command lines. */
-export function readCommand(command: Command): CommandFacts {
+export function describeCommand(command: Command): CommandInfo {
   const help = command.createHelp();
   const visible = new Set(help.visibleCommands(command));
   return {
@@ -14,14 +14,14 @@ export function readCommand(command: Command): CommandFacts {
     options: help.visibleOptions(command).map(readOption),
     arguments: command.registeredArguments.map(readArgument),
     commands: command.commands.map((each) => ({
-      ...readCommand(each),
+      ...describeCommand(each),
       isHidden: !visible.has(each),
     })),
     passesThrough: command.registeredArguments.at(-1)?.name() === 'command',
   };
 }
 
-function readOption(option: Option): OptionFacts {
+function readOption(option: Option): OptionInfo {
   const value: unknown = option.defaultValue;
   return {
     flags: option.flags,
@@ -35,7 +35,7 @@ function readOption(option: Option): OptionFacts {
   };
 }
 
-function readArgument(argument: Argument): ArgumentFacts {
+function readArgument(argument: Argument): ArgumentInfo {
   return {
     name: argument.name(),
     description: argument.description,

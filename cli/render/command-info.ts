@@ -1,18 +1,18 @@
 /** One command of the command line, as completion and the reference page know it. */
-export interface CommandFacts {
+export interface CommandInfo {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly description: string;
   /** Whether help and completion leave it out. */
   readonly isHidden: boolean;
-  readonly options: readonly OptionFacts[];
-  readonly arguments: readonly ArgumentFacts[];
-  readonly commands: readonly CommandFacts[];
+  readonly options: readonly OptionInfo[];
+  readonly arguments: readonly ArgumentInfo[];
+  readonly commands: readonly CommandInfo[];
   /** Whether all that follows the first argument belongs to somebody else. */
   readonly passesThrough: boolean;
 }
 
-export interface OptionFacts {
+export interface OptionInfo {
   /** As help shows it, such as `-e, --env <name=value>`. */
   readonly flags: string;
   /** With its dash; empty without one. */
@@ -28,7 +28,7 @@ export interface OptionFacts {
   readonly variable: string;
 }
 
-export interface ArgumentFacts {
+export interface ArgumentInfo {
   readonly name: string;
   readonly description: string;
   readonly isRequired: boolean;

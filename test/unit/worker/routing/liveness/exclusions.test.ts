@@ -7,7 +7,7 @@ import {
   affectedSets,
   inRotation,
   nodesToProbe,
-} from '../../../../../worker/routing/liveness/rotation.ts';
+} from '../../../../../worker/routing/liveness/exclusions.ts';
 import { memberOf, overlay, serviceOf } from '../../../../lib/network-fixture.ts';
 
 const [front, back] = [overlay('front', 50), overlay('back', 51)];

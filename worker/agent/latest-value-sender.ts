@@ -6,7 +6,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 /** Wait before a value is told again that was not taken, milliseconds. */
 const retryMs = 250;
 
-export interface LatestRun<Value> {
+export interface LatestValueSenderParts<Value> {
   readonly clock: Clock;
   readonly log: Log;
   /** Tells one value. @throws ShoalError `notFound` when nobody will ever take it: that ends the run */
@@ -14,7 +14,7 @@ export interface LatestRun<Value> {
 }
 
 /** A value of which only the newest counts: it is told until it was taken, and what it replaced never is. */
-export class Latest<Value> {
+export class LatestValueSender<Value> {
   readonly #changed = new Wakeup();
   #value: Value | undefined;
   #told: Value | undefined;
@@ -31,7 +31,7 @@ export class Latest<Value> {
   }
 
   /** Tells each newest value until `signal` aborts. @throws ShoalError `notFound` */
-  async run(parts: LatestRun<Value>, signal: AbortSignal): Promise<void> {
+  async run(parts: LatestValueSenderParts<Value>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const value = this.#value;
       if (value === undefined || value === this.#told) await this.#changed.wait(signal);
@@ -40,7 +40,7 @@ export class Latest<Value> {
   }
 
   async #tell(
-    { clock, log, send }: LatestRun<Value>,
+    { clock, log, send }: LatestValueSenderParts<Value>,
     value: Value,
     signal: AbortSignal,
   ): Promise<void> {

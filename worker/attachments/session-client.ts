@@ -3,7 +3,7 @@ import { awaitSignal } from '../../common/run/await-signal.ts';
 import { attachmentsClient, type AttachmentsClient } from '../../proto/rpc/attachments.ts';
 
 /** The `Attachments` client of the agent's current session. */
-export class ManagerLink {
+export class SessionClient {
   #client: AttachmentsClient | undefined;
   #opened = Promise.withResolvers<AttachmentsClient>();
 

@@ -7,7 +7,7 @@ import type {
 } from '../../proto/gen/dispatcher.ts';
 
 /** Joins the messages of one version into one update. The manager splits long lists of members, networks and peers across messages. */
-export function joinRound(messages: readonly EndpointsMessage[]): NetworkUpdate {
+export function mergeEndpointsMessages(messages: readonly EndpointsMessage[]): NetworkUpdate {
   const sets = new Map<string, EndpointSet>();
   for (const part of messages.flatMap(({ put }) => put)) {
     const first = sets.get(part.serviceId);

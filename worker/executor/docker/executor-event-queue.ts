@@ -4,7 +4,7 @@ import type { ExecutorEvent } from '../contract.ts';
 /**
  * Events on their way to the agent. Several of one task become one, since each only says "look"; too many become one `resync`.
  */
-export class EventQueue {
+export class ExecutorEventQueue {
   #tasks = new Set<string>();
   #others: ExecutorEvent[] = [];
   #wake: (() => void) | undefined;

@@ -10,7 +10,7 @@ import type { Bridge, BridgeStyle } from './bridge-body.ts';
 import type { Bridges } from './bridges.ts';
 import { Serial } from './serial.ts';
 
-export interface BridgeKeeperParts {
+export interface BridgeReconcilerParts {
   readonly nodeId: string;
   readonly bridges: Bridges;
   readonly clock: Clock;
@@ -28,8 +28,8 @@ export interface BridgeKeeperParts {
 }
 
 /** Decides which bridges the node has: creates each on first need, restores those that are pruned, and removes those that are obsolete. */
-export class BridgeKeeper {
-  readonly #parts: BridgeKeeperParts;
+export class BridgeReconciler {
+  readonly #parts: BridgeReconcilerParts;
   readonly #serial = new Serial();
   /** This node's bridges by network id. */
   readonly #known = new Map<string, Bridge>();
@@ -37,7 +37,7 @@ export class BridgeKeeper {
   readonly #usedAtMs = new Map<string, number>();
   #isListed = false;
 
-  constructor(parts: BridgeKeeperParts) {
+  constructor(parts: BridgeReconcilerParts) {
     this.#parts = parts;
   }
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { Latest } from '../../../../worker/agent/latest.ts';
+import { LatestValueSender } from '../../../../worker/agent/latest-value-sender.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
@@ -13,7 +13,7 @@ test('what the other side has is not told, what changes is, and what was replace
   const told: number[] = [];
   let gate = Promise.withResolvers<void>();
   await using group = new TaskGroup();
-  const latest = new Latest(1);
+  const latest = new LatestValueSender(1);
   const send = async (value: number): Promise<void> => {
     told.push(value);
     await gate.promise;
@@ -38,7 +38,7 @@ test('a value that was not taken is told again, unless nobody will ever take it'
   const answers = [new ShoalError('timeout', 't'), undefined, new ShoalError('notFound', 'n')];
   let calls = 0;
   await using group = new TaskGroup();
-  const latest = new Latest<number>();
+  const latest = new LatestValueSender<number>();
   const send = async (): Promise<void> => {
     calls += 1;
     const answer = answers.shift();

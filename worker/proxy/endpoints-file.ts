@@ -20,7 +20,7 @@ const headerBytes = 12;
  * It is a memory and no source of truth: not synced, and one that cannot be read is as good as none. The daemon sends
  * what is true as soon as it is there.
  */
-export class SnapshotFile {
+export class EndpointsFile {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #log: Log;
