@@ -3,7 +3,12 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { type DiskRoom, shortageText, stepRoom, unknownRoom } from '../lifecycle/disk-room.ts';
+import {
+  type DiskSpace,
+  shortageText,
+  stepDiskSpace,
+  unknownSpace,
+} from '../lifecycle/disk-space.ts';
 
 interface DiskWatchParts {
   readonly disk: Disk;
@@ -16,7 +21,7 @@ interface DiskWatchParts {
 /** Looks now and then how much is free where the data root lies, and says once when that changes what users may do. */
 export class DiskWatch {
   readonly #parts: DiskWatchParts;
-  #room: DiskRoom = unknownRoom;
+  #space: DiskSpace = unknownSpace;
   #isBlind = false;
 
   constructor(parts: DiskWatchParts) {
@@ -25,12 +30,12 @@ export class DiskWatch {
 
   /** Bytes that were free at the last look; 0 before the first. */
   get freeBytes(): number {
-    return this.#room.freeBytes ?? 0;
+    return this.#space.freeBytes ?? 0;
   }
 
   /** In words, while changes are refused. */
   get shortage(): string | undefined {
-    return shortageText(this.#room, this.#parts.path);
+    return shortageText(this.#space, this.#parts.path);
   }
 
   /** What users are told who want to change something; undefined when they may. */
@@ -51,14 +56,14 @@ export class DiskWatch {
   async look(): Promise<void> {
     const { disk, log, path } = this.#parts;
     try {
-      const room = stepRoom(this.#room, await disk.freeBytes(path));
-      const hasTurned = room.isShort !== this.#room.isShort;
-      this.#room = room;
+      const space = stepDiskSpace(this.#space, await disk.freeBytes(path));
+      const hasTurned = space.isShort !== this.#space.isShort;
+      this.#space = space;
       this.#isBlind = false;
       if (!hasTurned) return;
-      const fields = { path, freeBytes: room.freeBytes };
-      if (room.isShort) log.at('error', 'the disk is nearly full: changes are refused', fields);
-      else log.at('info', 'the disk has room again: changes are taken', fields);
+      const fields = { path, freeBytes: space.freeBytes };
+      if (space.isShort) log.at('error', 'the disk is nearly full: changes are refused', fields);
+      else log.at('info', 'the disk has space again: changes are taken', fields);
     } catch (error) {
       if (!isShoalError(error)) throw error;
       if (!this.#isBlind) log.at('warn', 'free space cannot be read', { path, error });

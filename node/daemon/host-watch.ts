@@ -5,7 +5,7 @@ import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { HostNetwork, NodeDescription } from '../../proto/gen/objects.ts';
 import type { HostNetworks } from '../../worker/network/subnet-guard.ts';
-import type { KeptIdentity } from '../identity/kept-identity.ts';
+import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { addressOf, interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { readHostNetworks } from './host-networks.ts';
 
@@ -13,7 +13,7 @@ import { readHostNetworks } from './host-networks.ts';
 export type HostDescription = Pick<NodeDescription, 'dataPathAddress' | 'hostNetworks'>;
 
 export interface HostWatchParts {
-  readonly identity: KeptIdentity;
+  readonly identity: PersistedIdentity;
   readonly interfaces: () => Interfaces;
   readonly clock: Clock;
 }

@@ -30,7 +30,7 @@ import { wireDoctor } from './doctor-wiring.ts';
 import { GrpcNets } from './grpc-nets.ts';
 import { daemonMetrics } from './metrics.ts';
 import { Node } from './node.ts';
-import { productFacts } from './product-facts.ts';
+import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
 
 /** How long requests in flight may take once the daemon stops, milliseconds. */
@@ -149,7 +149,7 @@ async function serve(
       log,
       random: random.fork('api'),
       nodeNetworks: () => node.networks,
-      product: productFacts(version, config.hostname),
+      product: productInfo(version, config.hostname),
     }),
     engine: engineSocket,
     log,

@@ -22,16 +22,16 @@ import type { Agent } from '../../worker/agent/agent.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import { IdentityFile } from '../identity/identity.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { KeptIdentity } from '../identity/kept-identity.ts';
+import { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { UnfinishedMark } from '../identity/unfinished-mark.ts';
 import { initialLifecycle, stepLifecycle } from '../lifecycle/lifecycle.ts';
 import type { LifecycleAction, LifecycleEvent, LifecycleState } from '../lifecycle/lifecycle.ts';
 import type { Identity } from '../roles/identity.ts';
 import { LockedWorker } from '../roles/locked-worker.ts';
-import { hasSegments } from '../roles/membership.ts';
+import { hasSegments } from '../roles/role-tracker.ts';
 import { Roles } from '../roles/roles.ts';
 import { bindAddress, readHostPort, withAdvertise, withDefaultAdvertise } from './addresses.ts';
-import { planFounding } from './founding.ts';
+import { planInit } from './init-plan.ts';
 import { enrol, planJoin } from './joining.ts';
 import { recoveryAddresses, requireWholeLog } from './recovery.ts';
 import { leaveRefusal } from './leaving.ts';
@@ -59,7 +59,7 @@ export class Node implements NodeControl, AsyncDisposable {
   readonly #unfinished: UnfinishedMark;
   readonly #events = new EventMemory();
   #state: LifecycleState = initialLifecycle;
-  #identity: KeptIdentity | undefined;
+  #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;
   /** Set while `#identity` lacks its keys. */
   #locked: LockedWorker | undefined;
@@ -83,12 +83,12 @@ export class Node implements NodeControl, AsyncDisposable {
     try {
       const locked = await this.#identityFile.loadLocked();
       if (locked !== undefined) {
-        this.#lock(new KeptIdentity(this.#identityFile, locked, false));
+        this.#lock(new PersistedIdentity(this.#identityFile, locked, false));
         return;
       }
       const identity = await this.#identityFile.load();
       const hasIdentity = identity !== undefined;
-      if (hasIdentity) this.#identity = new KeptIdentity(this.#identityFile, identity, true);
+      if (hasIdentity) this.#identity = new PersistedIdentity(this.#identityFile, identity, true);
       if (!hasIdentity) await this.#clearWaste();
       this.#step({ kind: 'started', hasIdentity });
     } catch (error) {
@@ -96,7 +96,7 @@ export class Node implements NodeControl, AsyncDisposable {
     }
   }
 
-  #lock(identity: KeptIdentity): void {
+  #lock(identity: PersistedIdentity): void {
     const parts = { ...this.#parts, identity };
     this.#identity = identity;
     this.#locked = new LockedWorker({
@@ -190,12 +190,12 @@ export class Node implements NodeControl, AsyncDisposable {
     checkClusterSpec(request.spec);
     const refusal = this.#parts.room.refusal();
     if (refusal !== undefined) throw refusal;
-    const plan = await planFounding(this.#parts, this.#placed(request), this.#parts.interfaces());
+    const plan = await planInit(this.#parts, this.#placed(request), this.#parts.interfaces());
     await requireManagerPorts(bindAddress(plan.identity));
     this.#step({ kind: 'initRequested' });
     try {
       await this.#clearWaste();
-      const identity = new KeptIdentity(this.#identityFile, plan.identity, false);
+      const identity = new PersistedIdentity(this.#identityFile, plan.identity, false);
       this.#identity = identity;
       await this.#unfinished.set();
       await this.#begin(identity, plan.bootstrap);
@@ -262,7 +262,7 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#step({ kind: 'keyAccepted' });
     await this.#endRoles();
     this.#locked = undefined;
-    this.#identity = new KeptIdentity(this.#identityFile, identity, true);
+    this.#identity = new PersistedIdentity(this.#identityFile, identity, true);
     this.#step({ kind: 'started', hasIdentity: true });
     this.#resuming = this.#resume();
     await this.#awaitRoles(unlockWaitMs, context.signal).catch((error: unknown) => {
@@ -313,7 +313,7 @@ export class Node implements NodeControl, AsyncDisposable {
    * later on the way shows as state `error`, and can be tried again.
    * @returns the node's id
    */
-  async #recover(identity: KeptIdentity, request: InitRequest): Promise<string> {
+  async #recover(identity: PersistedIdentity, request: InitRequest): Promise<string> {
     const { nodeId, role, incarnation } = identity.current;
     const { clock, disk, interfaces, paths } = this.#parts;
     if (role !== 'manager')
@@ -344,7 +344,7 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /** Ends the roles, which hold ports and log, and looks at both. @throws ShoalError what is in the way; the roles begin again then */
-  async #prepareRecovery(identity: KeptIdentity, listenAddress: string): Promise<void> {
+  async #prepareRecovery(identity: PersistedIdentity, listenAddress: string): Promise<void> {
     try {
       await this.#endRoles();
       await requireManagerPorts(readHostPort(listenAddress));
@@ -362,7 +362,7 @@ export class Node implements NodeControl, AsyncDisposable {
     try {
       await this.#clearWaste();
       await this.#unfinished.set();
-      const identity = new KeptIdentity(this.#identityFile, await obtain(), false);
+      const identity = new PersistedIdentity(this.#identityFile, await obtain(), false);
       await identity.save();
       await this.#unfinished.clear();
       this.#identity = identity;
@@ -438,7 +438,7 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /** @param bootstrap only when the cluster is being founded */
-  async #begin(identity: KeptIdentity, bootstrap?: Bootstrap): Promise<void> {
+  async #begin(identity: PersistedIdentity, bootstrap?: Bootstrap): Promise<void> {
     // What was under way when the daemon was told to stop must not keep it from that.
     if (this.#isDisposed) throw new ShoalError('cancelled', 'the daemon ends');
     const { failed, nets, ...parts } = this.#parts;

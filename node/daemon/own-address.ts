@@ -7,14 +7,14 @@ import { nodeAddress } from '../../common/pure/node-address.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { newMoveRequest } from '../../proto/gen/managers.ts';
 import { nodesClient } from '../../proto/rpc/managers.ts';
-import type { KeptIdentity } from '../identity/kept-identity.ts';
+import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { possibleManagers } from '../roles/manager-picks.ts';
 import type { AddressTracker } from '../roles/port.ts';
 import { currentPlace, hostPortText, isLost, readHostPort } from './addresses.ts';
 import type { Interfaces } from './addresses.ts';
 
 export interface OwnAddressParts {
-  readonly identity: KeptIdentity;
+  readonly identity: PersistedIdentity;
   /** What the daemon was told with `--advertise-addr`; empty when nothing. */
   readonly advertise: string;
   /** Where managers may be beside the addresses of before: host:port. */

@@ -19,7 +19,7 @@ import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { certificateFacts, issuerFacts } from '../identity/certificate.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
-import type { KeptIdentity } from '../identity/kept-identity.ts';
+import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { RoleHost, WorkerSession } from '../roles/port.ts';
 import { readHostPort, type Interfaces } from './addresses.ts';
@@ -30,10 +30,10 @@ import { HostWatch } from './host-watch.ts';
 import { ManagerRole } from './manager-role.ts';
 import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
-import { renewCertificate } from './renewal.ts';
+import { renewCertificate } from './certificates/renew-request.ts';
 
 export interface RoleHostParts {
-  readonly identity: KeptIdentity;
+  readonly identity: PersistedIdentity;
   readonly net: ClusterNet;
   readonly nets: ClusterNets;
   readonly hostname: string;

@@ -9,7 +9,7 @@ import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { EngineHttp } from './engine-port.ts';
 
 /** The product and the machine, as `version` and `info` show them. */
-export interface ProductFacts {
+export interface ProductInfo {
   /** Of Shoal, `0.1.0`. */
   readonly version: string;
   readonly gitCommit: string;
@@ -44,5 +44,5 @@ export interface ApiParts {
   readonly nodeNetworks?: () => readonly NodeNetwork[];
   /** Without it there is no `/shoal/doctor`. */
   readonly doctor?: { run(context: RequestContext): Promise<DoctorReport> };
-  readonly product: ProductFacts;
+  readonly product: ProductInfo;
 }

@@ -89,7 +89,11 @@ function malformedFilters(): ShoalError {
  * The filters with the values of one of them as `words` has them. Docker takes these in upper and lower case alike, and ignores empty ones.
  * @throws ShoalError `invalidArgument` in Docker's words for a value that is none of `words`.
  */
-export function withFilterWords(filters: Filters, name: string, words: readonly string[]): Filters {
+export function withFilterValues(
+  filters: Filters,
+  name: string,
+  words: readonly string[],
+): Filters {
   const given = filters.get(name)?.filter((value) => value !== '');
   if (given === undefined) return filters;
   const unknown = given.find((value) => !words.includes(value.toLowerCase()));

@@ -6,14 +6,14 @@ import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { divergence, isDivergence } from '../../manager/membership/state-votes.ts';
 import { mayRunManager } from '../lifecycle/role.ts';
 import type { IdentityStore } from './identity.ts';
-import type { Membership } from './membership.ts';
+import type { RoleTracker } from './role-tracker.ts';
 import type { LocalManager, RoleHost } from './port.ts';
 
 const retryMs = 5000;
 
 export interface ManagerSupervisorParts {
   readonly identity: IdentityStore;
-  readonly membership: Membership;
+  readonly roleTracker: RoleTracker;
   readonly host: Pick<RoleHost, 'newManager' | 'requireManagerPorts'>;
   /** Runs the supervisor's jobs. Its signal aborts when the roles end. */
   readonly group: TaskGroup;
@@ -52,13 +52,13 @@ export class ManagerSupervisor {
    * @throws ShoalError if the manager cannot start and the worker has no other manager to use
    */
   async start(): Promise<boolean> {
-    const { identity, membership, group } = this.#parts;
+    const { identity, roleTracker, group } = this.#parts;
     // A user waits for `swarm init`, with or without --force-new-cluster: fail at once.
     if (this.#bootstrap !== undefined || identity.current.recoversAs !== undefined) {
-      await membership.rejoinIfLogLost(group.signal);
+      await roleTracker.rejoinIfLogLost(group.signal);
       return await this.#startOnce();
     }
-    return await (membership.knowsOthers ? this.#startOrReport() : this.#startWithRetries());
+    return await (roleTracker.knowsOthers ? this.#startOrReport() : this.#startWithRetries());
   }
 
   /** Starts the manager after a promotion, or under a new Raft id. */
@@ -85,11 +85,11 @@ export class ManagerSupervisor {
 
   /** Retries transient failures for as long as the node keeps its Raft id. */
   async #startWithRetries(): Promise<boolean> {
-    const { identity, membership, group, clock, report, recovered } = this.#parts;
+    const { identity, roleTracker, group, clock, report, recovered } = this.#parts;
     let { raftId } = identity.current;
     while (identity.current.raftId === raftId) {
       try {
-        if (await membership.rejoinIfLogLost(group.signal)) ({ raftId } = identity.current);
+        if (await roleTracker.rejoinIfLogLost(group.signal)) ({ raftId } = identity.current);
         const isServing = await this.#startOnce();
         if (isServing) recovered();
         return isServing;
@@ -107,7 +107,7 @@ export class ManagerSupervisor {
 
   /** @returns false if the node lost the role before the manager served */
   async #startOnce(): Promise<boolean> {
-    const { identity, membership, group, serving } = this.#parts;
+    const { identity, roleTracker, group, serving } = this.#parts;
     const bootstrap = this.#bootstrap;
     this.#bootstrap = undefined;
     group.signal.throwIfAborted();
@@ -117,7 +117,7 @@ export class ManagerSupervisor {
     await this.stop();
     group.signal.throwIfAborted();
     const isSameMember = identity.current.raftId === raftId && identity.current.role === 'manager';
-    if (!isSameMember || !mayRunManager(membership.role)) return false;
+    if (!isSameMember || !mayRunManager(roleTracker.role)) return false;
     const manager = this.#newManager(bootstrap);
     this.#manager = manager;
     try {
@@ -144,7 +144,7 @@ export class ManagerSupervisor {
   }
 
   #newManager(bootstrap: Bootstrap | undefined): LocalManager {
-    const { identity, membership, host } = this.#parts;
+    const { identity, roleTracker, host } = this.#parts;
     const { raftId } = identity.current;
     const manager: LocalManager = host.newManager({
       identity: identity.current,
@@ -160,7 +160,7 @@ export class ManagerSupervisor {
           await identity.change({ incarnation, recoversAs: undefined });
       },
       removed: (incarnation) => {
-        if (this.#manager === manager) membership.removed(incarnation);
+        if (this.#manager === manager) roleTracker.removed(incarnation);
       },
       failed: (error) => {
         if (this.#manager !== manager) return;
@@ -188,7 +188,7 @@ export class ManagerSupervisor {
 
   /** True if consensus set an outdated log aside, and other managers can supply a new one. */
   async #isLogSetAside(error: unknown): Promise<boolean> {
-    return isShoalError(error, 'corrupt') && (await this.#parts.membership.canRejoin());
+    return isShoalError(error, 'corrupt') && (await this.#parts.roleTracker.canRejoin());
   }
 
   /** Without this record a restarted daemon would serve the wrong state until the next consistency check. */

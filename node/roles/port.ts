@@ -76,7 +76,7 @@ export interface AddressTracker {
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** Keeps the node's certificate valid and its roots current. Role changes are left to `Membership`. */
+/** Keeps the node's certificate valid and its roots current. Role changes are left to `RoleTracker`. */
 export interface CertificateRenewer {
   /** Why the certificate is overdue or invalid, if it is. */
   readonly warning: string | undefined;

@@ -10,7 +10,7 @@ import type { Agent } from '../../worker/agent/agent.ts';
 import type { IdentityStore } from './identity.ts';
 import { ManagerSelector } from './manager-selector.ts';
 import { ManagerSupervisor } from './manager-supervisor.ts';
-import { Membership } from './membership.ts';
+import { RoleTracker } from './role-tracker.ts';
 import type {
   AddressTracker,
   CertificateRenewer,
@@ -51,7 +51,7 @@ export class Roles implements AsyncDisposable {
   readonly #parts: RolesParts;
   readonly #group = new TaskGroup();
   readonly #selector: ManagerSelector;
-  readonly #membership: Membership;
+  readonly #roleTracker: RoleTracker;
   readonly #manager: ManagerSupervisor;
   readonly #address: AddressTracker;
   readonly #renewer: CertificateRenewer | undefined;
@@ -70,7 +70,7 @@ export class Roles implements AsyncDisposable {
       random: random.fork('session ways'),
       ownManager: () => this.#managerForAgent(),
     });
-    this.#membership = new Membership({
+    this.#roleTracker = new RoleTracker({
       ...parts,
       random: random.fork('membership'),
       renew: host.renewCertificate,
@@ -88,7 +88,7 @@ export class Roles implements AsyncDisposable {
     });
     this.#manager = new ManagerSupervisor({
       ...parts,
-      membership: this.#membership,
+      roleTracker: this.#roleTracker,
       group: this.#group,
       serving: (signal) => this.#selector.moveToOwnManager(signal),
       report: (error, what) => {
@@ -99,9 +99,9 @@ export class Roles implements AsyncDisposable {
     this.#renewer = host.newCertificateRenewer?.({
       localManager: () => this.#manager.serving?.channel(),
       membershipChanged: (outcome) => {
-        this.#membership.offer(outcome);
+        this.#roleTracker.offer(outcome);
       },
-      isExpelled: () => this.#membership.role.kind === 'expelled',
+      isExpelled: () => this.#roleTracker.role.kind === 'expelled',
       degraded: parts.degraded,
       recovered: parts.recovered,
     });
@@ -183,7 +183,7 @@ export class Roles implements AsyncDisposable {
 
   async #followMembership(signal: AbortSignal): Promise<void> {
     try {
-      await this.#membership.run(signal);
+      await this.#roleTracker.run(signal);
     } catch (error) {
       if (!signal.aborted) this.#report(error, 'the role of this node cannot be changed');
     }
@@ -201,14 +201,14 @@ export class Roles implements AsyncDisposable {
     return {
       connect: (signal) => this.#selector.connect(signal),
       heard: (message) => {
-        this.#membership.handleSession(message);
+        this.#roleTracker.handleSession(message);
         this.#address.hear(message);
         this.#renewer?.handleSession(message);
         this.#firstSession.resolve();
       },
       sessionEnded: (error) => {
         this.#renewer?.sessionEnded();
-        if (isShoalError(error, 'notFound')) this.#membership.requestVerification();
+        if (isShoalError(error, 'notFound')) this.#roleTracker.requestVerification();
       },
     };
   }
@@ -216,7 +216,7 @@ export class Roles implements AsyncDisposable {
   /** The agent avoids a local manager that has lost its peers, unless no other manager is known. */
   #managerForAgent(): LocalManager | undefined {
     const manager = this.#manager.serving;
-    return manager?.servesNodes === true || !this.#membership.knowsOthers ? manager : undefined;
+    return manager?.servesNodes === true || !this.#roleTracker.knowsOthers ? manager : undefined;
   }
 
   /** An expected failure degrades the node; a bug ends the process. */

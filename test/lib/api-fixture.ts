@@ -6,7 +6,7 @@ import { seededRandom } from '../../common/pure/random.ts';
 import { createApi } from '../../node/httpapi/api.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../../node/httpapi/engine-port.ts';
 import type { Caller, Handler, Response } from '../../node/httpapi/http.ts';
-import type { ApiParts, ProductFacts } from '../../node/httpapi/parts.ts';
+import type { ApiParts, ProductInfo } from '../../node/httpapi/parts.ts';
 import { requestTarget } from '../../node/httpapi/target.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { FakeNodeControl } from './fake-cluster.ts';
@@ -17,7 +17,7 @@ export const silentLog: Log = {
   with: () => silentLog,
 };
 
-export const productFacts: ProductFacts = {
+export const productInfo: ProductInfo = {
   version: '1.2.3',
   gitCommit: 'abc',
   buildTime: '',
@@ -106,7 +106,7 @@ export class ApiFixture {
       log: silentLog,
       random: seededRandom(7),
       nodeNetworks: () => this.nodeNetworks,
-      product: productFacts,
+      product: productInfo,
       ...parts,
     });
   }

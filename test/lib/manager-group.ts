@@ -19,7 +19,7 @@ import { managersOf } from '../../manager/cluster/peer-managers.ts';
 import { laterIncarnation } from '../../manager/cluster/recovery.ts';
 import { OwnAddress } from '../../node/daemon/own-address.ts';
 import { IdentityFile } from '../../node/identity/identity.ts';
-import { KeptIdentity } from '../../node/identity/kept-identity.ts';
+import { PersistedIdentity } from '../../node/identity/persisted-identity.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
 import type { ManagerAddress } from '../../proto/gen/dispatcher.ts';
 import { newJoinRequest } from '../../proto/gen/managers.ts';
@@ -431,7 +431,7 @@ export class ManagerGroup {
     });
   }
 
-  #identityOf({ nodeId, raftId, host, disk, life }: Member): KeptIdentity {
+  #identityOf({ nodeId, raftId, host, disk, life }: Member): PersistedIdentity {
     const managers = life === undefined ? [] : managersOf(life.manager.view);
     const identity = {
       nodeId: asId<'node'>(nodeId),
@@ -450,7 +450,7 @@ export class ManagerGroup {
       listenAddress: '0.0.0.0:2377',
       managers: managers.map((one) => ({ ...one, nodeId: asId<'node'>(one.nodeId) })),
     } as const;
-    return new KeptIdentity(new IdentityFile(disk, '/node'), identity, false);
+    return new PersistedIdentity(new IdentityFile(disk, '/node'), identity, false);
   }
 
   #carries(from: Member, to: Member): boolean {

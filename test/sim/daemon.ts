@@ -20,7 +20,7 @@ import { createApi } from '../../node/httpapi/api.ts';
 import type { Handler } from '../../node/httpapi/http.ts';
 import type { IdentityFile } from '../../node/identity/identity.ts';
 import type { Identity } from '../../node/roles/identity.ts';
-import { KeptIdentity } from '../../node/identity/kept-identity.ts';
+import { PersistedIdentity } from '../../node/identity/persisted-identity.ts';
 import { UnfinishedMark } from '../../node/identity/unfinished-mark.ts';
 import { LockedWorker } from '../../node/roles/locked-worker.ts';
 import type { ManagerLaunch, RoleHost, WorkerSession } from '../../node/roles/port.ts';
@@ -30,7 +30,7 @@ import type { Agent } from '../../worker/agent/agent.ts';
 import { ProxyClient } from '../../worker/proxy/client.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import { startWorker } from '../../worker/worker.ts';
-import { FakeEngineHttp, productFacts } from '../lib/api-fixture.ts';
+import { FakeEngineHttp, productInfo } from '../lib/api-fixture.ts';
 import type { MemoryNetwork } from '../lib/memory-net.ts';
 import type { Autolock } from './autolock.ts';
 import type { SimConsensus } from './consensus.ts';
@@ -127,7 +127,7 @@ export class Daemon {
   #starting: Promise<void> | undefined;
   /** It knows whether it is in a cluster. */
   #hasLooked = false;
-  #identity: KeptIdentity | undefined;
+  #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;
   /** The manager that the roles run now. */
   #role: SimManagerRole | undefined;
@@ -237,7 +237,7 @@ export class Daemon {
     );
     await this.#file.save(identity);
     await this.#unfinished.clear();
-    this.#identity = new KeptIdentity(this.#file, identity, true);
+    this.#identity = new PersistedIdentity(this.#file, identity, true);
     void this.start();
   }
 
@@ -284,7 +284,7 @@ export class Daemon {
     if (known === undefined) await this.#clearWaste();
     this.#hasLooked = true;
     if (known === undefined || this.#isEnding) return;
-    const kept = new KeptIdentity(this.#file, known, bootstrap === undefined);
+    const kept = new PersistedIdentity(this.#file, known, bootstrap === undefined);
     this.#identity = kept;
     const roles = this.#newRoles(kept, bootstrap);
     this.#roles = roles;
@@ -300,7 +300,7 @@ export class Daemon {
   async #load(): Promise<Identity | undefined> {
     const locked = await this.#file.loadLocked();
     if (locked === undefined) return await this.#file.load();
-    const identity = new KeptIdentity(this.#file, locked, false);
+    const identity = new PersistedIdentity(this.#file, locked, false);
     await using worker = new LockedWorker({
       startWorker: (session) => this.#startWorker(identity, session),
       log: this.#log,
@@ -342,7 +342,7 @@ export class Daemon {
     if (!this.life.isDead && !this.#isEnding) this.#parts.failed(error);
   };
 
-  #newRoles(identity: KeptIdentity, bootstrap: Bootstrap | undefined): Roles {
+  #newRoles(identity: PersistedIdentity, bootstrap: Bootstrap | undefined): Roles {
     const host: RoleHost = {
       startWorker: (session) => this.#startWorker(identity, session),
       newManager: (launch) => this.#newManager(launch),
@@ -410,7 +410,7 @@ export class Daemon {
     return role;
   }
 
-  async #startWorker(identity: KeptIdentity, session: WorkerSession): Promise<Agent> {
+  async #startWorker(identity: PersistedIdentity, session: WorkerSession): Promise<Agent> {
     const { node, random } = this.#parts;
     const { clock } = this;
     return await startWorker({
@@ -438,7 +438,7 @@ export class Daemon {
     });
   }
 
-  #noted(channel: RpcChannel, identity: KeptIdentity): RpcChannel {
+  #noted(channel: RpcChannel, identity: PersistedIdentity): RpcChannel {
     const { sessionIds } = this.#parts.node;
     return noteSessions(this.#planted.channel(channel), {
       session: (sessionId) => {
@@ -492,7 +492,7 @@ export class Daemon {
       clock: this.clock,
       log: this.#log,
       random: this.#parts.random.fork('api'),
-      product: productFacts,
+      product: productInfo,
     });
   }
 }

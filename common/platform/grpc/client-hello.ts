@@ -6,15 +6,15 @@ const serverNameExtension = 0;
 const hostName = 0;
 
 /** What the beginning of a connection tells: the name that the client asks for, that it gives none that can be read, or not enough yet. */
-export type Greeting =
+export type ClientHello =
   | { readonly kind: 'named'; readonly servername: string }
   | { readonly kind: 'unnamed' }
   | { readonly kind: 'more' };
 
-const unnamed: Greeting = { kind: 'unnamed' };
+const unnamed: ClientHello = { kind: 'unnamed' };
 
 /** Reads the server name of a TLS ClientHello (RFC 8446, 4.1.2; RFC 6066, 3). Total: any bytes give an answer. */
-export function readGreeting(bytes: Buffer): Greeting {
+export function readClientHello(bytes: Buffer): ClientHello {
   if (bytes.length > 0 && bytes[0] !== handshakeRecord) return unnamed;
   if (bytes.length < recordHeadBytes) return { kind: 'more' };
   const recordBytes = recordHeadBytes + bytes.readUInt16BE(3);
@@ -27,7 +27,7 @@ export function readGreeting(bytes: Buffer): Greeting {
 }
 
 /** @throws RangeError where a length points beyond the end */
-function readHello(hello: Buffer): Greeting {
+function readHello(hello: Buffer): ClientHello {
   if (hello.readUInt8(0) !== clientHello) return unnamed;
   // Type, length, version and random; then session id, cipher suites and compressions.
   let at = 4 + 2 + 32;
@@ -45,7 +45,7 @@ function readHello(hello: Buffer): Greeting {
   return unnamed;
 }
 
-function readName(list: Buffer): Greeting {
+function readName(list: Buffer): ClientHello {
   if (list.readUInt8(2) !== hostName) return unnamed;
   const length = list.readUInt16BE(3);
   const name = list.subarray(5, 5 + length);

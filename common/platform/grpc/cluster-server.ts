@@ -12,7 +12,7 @@ import {
   type NodeCredentials,
 } from '../tls/credentials.ts';
 import { dropsRoot } from '../tls/roots.ts';
-import { readGreeting } from './client-hello.ts';
+import { readClientHello } from './client-hello.ts';
 import { ConnectionQuota } from './connection-quota.ts';
 import { joinServername } from './dialer.ts';
 import { portMetrics, type PortRefusal } from './metrics.ts';
@@ -60,7 +60,7 @@ export class ClusterServer implements AsyncDisposable {
   readonly #acceptor: NetServer;
   readonly #sockets = new Set<Socket>();
   /** Those that have not said yet whom they want. */
-  readonly #greeting = new ConnectionQuota({
+  readonly #hello = new ConnectionQuota({
     total: limits.rpcGreetings,
     perAddress: limits.rpcGreetingsPerAddress,
   });
@@ -133,12 +133,12 @@ export class ClusterServer implements AsyncDisposable {
     await closed;
   }
 
-  /** Waits for the client's greeting, and hands the connection to whom it is for. */
+  /** Waits for the client's hello, and hands the connection to whom it is for. */
   #accept(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('error', () => undefined);
     socket.on('close', () => this.#sockets.delete(socket));
-    const greeted = this.#admit(socket, this.#greeting, {
+    const greeted = this.#admit(socket, this.#hello, {
       timeMs: limits.tlsHandshakeMs,
       refusal: 'greeting',
     });
@@ -147,21 +147,21 @@ export class ClusterServer implements AsyncDisposable {
     const read = (): void => {
       for (let chunk = take(socket); chunk !== undefined; chunk = take(socket)) {
         heard = Buffer.concat([heard, chunk]);
-        const greeting = readGreeting(heard);
-        if (greeting.kind === 'more' && heard.length < limits.tlsHelloBytes) continue;
+        const hello = readClientHello(heard);
+        if (hello.kind === 'more' && heard.length < limits.tlsHelloBytes) continue;
         greeted();
         socket.off('readable', read);
-        if (greeting.kind === 'more') this.#refuse(socket, 'greeting');
-        else this.#handOver(socket, heard, greeting);
+        if (hello.kind === 'more') this.#refuse(socket, 'greeting');
+        else this.#handOver(socket, heard, hello);
         return;
       }
     };
     socket.on('readable', read);
   }
 
-  #handOver(socket: Socket, heard: Buffer, greeting: ReturnType<typeof readGreeting>): void {
+  #handOver(socket: Socket, heard: Buffer, hello: ReturnType<typeof readClientHello>): void {
     socket.unshift(heard);
-    const isJoining = greeting.kind === 'named' && greeting.servername === joinServername;
+    const isJoining = hello.kind === 'named' && hello.servername === joinServername;
     if (!isJoining) this.#knownInjector.injectConnection(socket);
     else if (this.#admit(socket, this.#joining, { timeMs: limits.rpcJoiningMs, refusal: 'time' }))
       this.#openInjector.injectConnection(socket);

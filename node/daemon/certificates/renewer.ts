@@ -13,7 +13,7 @@ import type { Credentials, Identity, IdentityStore } from '../../roles/identity.
 import { ManagerPicks } from '../../roles/manager-picks.ts';
 import type { CertificateRenewer, RenewerLinks, RoleNet } from '../../roles/port.ts';
 import type { ClusterNets } from '../cluster-net.ts';
-import { renewCertificate, renewOver } from '../renewal.ts';
+import { renewCertificate, renewOver } from './renew-request.ts';
 import { timeText } from './clock-fault.ts';
 import { expiryGauges, renewalCounters, type RenewalCounters } from './metrics.ts';
 import { isRefusal, reissue, reissueIfRetired, type ReissueParts } from './reissue.ts';

@@ -8,7 +8,7 @@ import type { Call, Route } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
-import { availabilityWords } from '../shapes/words.ts';
+import { availabilityNames } from '../shapes/enum-names.ts';
 
 /** `/shoal/backup` and `/shoal/restore`. Both carry the backup unencrypted: only the `shoal` command has the passphrase or the keys. */
 export function backupRoutes(parts: ApiParts): readonly Route[] {
@@ -46,7 +46,7 @@ async function restore({ control }: ApiParts, { request, context }: Call): Promi
     availability: new JsonFields({ Availability: query.get('availability') }).choiceInAnyCase(
       'Availability',
       'Availability',
-      availabilityWords,
+      availabilityNames,
       NodeAvailability.active,
     ),
   });

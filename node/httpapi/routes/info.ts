@@ -10,7 +10,7 @@ import { NodeRole } from '../../../proto/gen/specs.ts';
 import type { Route } from '../call.ts';
 import { swarmLocked } from '../errors.ts';
 import type { EngineCalls } from '../engine-calls.ts';
-import type { ApiParts, ProductFacts } from '../parts.ts';
+import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 
 /** `/info`: the engine's answer with the swarm's block; without the engine, what Shoal knows, and a warning. */
@@ -89,7 +89,7 @@ async function clusterFacts(control: NodeControl, context: RequestContext): Prom
 }
 
 /** Every field that clients read without asking whether it is there. */
-function ownInfo(product: ProductFacts, systemTime: string): JsonRecord {
+function ownInfo(product: ProductInfo, systemTime: string): JsonRecord {
   return {
     ID: '',
     Containers: 0,

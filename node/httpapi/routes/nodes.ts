@@ -5,7 +5,7 @@ import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
-import { filtersParameter, flagParameter, versionParameter, withFilterWords } from '../query.ts';
+import { filtersParameter, flagParameter, versionParameter, withFilterValues } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
@@ -28,8 +28,8 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
   return [
     route('GET', '/nodes', async ({ request, context }) => {
       const given = filtersParameter(request.query, filterKeys);
-      const withRoles = withFilterWords(given, 'role', ['manager', 'worker']);
-      const filters = withFilterWords(withRoles, 'membership', ['accepted', 'pending']);
+      const withRoles = withFilterValues(given, 'role', ['manager', 'worker']);
+      const filters = withFilterValues(withRoles, 'membership', ['accepted', 'pending']);
       const nodes = await control.cluster().listNodes(context, filters);
       return lists.reply(nodes, (node) => JSON.stringify(writeNode(node)), request.signal);
     }),

@@ -7,7 +7,7 @@ import { readClusterSpec, readGivenRoot, writeCluster } from '../shapes/cluster.
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { isJsonObject, type JsonValue } from '../../../proto/http/json.ts';
 import { refuseUnsupportedCluster } from '../../../proto/http/unsupported.ts';
-import { availabilityWords } from '../shapes/words.ts';
+import { availabilityNames } from '../shapes/enum-names.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
@@ -134,7 +134,7 @@ function availability(fields: JsonFields): NodeAvailability {
   return fields.choiceInAnyCase(
     'Availability',
     'Availability',
-    availabilityWords,
+    availabilityNames,
     NodeAvailability.active,
   );
 }

@@ -13,9 +13,9 @@ import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ListReplies } from '../list-reply.ts';
 import { logReply } from '../log-stream.ts';
-import { Pace } from '../pace.ts';
+import { RateLimiter } from '../rate-limiter.ts';
 import type { ApiParts } from '../parts.ts';
-import { filtersParameter, withFilterWords } from '../query.ts';
+import { filtersParameter, withFilterValues } from '../query.ts';
 import { textReply } from '../reply.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
@@ -35,7 +35,7 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
   const lists: Lists = {
     replies,
     writer: new TaskWriter(),
-    waiting: new Pace({
+    waiting: new RateLimiter({
       clock: parts.clock,
       perSecond: limits.waitingLooks,
       waitMsMax: limits.waitingLookMsMax,
@@ -76,7 +76,7 @@ async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
 interface Lists {
   readonly replies: ListReplies;
   readonly writer: TaskWriter;
-  readonly waiting: Pace;
+  readonly waiting: RateLimiter;
 }
 
 async function listTasks(
@@ -85,7 +85,7 @@ async function listTasks(
   { request, context }: Call,
 ): Promise<Response> {
   const given = filtersParameter(request.query, filterKeys);
-  const filters = withFilterWords(given, 'desired-state', Object.keys(TaskState));
+  const filters = withFilterValues(given, 'desired-state', Object.keys(TaskState));
   // Only clients that wait for a service ask so, each five times a second for as long as it takes.
   if (filters.has('_up-to-date')) await waiting.pass(context.signal);
   const api = control.cluster();

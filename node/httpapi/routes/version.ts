@@ -2,7 +2,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../proto/http/json.ts';
 import type { Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
-import type { ApiParts, ProductFacts } from '../parts.ts';
+import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { apiMinorMin, apiVersionText, oldestMinor } from '../versions.ts';
 
@@ -24,7 +24,7 @@ export function versionRoutes({ product }: ApiParts, engine: EngineCalls): reado
 }
 
 function mergeVersion(
-  product: ProductFacts,
+  product: ProductInfo,
   engine: Readonly<Record<string, JsonValue>> | undefined,
   offered: string,
 ): JsonRecord {
@@ -42,7 +42,7 @@ function mergeVersion(
   };
 }
 
-function ownVersion(product: ProductFacts): JsonRecord {
+function ownVersion(product: ProductInfo): JsonRecord {
   return {
     Version: product.version,
     GitCommit: product.gitCommit,
@@ -54,7 +54,7 @@ function ownVersion(product: ProductFacts): JsonRecord {
   };
 }
 
-function shoalComponent(product: ProductFacts, offered: string): JsonRecord {
+function shoalComponent(product: ProductInfo, offered: string): JsonRecord {
   return {
     Name: 'Shoal',
     Version: product.version,

@@ -16,7 +16,7 @@ import {
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readFileReferences } from './file-references.ts';
 import { readPrivileges } from './privileges.ts';
-import { mountTypeWords } from './words.ts';
+import { mountTypeNames } from './enum-names.ts';
 
 /** Reads a ContainerSpec of the Docker API. @throws ShoalError `invalidArgument {field}` */
 export function readContainerSpec(container: JsonFields): ContainerSpec {
@@ -70,7 +70,7 @@ function readMount(mount: JsonFields): Mount {
   const driver = volume?.child('DriverConfig');
   const tmpfs = mount.child('TmpfsOptions');
   return newMount({
-    type: mount.choiceInAnyCase('Type', 'MountType', mountTypeWords, MountType.bind),
+    type: mount.choiceInAnyCase('Type', 'MountType', mountTypeNames, MountType.bind),
     source: mount.text('Source'),
     target: mount.text('Target'),
     readOnly: mount.flag('ReadOnly'),

@@ -9,7 +9,7 @@ import type { JsonRecord } from '../../../proto/http/json.ts';
 import { isEmptyRecord, omit } from '../../../proto/http/omit.ts';
 import { writeFileReferences } from './file-references.ts';
 import { writePrivileges } from './privileges.ts';
-import { mountTypeWords, wordOf } from './words.ts';
+import { mountTypeNames, enumName } from './enum-names.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
 
 /** A ContainerSpec as the Docker API shows it. The registry login is never among it. */
@@ -63,7 +63,7 @@ export function writeContainerSpec(container: ContainerSpec): JsonRecord {
 
 function writeMount(mount: Mount): JsonRecord {
   return {
-    Type: wordOf(mountTypeWords, mount.type),
+    Type: enumName(mountTypeNames, mount.type),
     Source: omit.text(mount.source),
     Target: omit.text(mount.target),
     ReadOnly: omit.no(mount.readOnly),

@@ -5,7 +5,7 @@ import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
-import { availabilityWords, nodeStateWords, roleWords, wordOf } from './words.ts';
+import { availabilityNames, nodeStateNames, roleNames, enumName } from './enum-names.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
 /** A node as the cluster knows it. */
@@ -27,12 +27,12 @@ export function writeNode(node: ShownNode): JsonRecord {
     Spec: {
       Name: omit.text(node.spec.name),
       Labels: textRecord(node.spec.labels),
-      Role: wordOf(roleWords, node.spec.role),
-      Availability: wordOf(availabilityWords, node.spec.availability),
+      Role: enumName(roleNames, node.spec.role),
+      Availability: enumName(availabilityNames, node.spec.availability),
     },
     Description: description === undefined ? {} : writeDescription(description),
     Status: {
-      State: wordOf(nodeStateWords, node.status.state),
+      State: enumName(nodeStateNames, node.status.state),
       Message: omit.text(node.status.message),
       Addr: omit.text(node.status.address),
     },
@@ -90,11 +90,11 @@ export function readNodeSpec(spec: JsonFields): NodeSpec {
   return newNodeSpec({
     name: spec.text('Name'),
     labels: spec.textMap('Labels'),
-    role: spec.choiceInAnyCase('Role', 'Role', roleWords, undefined),
+    role: spec.choiceInAnyCase('Role', 'Role', roleNames, undefined),
     availability: spec.choiceInAnyCase(
       'Availability',
       'Availability',
-      availabilityWords,
+      availabilityNames,
       undefined,
     ),
   });

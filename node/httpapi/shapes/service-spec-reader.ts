@@ -35,13 +35,13 @@ import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readLogDriver } from './log-driver.ts';
 import { readServiceNetworks } from './network-reader.ts';
 import {
-  endpointModeWords,
-  failureActionWords,
-  protocolWords,
-  publishModeWords,
-  restartConditionWords,
-  updateOrderWords,
-} from './words.ts';
+  endpointModeNames,
+  failureActionNames,
+  protocolNames,
+  publishModeNames,
+  restartConditionNames,
+  updateOrderNames,
+} from './enum-names.ts';
 import { readGenericResources } from './generic-resources.ts';
 
 /** Runtime of a task that is a container. */
@@ -144,7 +144,7 @@ function readRestartPolicy(policy: JsonFields | undefined): RestartPolicy | unde
     condition: policy.choice(
       'Condition',
       'RestartCondition',
-      restartConditionWords,
+      restartConditionNames,
       RestartCondition.restartAny,
     ),
     delayNs: policy.optionalInteger('Delay'),
@@ -178,18 +178,18 @@ function readUpdateConfig(config: JsonFields | undefined): UpdateConfig | undefi
     failureAction: config.choice(
       'FailureAction',
       'update failure action',
-      failureActionWords,
+      failureActionNames,
       UpdateFailureAction.updatePause,
     ),
     monitorNs: config.integer('Monitor'),
     maxFailureRatio: config.number('MaxFailureRatio'),
-    order: config.choice('Order', 'update order', updateOrderWords, UpdateOrder.stopFirst),
+    order: config.choice('Order', 'update order', updateOrderNames, UpdateOrder.stopFirst),
   });
 }
 
 function readEndpointSpec(endpoint: JsonFields): EndpointSpec {
   return newEndpointSpec({
-    mode: endpoint.choice('Mode', 'resolution mode', endpointModeWords, EndpointMode.vip),
+    mode: endpoint.choice('Mode', 'resolution mode', endpointModeNames, EndpointMode.vip),
     ports: endpoint.children('Ports').map(readPort),
   });
 }
@@ -200,7 +200,7 @@ function readPort(port: JsonFields): PortConfig {
     protocol: port.choiceInAnyCase(
       'Protocol',
       'PortConfigProtocol',
-      protocolWords,
+      protocolNames,
       PortProtocol.tcp,
     ),
     targetPort: port.count32('TargetPort'),
@@ -208,7 +208,7 @@ function readPort(port: JsonFields): PortConfig {
     publishMode: port.choiceInAnyCase(
       'PublishMode',
       'PortConfigPublishMode',
-      publishModeWords,
+      publishModeNames,
       PublishMode.ingress,
     ),
   });

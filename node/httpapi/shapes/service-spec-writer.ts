@@ -14,14 +14,14 @@ import { writeLogDriver } from './log-driver.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import { containerRuntime } from './service-spec-reader.ts';
 import {
-  endpointModeWords,
-  failureActionWords,
-  protocolWords,
-  publishModeWords,
-  restartConditionWords,
-  updateOrderWords,
-  wordOf,
-} from './words.ts';
+  endpointModeNames,
+  failureActionNames,
+  protocolNames,
+  publishModeNames,
+  restartConditionNames,
+  updateOrderNames,
+  enumName,
+} from './enum-names.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
@@ -64,7 +64,7 @@ export function writeTaskSpec(task: TaskSpec): JsonRecord {
 
 export function writeEndpointSpec(endpoint: EndpointSpec): JsonRecord {
   return {
-    Mode: wordOf(endpointModeWords, endpoint.mode),
+    Mode: enumName(endpointModeNames, endpoint.mode),
     Ports: omit.empty(endpoint.ports.map(writePort)),
   };
 }
@@ -72,10 +72,10 @@ export function writeEndpointSpec(endpoint: EndpointSpec): JsonRecord {
 export function writePort(port: PortConfig): JsonRecord {
   return {
     Name: omit.text(port.name),
-    Protocol: wordOf(protocolWords, port.protocol),
+    Protocol: enumName(protocolNames, port.protocol),
     TargetPort: omit.zero(port.targetPort),
     PublishedPort: omit.zero(port.publishedPort),
-    PublishMode: wordOf(publishModeWords, port.publishMode),
+    PublishMode: enumName(publishModeNames, port.publishMode),
   };
 }
 
@@ -127,7 +127,7 @@ function writeResources(task: TaskSpec): JsonRecord | undefined {
 function writeRestartPolicy(policy: RestartPolicy | undefined): JsonRecord | undefined {
   if (policy === undefined) return undefined;
   return {
-    Condition: wordOf(restartConditionWords, policy.condition),
+    Condition: enumName(restartConditionNames, policy.condition),
     Delay: policy.delayNs,
     MaxAttempts: jsonInteger(policy.maxAttempts ?? 0, policy.maxAttemptsDigits),
     Window: policy.windowNs,
@@ -156,9 +156,9 @@ function writeUpdateConfig(config: UpdateConfig | undefined): JsonRecord | undef
   return {
     Parallelism: config.parallelism,
     Delay: omit.zero(config.delayNs),
-    FailureAction: wordOf(failureActionWords, config.failureAction),
+    FailureAction: enumName(failureActionNames, config.failureAction),
     Monitor: omit.zero(config.monitorNs),
     MaxFailureRatio: config.maxFailureRatio,
-    Order: wordOf(updateOrderWords, config.order),
+    Order: enumName(updateOrderNames, config.order),
   };
 }

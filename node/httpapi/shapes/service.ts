@@ -10,7 +10,7 @@ import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import { writeWithDefaults } from './service-defaults.ts';
 import { writeEndpointSpec, writePort, writeServiceSpec } from './service-spec-writer.ts';
-import { updateStateWords, wordOf } from './words.ts';
+import { updateStateNames, enumName } from './enum-names.ts';
 
 /** A service as the cluster knows it. */
 export interface ShownService {
@@ -72,7 +72,7 @@ function writeUpdateStatus(lifecycle: ServiceLifecycle | undefined): JsonRecord 
   // One that goes on for a node that is back was complete before.
   const isOver = completedAtMs > 0 && completedAtMs >= startedAtMs;
   return {
-    State: wordOf(updateStateWords, lifecycle.updateState),
+    State: enumName(updateStateNames, lifecycle.updateState),
     StartedAt: startedAtMs === 0 ? undefined : formatRfc3339(startedAtMs),
     CompletedAt: isOver ? formatRfc3339(completedAtMs) : undefined,
     Message: omit.text(lifecycle.message),

@@ -5,7 +5,7 @@ import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { type ShownNetwork, writeAttachedNetwork } from './network.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import { writePort } from './service-spec-writer.ts';
-import { taskStateWord } from './words.ts';
+import { taskStateWord } from './enum-names.ts';
 import { writeGenericResources } from './generic-resources.ts';
 import type { GenericResource } from '../../../proto/gen/specs.ts';
 

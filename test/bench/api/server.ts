@@ -18,7 +18,7 @@ import { Store } from '../../../manager/store/store.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
-import { productFacts, silentLog } from '../../lib/api-fixture.ts';
+import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { noLogs } from '../../lib/control-rig.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 import { noCa } from '../../lib/no-signer.ts';
@@ -62,7 +62,7 @@ async function listenAsManager(path: string): Promise<void> {
   control.cluster = () => cluster;
   const engine = new EngineSocket('/nowhere');
   const parts = { control, engine, clock: new NodeClock(), log: silentLog, random };
-  const handler = createApi({ ...parts, product: productFacts });
+  const handler = createApi({ ...parts, product: productInfo });
   const traceId = (): string => traceIds.u32().toString(16);
   await new ApiServer({ handler, engine, log: silentLog, traceId }).listen(path);
 }

@@ -10,7 +10,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
-import { productFacts, silentLog } from '../../lib/api-fixture.ts';
+import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 import { connectRaw, RawEngine, type RawPeer } from '../../lib/raw-engine.ts';
 
@@ -26,7 +26,7 @@ function newServer(): ApiServer {
     clock: new NodeClock(),
     log: silentLog,
     random: seededRandom(1),
-    product: productFacts,
+    product: productInfo,
   });
   return new ApiServer({ handler, engine: engineSocket, log: silentLog, traceId: () => 't' });
 }

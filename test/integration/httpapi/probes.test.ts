@@ -12,7 +12,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
-import { productFacts, silentLog } from '../../lib/api-fixture.ts';
+import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { ControlRig } from '../../lib/control-rig.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 import { connectRaw, RawEngine } from '../../lib/raw-engine.ts';
@@ -39,7 +39,7 @@ beforeAll(async () => {
     clock: new NodeClock(),
     log: silentLog,
     random: seededRandom(1),
-    product: productFacts,
+    product: productInfo,
   });
   server = new ApiServer({ handler, engine: engineSocket, log: silentLog, traceId: () => 't' });
   socketPath = join(engine.folder, 'api.sock');

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
-import { productFacts, silentLog } from '../../lib/api-fixture.ts';
+import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 
 /** The real listener over a fake node and cluster, before whatever engine a test has. */
@@ -26,7 +26,7 @@ export class TestApi implements AsyncDisposable {
       clock: new NodeClock(),
       log: silentLog,
       random: seededRandom(1),
-      product: productFacts,
+      product: productInfo,
     });
     this.#server = new ApiServer({ handler, engine, log: silentLog, traceId: () => 't' });
   }

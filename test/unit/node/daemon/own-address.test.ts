@@ -11,7 +11,7 @@ import type { Interfaces, Place } from '../../../../node/daemon/addresses.ts';
 import { OwnAddress } from '../../../../node/daemon/own-address.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
-import { KeptIdentity } from '../../../../node/identity/kept-identity.ts';
+import { PersistedIdentity } from '../../../../node/identity/persisted-identity.ts';
 import { newSessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import type { SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import { newNode, newNodeLifecycle, newNodeStatus } from '../../../../proto/gen/objects.ts';
@@ -110,7 +110,7 @@ describe('the managers', () => {
   let clock: VirtualClock;
   let managers: FakeManagers;
   let group: TaskGroup;
-  let kept: KeptIdentity;
+  let kept: PersistedIdentity;
   let log: KeptLog;
   let own: OwnAddress;
   let addresses: readonly string[];
@@ -135,7 +135,7 @@ describe('the managers', () => {
     };
     const disk = new MemoryDisk({ random: seededRandom(1) });
     const file = new IdentityFile(disk, '/n');
-    kept = new KeptIdentity(file, identity as unknown as Identity, false);
+    kept = new PersistedIdentity(file, identity as unknown as Identity, false);
     own = new OwnAddress({
       identity: kept,
       advertise: '',

@@ -11,7 +11,7 @@ import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { ManagerSelector } from '../../../../node/roles/manager-selector.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
-import { KeptIdentity } from '../../../../node/identity/kept-identity.ts';
+import { PersistedIdentity } from '../../../../node/identity/persisted-identity.ts';
 import { newReadyResponse } from '../../../../proto/gen/dispatcher.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
@@ -20,7 +20,7 @@ const never = new AbortController().signal;
 
 let own: RpcChannel;
 let clock: VirtualClock;
-let identity: KeptIdentity;
+let identity: PersistedIdentity;
 let isServing: boolean;
 let dialed: string[];
 let closed: string[];
@@ -48,7 +48,11 @@ function ways(...names: readonly string[]): ManagerSelector {
 function waysBeside(managersAt: readonly string[], names: readonly string[]): ManagerSelector {
   const self = { nodeId: asId<'node'>('m1'), incarnation: 2, managers: managersNamed(names) };
   const disk = new MemoryDisk({ random: seededRandom(1) });
-  identity = new KeptIdentity(new IdentityFile(disk, '/n'), self as unknown as Identity, false);
+  identity = new PersistedIdentity(
+    new IdentityFile(disk, '/n'),
+    self as unknown as Identity,
+    false,
+  );
   return new ManagerSelector({
     identity,
     managersAt,

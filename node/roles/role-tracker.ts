@@ -19,7 +19,7 @@ const expelledText = 'this node was removed from the swarm: leave it with --forc
 const leftBehindText =
   'the swarm was recovered without this manager, which serves no more: leave it with --force, then join again';
 
-export interface MembershipParts {
+export interface RoleTrackerParts {
   readonly identity: IdentityStore;
   readonly net: RoleNet;
   readonly disk: Disk;
@@ -44,8 +44,8 @@ export interface MembershipParts {
  *
  * A role change gets a new certificate first, and then starts or stops the manager within the running process.
  */
-export class Membership {
-  readonly #parts: MembershipParts;
+export class RoleTracker {
+  readonly #parts: RoleTrackerParts;
   readonly #picks: ManagerPicks;
   readonly #changed = new Wakeup();
   #role: Role;
@@ -56,7 +56,7 @@ export class Membership {
   #needsVerification = false;
   #verifyBackoffMs: number = limits.renewRetryMs;
 
-  constructor(parts: MembershipParts) {
+  constructor(parts: RoleTrackerParts) {
     this.#parts = parts;
     this.#picks = new ManagerPicks(parts.random);
     this.#role = { kind: parts.identity.current.role };

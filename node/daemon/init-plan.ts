@@ -29,7 +29,7 @@ const defaultSubnetSize = 24;
  * Decides everything that a new cluster begins with, and makes its keys. Nothing is written.
  * @throws ShoalError `invalidArgument {field}` when an address or a pool cannot be used
  */
-export async function planFounding(
+export async function planInit(
   parts: { readonly random: Random; readonly entropy: Entropy; readonly clock: Clock },
   request: InitRequest,
   interfaces: Interfaces,

@@ -1,14 +1,14 @@
-import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
-import { newestLevel } from '../../manager/store/levels.ts';
-import { newRenewRequest, type RenewRequest } from '../../proto/gen/managers.ts';
-import { certificatesClient } from '../../proto/rpc/managers.ts';
-import { newNodeKey } from '../identity/node-key.ts';
-import type { Credentials, Identity } from '../roles/identity.ts';
-import type { RenewalParts } from '../roles/port.ts';
-import { readHostPort } from './addresses.ts';
-import { readCredentials } from './joining.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
+import { newRenewRequest, type RenewRequest } from '../../../proto/gen/managers.ts';
+import { certificatesClient } from '../../../proto/rpc/managers.ts';
+import { newNodeKey } from '../../identity/node-key.ts';
+import type { Credentials, Identity } from '../../roles/identity.ts';
+import type { RenewalParts } from '../../roles/port.ts';
+import { readHostPort } from '../addresses.ts';
+import { readCredentials } from '../joining.ts';
 
 /** Implements `RenewCertificate` with a new key. @throws ShoalError `unavailable` if no other manager is known */
 export async function renewCertificate(

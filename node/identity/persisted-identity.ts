@@ -2,7 +2,7 @@ import type { Identity, IdentityStore } from '../roles/identity.ts';
 import type { IdentityFile } from './identity.ts';
 
 /** The identity that the node holds now, and its file. Changes are made one after the other. */
-export class KeptIdentity implements IdentityStore {
+export class PersistedIdentity implements IdentityStore {
   readonly #file: IdentityFile;
   #current: Identity;
   #isDurable: boolean;

@@ -1,27 +1,27 @@
 import { limits } from '../../common/pure/limits.ts';
 
 /** What is known about the device that holds the data root. */
-export interface DiskRoom {
+export interface DiskSpace {
   /** Undefined before anybody looked. */
   readonly freeBytes: number | undefined;
   /** True when users may change nothing but by removing. */
   readonly isShort: boolean;
 }
 
-export const unknownRoom: DiskRoom = { freeBytes: undefined, isShort: false };
+export const unknownSpace: DiskSpace = { freeBytes: undefined, isShort: false };
 
 /**
  * Decides from what is free whether changes are refused: below `diskFreeBytesMin`, and from then on until `diskFreeBytesAmple` are free, so that a
  * disk on the edge does not flicker.
  */
-export function stepRoom(room: DiskRoom, freeBytes: number): DiskRoom {
-  const needed = room.isShort ? limits.diskFreeBytesAmple : limits.diskFreeBytesMin;
+export function stepDiskSpace(space: DiskSpace, freeBytes: number): DiskSpace {
+  const needed = space.isShort ? limits.diskFreeBytesAmple : limits.diskFreeBytesMin;
   return { freeBytes, isShort: freeBytes < needed };
 }
 
 /** Why changes are refused, and what helps; undefined when they are not. */
 export function shortageText(
-  { freeBytes = 0, isShort }: DiskRoom,
+  { freeBytes = 0, isShort }: DiskSpace,
   path: string,
 ): string | undefined {
   if (!isShort) return undefined;

@@ -3,19 +3,19 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import {
   shortageText,
-  stepRoom,
-  unknownRoom,
-  type DiskRoom,
-} from '../../../../node/lifecycle/disk-room.ts';
+  stepDiskSpace,
+  unknownSpace,
+  type DiskSpace,
+} from '../../../../node/lifecycle/disk-space.ts';
 
 const { diskFreeBytesMin, diskFreeBytesAmple } = limits;
 
-function afterAll(...looks: readonly number[]): DiskRoom {
-  return looks.reduce(stepRoom, unknownRoom);
+function afterAll(...looks: readonly number[]): DiskSpace {
+  return looks.reduce(stepDiskSpace, unknownSpace);
 }
 
 test('changes are taken before anybody looked, and while there is enough', () => {
-  expect(shortageText(unknownRoom, '/data')).toBeUndefined();
+  expect(shortageText(unknownSpace, '/data')).toBeUndefined();
   expect(afterAll(diskFreeBytesMin)).toEqual({ freeBytes: diskFreeBytesMin, isShort: false });
 });
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 
-export interface PaceOptions {
+export interface RateLimiterOptions {
   readonly clock: Clock;
   /** Passes a second that are kept up; as many may also come at once after a quiet second. */
   readonly perSecond: number;
@@ -12,12 +12,12 @@ export interface PaceOptions {
 const stretchMs = 100;
 
 /** Spaces out those who come again and again, so that many of them cost no more than some. Few of them never wait. */
-export class Pace {
-  readonly #options: PaceOptions;
+export class RateLimiter {
+  readonly #options: RateLimiterOptions;
   /** When the next would pass if all came evenly. */
   #dueMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: PaceOptions) {
+  constructor(options: RateLimiterOptions) {
     this.#options = options;
   }
 

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import * as os from 'node:os';
 
-import type { ProductFacts } from '../httpapi/parts.ts';
+import type { ProductInfo } from '../httpapi/parts.ts';
 
 const goArchitectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 
 /** The product and this machine, as `version` and `info` show them while the engine does not answer. */
-export function productFacts(version: string, hostname: string): ProductFacts {
+export function productInfo(version: string, hostname: string): ProductInfo {
   return {
     version,
     gitCommit: '',

@@ -5,11 +5,11 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { renewCertificate } from '../../../../node/daemon/renewal.ts';
-import { Membership } from '../../../../node/roles/membership.ts';
+import { renewCertificate } from '../../../../node/daemon/certificates/renew-request.ts';
+import { RoleTracker } from '../../../../node/roles/role-tracker.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
-import { KeptIdentity } from '../../../../node/identity/kept-identity.ts';
+import { PersistedIdentity } from '../../../../node/identity/persisted-identity.ts';
 import { newSessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import type { SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import { newNode, newNodeLifecycle } from '../../../../proto/gen/objects.ts';
@@ -24,8 +24,8 @@ const nodeId = asId<'node'>('m1');
 let clock: VirtualClock;
 let managers: FakeManagers;
 let disk: MemoryDisk;
-let kept: KeptIdentity;
-let membership: Membership;
+let kept: PersistedIdentity;
+let membership: RoleTracker;
 let group: TaskGroup;
 /** What was done to the roles, in order. */
 let done: string[];
@@ -64,8 +64,8 @@ async function node(fields: Partial<Identity> = {}): Promise<void> {
     ],
     ...fields,
   };
-  kept = new KeptIdentity(new IdentityFile(disk, '/root/node'), identity, false);
-  membership = new Membership({
+  kept = new PersistedIdentity(new IdentityFile(disk, '/root/node'), identity, false);
+  membership = new RoleTracker({
     identity: kept,
     net: managers.open(identity),
     disk,
