@@ -41,7 +41,7 @@ import { loopMetrics } from './loop/metrics.ts';
 import { Membership } from './membership/membership.ts';
 import { newRaftId } from './membership/raft-ids.ts';
 import { renumber } from './membership/roles.ts';
-import { StateVotes } from './membership/state-votes.ts';
+import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { GlobalDecider } from './orchestrator/global/global.ts';
@@ -122,7 +122,7 @@ export class Manager implements AsyncDisposable {
   readonly #ids: Random;
   readonly #others: PeerManagers;
   readonly #membership: Membership;
-  readonly #stateVotes: StateVotes;
+  readonly #consistencyCheck: ConsistencyCheck;
   readonly #unlockKey: UnlockKeyFollower | undefined;
   /** Resolved once the store holds the cluster that this manager serves. */
   readonly #begun = Promise.withResolvers<void>();
@@ -139,7 +139,7 @@ export class Manager implements AsyncDisposable {
     this.#ids = parts.random.fork('ids');
     const { consensus, clock, log, metrics = noMetrics } = parts;
     this.#others = this.#newPeerManagers();
-    this.#stateVotes = this.#newStateVotes();
+    this.#consistencyCheck = this.#newConsistencyCheck();
     this.#proposer = new Proposer({
       consensus,
       store: this.#store,
@@ -148,7 +148,7 @@ export class Manager implements AsyncDisposable {
       metrics,
       leader: this.#others.leader,
       compared: ({ own, leader }) => {
-        this.#stateVotes.applied(own, leader);
+        this.#consistencyCheck.applied(own, leader);
       },
     });
     const newSetId = (): SetId => newId(this.#ids);
@@ -178,7 +178,7 @@ export class Manager implements AsyncDisposable {
         appliedIndex: () => this.#store.applied.index,
         joining: this.#newJoining(newSetId),
         observe: (call) => this.#dispatcher.observe(call),
-        compare: (call) => this.#stateVotes.tell(call.signal),
+        compare: (call) => this.#consistencyCheck.tell(call.signal),
         logs: this.#logs,
         isManager: (nodeId) => this.view.node(nodeId)?.lifecycle.role === NodeRole.manager,
       }),
@@ -472,7 +472,7 @@ export class Manager implements AsyncDisposable {
         consensus.post(message);
       },
       follow: (managerId, observations) => this.#dispatcher.follow(managerId, observations),
-      compare: (managerId, checks) => this.#stateVotes.follow(managerId, checks),
+      compare: (managerId, checks) => this.#consistencyCheck.follow(managerId, checks),
       gone: (managerId) => {
         this.#dispatcher.managerGone(managerId);
       },
@@ -482,9 +482,9 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  #newStateVotes(): StateVotes {
+  #newConsistencyCheck(): ConsistencyCheck {
     const { nodeId, clock, log, failed } = this.#parts;
-    return new StateVotes({
+    return new ConsistencyCheck({
       selfNodeId: nodeId,
       managers: () => managersOf(this.view).map((manager) => manager.nodeId),
       clock,

@@ -19,7 +19,7 @@ export interface DriverOptions extends StorageOptions {
   readonly tickMs: number;
   readonly raft: Omit<
     RaftOptions,
-    'id' | 'storage' | 'chance' | 'trace' | 'applied' | 'asyncStorageWrites'
+    'id' | 'storage' | 'randomness' | 'trace' | 'applied' | 'asyncStorageWrites'
   >;
 }
 

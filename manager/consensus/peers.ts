@@ -9,14 +9,14 @@ export type Belonging = Omit<Extract<ToConsensus, { kind: 'incarnation' }>, 'kin
 type PeerCredentials = Omit<Extract<ToConsensus, { kind: 'credentials' }>, 'kind'>;
 
 /** Member `id` has had all entries up to `index` on its disk, and they are committed. */
-export interface Holding {
+export interface DurableIndex {
   readonly id: number;
   readonly index: number;
 }
 
 /** What goes from one member to another: a message of the library, some with what the sender knows of all members' logs. */
 export interface Envelope extends Message {
-  readonly holdings?: readonly Holding[];
+  readonly holdings?: readonly DurableIndex[];
 }
 
 /** The way to the other members. What is sent may be lost, late or come twice; it is never changed. */

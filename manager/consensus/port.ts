@@ -1,6 +1,6 @@
 import type { ConfChange } from '../raft/confchange/change.ts';
 import type { ConfState } from '../raft/snapshot.ts';
-import type { PeerRefusal } from './standing.ts';
+import type { PeerRefusal } from './peer-admission.ts';
 
 /**
  * The consensus actor's port: plain messages whose payload is bytes, so that it crosses a thread as well as a call.

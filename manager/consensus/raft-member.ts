@@ -10,7 +10,7 @@ import type { Ready } from '../raft/ready.ts';
 import type { HardState, Snapshot } from '../raft/snapshot.ts';
 import { silentTrace } from '../raft/trace.ts';
 import { Configurations } from './configurations.ts';
-import { Holdings } from './holdings.ts';
+import { DurableIndexes } from './durable-indexes.ts';
 import { LogWindow } from './log-window.ts';
 import type { DriverOptions } from './options.ts';
 import type { Envelope, Peers } from './peers.ts';
@@ -69,7 +69,7 @@ interface Applying {
 export class RaftMember {
   readonly #parts: MemberParts;
   readonly #window = new LogWindow();
-  readonly #holdings = new Holdings();
+  readonly #durableIndexes = new DurableIndexes();
   readonly #node: RawNode;
   readonly #configurations: Configurations;
   readonly #applying: Applying[] = [];
@@ -119,7 +119,7 @@ export class RaftMember {
       ...options.raft,
       id: options.memberId,
       storage: this.#window,
-      chance: parts.random,
+      randomness: parts.random,
       trace: silentTrace,
       applied: index,
       asyncStorageWrites: true,
@@ -207,8 +207,8 @@ export class RaftMember {
 
   /** True when others know that this member had more of the log than it has. It does nothing any more then. */
   #isFoundOut(message: Envelope): boolean {
-    this.#holdings.learn(message);
-    const held = this.#holdings.of(this.#parts.options.memberId);
+    this.#durableIndexes.learn(message);
+    const held = this.#durableIndexes.of(this.#parts.options.memberId);
     if (held <= this.lastIndex) return false;
     this.#isClosed = true;
     this.#parts.events.outdated(held);
@@ -402,7 +402,7 @@ export class RaftMember {
     else if (message.to === applyThread) this.#handOver(message);
     else if (message.to === this.#parts.options.memberId) this.#node.step(message);
     else if (message.type === 'MsgSnap') this.#parts.events.sendSnapshot(message);
-    else this.#parts.peers.send(this.#holdings.enclose(message));
+    else this.#parts.peers.send(this.#durableIndexes.enclose(message));
   }
 
   /**
@@ -505,7 +505,7 @@ export class RaftMember {
       this.#parts.events.committed(entry);
     }
     const index = entries.at(-1)?.index ?? 0;
-    this.#holdings.note({ id: this.#parts.options.memberId, index });
+    this.#durableIndexes.note({ id: this.#parts.options.memberId, index });
     this.#applying.push({ lastIndex: index, responses });
     if (entries.some(({ type }) => type !== 'EntryNormal')) this.#noteCommit();
   }
@@ -515,7 +515,7 @@ export class RaftMember {
     const change = decodeConfChange(entry);
     if (change === undefined) return;
     this.#configurations.add(entry.index, this.#node.applyConfChange(change));
-    this.#holdings.keep(this.#configurations.confState);
+    this.#durableIndexes.keep(this.#configurations.confState);
     this.#window.configIndex = entry.index;
     this.#parts.events.reconfigured(entry.index);
   }

@@ -21,7 +21,7 @@ import { LogReader } from './log-reader.ts';
 import type { LogTarget } from './log-reader.ts';
 import { LogRelays } from './log-relays.ts';
 import type { LogSink } from './log-sink.ts';
-import { NodeOrders } from './node-orders.ts';
+import { SubscriptionChanges } from './subscription-changes.ts';
 import type { LogManagers } from './port.ts';
 import { RemoteLogs } from './remote-logs.ts';
 import { stopOrder } from './task-read.ts';
@@ -56,7 +56,7 @@ interface OpenRead {
 export class LogBroker implements LogBrokerServer, Disposable {
   readonly #parts: LogBrokerParts;
   /** Nodes that listen. */
-  readonly #nodes = new Map<NodeId, NodeOrders>();
+  readonly #nodes = new Map<NodeId, SubscriptionChanges>();
   readonly #readers = new Set<LogReader>();
   readonly #reads = new Map<string, OpenRead>();
   readonly #relays: LogRelays;
@@ -124,20 +124,20 @@ export class LogBroker implements LogBrokerServer, Disposable {
     const { nodeId } = call.peer;
     const session = this.#parts.sessionSignal(request.sessionId, call);
     const signal = AbortSignal.any([call.signal, session, this.#ended.signal]);
-    const orders = this.#listen(nodeId);
+    const changes = this.#listen(nodeId);
     try {
       while (!signal.aborted) {
-        const { starts, stops } = orders.take();
+        const { starts, stops } = changes.take();
         for (const readId of stops) yield stopOrder(readId);
         for (const readId of starts) {
           const open = this.#reads.get(readId);
           if (open !== undefined) yield open.read.order();
         }
-        await orders.wait(signal);
+        await changes.wait(signal);
       }
       session.throwIfAborted();
     } finally {
-      if (this.#nodes.get(nodeId) === orders) this.#leave(nodeId);
+      if (this.#nodes.get(nodeId) === changes) this.#leave(nodeId);
     }
   }
 
@@ -186,9 +186,9 @@ export class LogBroker implements LogBrokerServer, Disposable {
   #begin(open: OpenRead): void {
     const { read, remote } = open;
     this.#reads.set(read.id, open);
-    const orders = this.#nodes.get(read.nodeId);
-    if (orders === undefined) remote?.route(read);
-    else orders.start(read.id);
+    const changes = this.#nodes.get(read.nodeId);
+    if (changes === undefined) remote?.route(read);
+    else changes.start(read.id);
   }
 
   #cancel(read: TaskRead): void {
@@ -220,17 +220,17 @@ export class LogBroker implements LogBrokerServer, Disposable {
   }
 
   /** The node hears from the beginning what there is to read; an older stream of it hears nothing more. */
-  #listen(nodeId: NodeId): NodeOrders {
-    const orders = new NodeOrders();
-    this.#nodes.set(nodeId, orders);
+  #listen(nodeId: NodeId): SubscriptionChanges {
+    const changes = new SubscriptionChanges();
+    this.#nodes.set(nodeId, changes);
     for (const { read, remote } of this.#reads.values()) {
       if (read.nodeId !== nodeId) continue;
       remote?.stop(read);
-      orders.start(read.id);
+      changes.start(read.id);
     }
     for (const reader of this.#readers) reader.nodeCame(nodeId);
     this.#relays.nodeCame(nodeId);
-    return orders;
+    return changes;
   }
 
   #leave(nodeId: NodeId): void {

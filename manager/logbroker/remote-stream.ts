@@ -17,7 +17,7 @@ import {
 } from '../../proto/gen/managers.ts';
 import { managersClient, type ManagersClient } from '../../proto/rpc/managers.ts';
 import type { LogSink } from './log-sink.ts';
-import { NodeOrders } from './node-orders.ts';
+import { SubscriptionChanges } from './subscription-changes.ts';
 import { stopOrder, type TaskRead } from './task-read.ts';
 
 export interface RemoteStreamParts {
@@ -39,7 +39,7 @@ export class RemoteStream {
   /** Nodes that hear orders of the manager. */
   readonly #listening = new Set<NodeId>();
   readonly #changed = new Wakeup();
-  #orders = new NodeOrders();
+  #changes = new SubscriptionChanges();
   #named = 0;
 
   constructor(parts: RemoteStreamParts) {
@@ -62,7 +62,7 @@ export class RemoteStream {
     if (name === undefined) return;
     this.#names.delete(read);
     this.#reads.delete(name);
-    this.#orders.stop(name);
+    this.#changes.stop(name);
     if (!this.#names.keys().some(({ nodeId }) => nodeId === read.nodeId))
       this.#listening.delete(read.nodeId);
   }
@@ -101,14 +101,14 @@ export class RemoteStream {
 
   async #order(client: ManagersClient, reader: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const { starts, stops } = this.#orders.take();
+      const { starts, stops } = this.#changes.take();
       const orders = [
         ...stops.map((name) => newNodeLogOrder({ order: stopOrder(name) })),
         ...starts.flatMap((name) => this.#startOrder(name)),
       ];
       if (orders.length > 0)
         await client.orderLogs(newOrderLogsRequest({ reader, orders }), { signal });
-      await this.#orders.wait(signal);
+      await this.#changes.wait(signal);
     }
   }
 
@@ -173,7 +173,7 @@ export class RemoteStream {
     const reads = [...this.#names.keys()];
     this.#reads.clear();
     this.#names.clear();
-    this.#orders = new NodeOrders();
+    this.#changes = new SubscriptionChanges();
     for (const read of reads) this.#name(read);
   }
 
@@ -182,6 +182,6 @@ export class RemoteStream {
     const name = String(this.#named);
     this.#reads.set(name, read);
     this.#names.set(read, name);
-    this.#orders.start(name);
+    this.#changes.start(name);
   }
 }

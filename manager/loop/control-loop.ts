@@ -1,5 +1,5 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
-import { Leadership } from './leadership.ts';
+import { LeaderTerm } from './leader-term.ts';
 import type { LoopPorts } from './ports.ts';
 
 /**
@@ -20,7 +20,7 @@ export class ControlLoop {
    */
   async lead(term: number, signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
-    const leadership = new Leadership(this.#ports, { term, group });
+    const leadership = new LeaderTerm(this.#ports, { term, group });
     try {
       group.spawn('control loop', (inner) => leadership.run(inner));
       await group.settle();

@@ -6,7 +6,7 @@ import { homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** What is to be written for a decision. */
-export interface RowChange {
+export interface PlannedWrite {
   readonly reason: string;
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
@@ -14,7 +14,7 @@ export interface RowChange {
 }
 
 /** The next level, once every manager has said that it can apply it. @param newest that this version can apply */
-export function planLevel(view: StoreView, newest: number): RowChange | undefined {
+export function planLevel(view: StoreView, newest: number): PlannedWrite | undefined {
   const cluster = view.cluster();
   if (cluster === undefined || view.level >= newest) return undefined;
   const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);

@@ -2,7 +2,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { newSubmitRequest, SubmitResult, type SubmitResponse } from '../../proto/gen/managers.ts';
-import { Gathering } from './gathering.ts';
+import { BatchDelay } from './batch-delay.ts';
 import type { Outbox, WaitingSet } from './outbox.ts';
 import type { DropReason, LeaderLink, SetOutcome } from './port.ts';
 
@@ -59,7 +59,7 @@ export class Forwarding {
   /** Decided, and not applied here yet. */
   #decided: Decided[] = [];
   #underWay = 0;
-  readonly #gathering: Gathering;
+  readonly #batchDelay: BatchDelay;
   /** Of the leader that all under way go to. */
   #era = new AbortController();
   /** Aborts with the era, or with all. Not one a batch: Node.js forgets such signals only after a full collection, thousands at one go. */
@@ -69,14 +69,14 @@ export class Forwarding {
     this.#parts = parts;
     this.#signal = AbortSignal.any([parts.signal, this.#era.signal]);
     const { clock, spawn, settled } = parts;
-    this.#gathering = new Gathering({ clock, spawn, factor: gatherFactor, over: settled });
+    this.#batchDelay = new BatchDelay({ clock, spawn, factor: gatherFactor, over: settled });
   }
 
   /** Sends what is queued to `leader`, as far as there is room. */
   flush(leader: number): void {
     const { outbox, nextId, spawn } = this.#parts;
     while (outbox.queued > 0 && this.#underWay < this.#batchesMax() && !this.#isGathering) {
-      this.#gathering.end();
+      this.#batchDelay.end();
       const id = nextId();
       const sets = outbox.nextBatch(id, limits.rpcMessageBytes);
       this.#underWay += 1;
@@ -90,7 +90,7 @@ export class Forwarding {
 
   get #isGathering(): boolean {
     const { outbox } = this.#parts;
-    return this.#gathering.isHolding(outbox.queued) && !outbox.overflows(limits.rpcMessageBytes);
+    return this.#batchDelay.isHolding(outbox.queued) && !outbox.overflows(limits.rpcMessageBytes);
   }
 
   #batchesMax(): number {
@@ -105,7 +105,7 @@ export class Forwarding {
     this.#era.abort(new Error('another manager leads'));
     this.#era = new AbortController();
     this.#signal = AbortSignal.any([this.#parts.signal, this.#era.signal]);
-    this.#gathering.end();
+    this.#batchDelay.end();
   }
 
   /** Everything up to `index` is applied here. */
@@ -134,7 +134,7 @@ export class Forwarding {
       const answer = await this.#parts.leader.submit(leader, request, signal);
       outbox.takeEntry(id);
       if (this.#answered(left, answer)) {
-        this.#gathering.begin(left.length, clock.nowMs() - beganMs);
+        this.#batchDelay.begin(left.length, clock.nowMs() - beganMs);
         return;
       }
     } catch (error) {

@@ -17,8 +17,8 @@ import type { StoreView } from '../store/view.ts';
 import { Barriers } from './barriers.ts';
 import { checkForwarded, encodeSet, wallStampBytes } from './encode-set.ts';
 import { Forwarding } from './forwarding.ts';
-import { Gathering } from './gathering.ts';
-import { Intake, type StateComparer } from './intake.ts';
+import { BatchDelay } from './batch-delay.ts';
+import { ApplyQueue, type StateComparer } from './apply-queue.ts';
 import { proposerMetrics, type ProposerMetrics } from './metrics.ts';
 import { Outbox, type WaitingSet } from './outbox.ts';
 import type {
@@ -29,7 +29,7 @@ import type {
   SetOutcome,
   SetRequest,
 } from './port.ts';
-import { Receipts } from './receipts.ts';
+import { ApplyAcks } from './apply-acks.ts';
 import { storeMetrics, type StoreMetrics } from './store-metrics.ts';
 import { WallStamp } from './wall-stamp.ts';
 
@@ -86,10 +86,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   readonly #outbox = new Outbox();
   readonly #forwarding: Forwarding | undefined;
   readonly #barriers: Barriers;
-  readonly #intake: Intake;
-  readonly #receipts: Receipts;
+  readonly #applyQueue: ApplyQueue;
+  readonly #applyAcks: ApplyAcks;
   readonly #stamp = new WallStamp();
-  readonly #gathering: Gathering;
+  readonly #batchDelay: BatchDelay;
   readonly #handlers = new Set<(leadership: Leadership) => void>();
   /** Who waits for the outcome of a change of the group, by request. */
   readonly #changes = new Map<number, (outcome: ConsensusOutcome) => void>();
@@ -113,7 +113,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   #turnBytes = 0;
   #isTurnPlanned = false;
   /** Consensus heard of what is applied a moment ago. */
-  #hasSentReceipt = false;
+  #hasSentAck = false;
   /** When the last entry was proposed. */
   #proposedMs = 0;
   #whenIdle: (() => void) | undefined;
@@ -129,18 +129,18 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#log = log;
     this.#metrics = proposerMetrics(metrics);
     this.#storeMetrics = storeMetrics(metrics, store);
-    this.#intake = new Intake(store, compared, () => {
+    this.#applyQueue = new ApplyQueue(store, compared, () => {
       consensus.post({ kind: 'chunkTaken' });
     });
     this.#barriers = new Barriers(() => this.#askBarrier());
-    this.#receipts = new Receipts(consensus);
+    this.#applyAcks = new ApplyAcks(consensus);
     const spawn = (name: string, job: (signal: AbortSignal) => Promise<void>): void => {
       this.#spawn(name, job);
     };
     const over = (): void => {
       this.#flush();
     };
-    this.#gathering = new Gathering({ clock, spawn, factor: gatherFactor, over });
+    this.#batchDelay = new BatchDelay({ clock, spawn, factor: gatherFactor, over });
     if (leader !== undefined) {
       this.#forwarding = new Forwarding({
         leader,
@@ -348,7 +348,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
 
   get #isGathering(): boolean {
     const { queued } = this.#outbox;
-    return this.#gathering.isHolding(queued) && !this.#outbox.overflows(limits.entryBytes);
+    return this.#batchDelay.isHolding(queued) && !this.#outbox.overflows(limits.entryBytes);
   }
 
   /** True while a new leader has not applied all that came before it: what went out once may be among that. */
@@ -365,7 +365,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
         wallStampBytes(this.#stamp.at(this.#localTime)),
         this.#nextCheck(),
       );
-      this.#gathering.end();
+      this.#batchDelay.end();
       this.#proposedMs = this.#clock.nowMs();
       this.#metrics.proposed(queued - this.#outbox.queued, data.length);
       this.#consensus.post({ kind: 'propose', requestId, term: 0, data });
@@ -400,11 +400,11 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     if (this.#hasFailed || this.#isClosed) return;
     switch (message.kind) {
       case 'committed':
-        this.#intake.addEntries(message.entries);
+        this.#applyQueue.addEntries(message.entries);
         this.#takeIn();
         break;
       case 'snapshotChunk':
-        this.#intake.addChunk(message);
+        this.#applyQueue.addChunk(message);
         this.#takeIn();
         break;
       case 'outcome':
@@ -445,7 +445,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
 
   /** Applies what has come, as far as this turn allows. */
   #takeIn(): void {
-    if (this.#intake.isEmpty || this.#turnBytes >= limits.applyTurnBytes) return;
+    if (this.#applyQueue.isEmpty || this.#turnBytes >= limits.applyTurnBytes) return;
     try {
       this.#takeRound();
     } catch (error) {
@@ -453,14 +453,14 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     }
     // Small rounds of several turns may count as one, unless something is left that nothing else may bring up.
     const isHalfFull = this.#turnBytes >= limits.applyTurnBytes / 2;
-    if (isHalfFull || !this.#intake.isEmpty) this.#planTurn();
+    if (isHalfFull || !this.#applyQueue.isEmpty) this.#planTurn();
   }
 
   #takeRound(): void {
     const startMs = this.#clock.nowMs();
     const wasBehind = this.#isBehind;
     const isOver = (): boolean => this.#clock.nowMs() - startMs >= limits.applyTurnMs;
-    const round = this.#intake.round(limits.applyTurnBytes - this.#turnBytes, isOver);
+    const round = this.#applyQueue.round(limits.applyTurnBytes - this.#turnBytes, isOver);
     const nowMs = this.#clock.nowMs();
     this.#storeMetrics.applied(round.entries, nowMs - startMs);
     const { index } = this.#store.applied;
@@ -468,8 +468,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const isWhole = round.entries === 0 || isOver();
     this.#turnBytes += isWhole ? limits.applyTurnBytes : round.bytes;
     this.#stamp.follow(this.view.clusterMs, this.#localTime);
-    this.#receipts.add(index, round);
-    this.#sendReceipt();
+    this.#applyAcks.add(index, round);
+    this.#sendAck();
     for (const { setId, outcome } of round.results) this.#settle(setId, outcome, nowMs);
     if (round.isReplaced) {
       this.#storeMetrics.replaced();
@@ -493,14 +493,14 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   }
 
   /** Tells consensus what is applied: at once, and of what follows soon afterwards together. */
-  #sendReceipt(): void {
-    if (!this.#hasSentReceipt || this.#receipts.isDue) this.#receipts.send();
-    if (this.#hasSentReceipt) return;
-    this.#hasSentReceipt = true;
+  #sendAck(): void {
+    if (!this.#hasSentAck || this.#applyAcks.isDue) this.#applyAcks.send();
+    if (this.#hasSentAck) return;
+    this.#hasSentAck = true;
     this.#spawn('receipts', async (signal) => {
       do await this.#clock.sleep(limits.proposerReceiptMs, signal);
-      while (this.#receipts.send());
-      this.#hasSentReceipt = false;
+      while (this.#applyAcks.send());
+      this.#hasSentAck = false;
     });
   }
 
@@ -523,7 +523,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     switch (message.outcome) {
       case 'committed':
         // What is committed has its outcome once it is applied.
-        this.#gathering.begin(sets.length, this.#clock.nowMs() - this.#proposedMs);
+        this.#batchDelay.begin(sets.length, this.#clock.nowMs() - this.#proposedMs);
         break;
       case 'dropped':
         // Consensus cannot keep up, or hands leadership over.
@@ -600,7 +600,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     if (this.#isStreaming) return;
     this.#isStreaming = true;
     // Consensus takes a snapshot only of what it knows to be applied.
-    this.#receipts.send();
+    this.#applyAcks.send();
     const cut = cutSnapshot(this.#store);
     this.#spawn('snapshot', async (signal) => {
       try {

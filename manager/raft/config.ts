@@ -1,4 +1,4 @@
-import type { Chance } from './chance.ts';
+import type { Randomness } from './randomness.ts';
 import { invariant } from './invariant.ts';
 import { isCount } from './entry.ts';
 import { isMemberId, type MemberId } from './member.ts';
@@ -15,7 +15,7 @@ export type ReadOnlyOption = 'safe' | 'lease-based';
 export interface RaftOptions {
   readonly id: MemberId;
   readonly storage: LogStorage;
-  readonly chance: Chance;
+  readonly randomness: Randomness;
   readonly trace: Trace;
   /** A follower that hears nothing for this long, and up to twice as long by chance, starts an election. */
   readonly electionTicks: number;

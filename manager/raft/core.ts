@@ -217,8 +217,8 @@ export class RaftCore {
   }
 
   drawElectionTicks(): void {
-    const { chance, electionTicks } = this.options;
-    this.randomizedElectionTicks = electionTicks + chance.below(electionTicks);
+    const { randomness, electionTicks } = this.options;
+    this.randomizedElectionTicks = electionTicks + randomness.below(electionTicks);
   }
 
   #reset(term: number): void {

@@ -10,7 +10,7 @@ export const refusals = {
   malformed: 'raft: cannot step malformed message',
 } as const;
 
-export type Refusal = (typeof refusals)[keyof typeof refusals];
+export type RaftRefusal = (typeof refusals)[keyof typeof refusals];
 
 /** Undefined: done. */
-export type Outcome = Refusal | undefined;
+export type Outcome = RaftRefusal | undefined;

@@ -8,7 +8,7 @@ import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
 import { driverOptions, type DriverOptions } from '../../manager/consensus/options.ts';
 import { LocalConsensusPort } from '../../manager/consensus/local-port.ts';
 import { type LogCipher, NonceSource } from '../../manager/consensus/wal/cipher.ts';
-import { type LogOptions, WriteAheadLog } from '../../manager/consensus/wal/log.ts';
+import { type WalOptions, WriteAheadLog } from '../../manager/consensus/wal/log.ts';
 import type { CommittedEntry, FromConsensus, ToConsensus } from '../../manager/consensus/port.ts';
 import type { ChangeType } from '../../manager/raft/confchange/change.ts';
 import type { Entry } from '../../manager/raft/entry.ts';
@@ -30,7 +30,7 @@ export function testCipher(fill = 7): LogCipher {
 }
 
 /** Small segments, so that a short test sees several. */
-export const smallLog: LogOptions = {
+export const smallLog: WalOptions = {
   directory: '/raft/wal',
   clusterId,
   memberId,
@@ -41,7 +41,7 @@ export const smallLog: LogOptions = {
 
 export async function openLog(
   disk: MemoryDisk,
-  options: Partial<LogOptions> & { readonly entropySeed?: number; readonly keyFill?: number } = {},
+  options: Partial<WalOptions> & { readonly entropySeed?: number; readonly keyFill?: number } = {},
 ): Promise<WriteAheadLog> {
   await disk.makeDirectory('/raft/wal');
   await disk.syncDirectory('/raft');

@@ -10,8 +10,8 @@ import { LocalConsensusPort } from '../../manager/consensus/local-port.ts';
 import { driverOptions, type DriverOptions } from '../../manager/consensus/options.ts';
 import type { Leadership } from '../../manager/consensus/port.ts';
 import type { Peers } from '../../manager/consensus/peers.ts';
-import { Standing } from '../../manager/consensus/standing.ts';
 import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import { PeerAdmission } from '../../manager/consensus/peer-admission.ts';
 import { Manager } from '../../manager/manager.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
@@ -54,7 +54,7 @@ interface Member {
 
 /** One process of a manager. */
 interface Life {
-  readonly standing: Standing;
+  readonly admission: PeerAdmission;
   readonly manager: Manager;
   readonly consensus: LocalConsensusPort;
   readonly server: MemoryRpcServer;
@@ -320,7 +320,7 @@ export class ManagerGroup {
     });
     const server = new MemoryRpcServer(manager.handlers, this.clock);
     const life: Life = {
-      standing: new Standing(recoversAs ?? member.incarnation, (incarnation) => {
+      admission: new PeerAdmission(recoversAs ?? member.incarnation, (incarnation) => {
         consensus.removed(incarnation);
       }),
       manager,
@@ -381,7 +381,7 @@ export class ManagerGroup {
         });
       },
       update: (peers, removed, address = self) => {
-        member.life?.standing.remove(removed);
+        member.life?.admission.remove(removed);
         self = address;
         for (const { id, address: place } of peers) {
           if (told.get(id) !== place) places.set(id, place);
@@ -390,7 +390,7 @@ export class ManagerGroup {
       },
       belong: ({ incarnation, former }) => {
         member.incarnation = incarnation;
-        member.life?.standing.belong(incarnation);
+        member.life?.admission.belong(incarnation);
         for (const { id } of former) this.#tell(member, id, member.life);
       },
       renew: () => undefined,
@@ -410,7 +410,7 @@ export class ManagerGroup {
   /** True when `to` takes what `from` says; if not, `from` hears why. */
   #isHeard(from: Member, to: Member): boolean {
     if (!this.#carries(from, to)) return false;
-    const [own, other] = [from.life?.standing, to.life?.standing];
+    const [own, other] = [from.life?.admission, to.life?.admission];
     if (own === undefined || other === undefined || own.isLeftBehind) return false;
     const reason = other.judge({ raftId: from.raftId, incarnation: own.incarnation });
     if (reason === undefined) return true;

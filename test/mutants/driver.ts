@@ -73,8 +73,8 @@ export const driverMutants: readonly Mutant[] = [
     },
     {
       name: 'news-of-a-commit-left-to-the-next-heartbeat',
-      from: '    else this.#parts.peers.send(this.#holdings.enclose(message));\n',
-      to: "    else if (message.type !== 'MsgApp' || message.entries.length > 0) this.#parts.peers.send(this.#holdings.enclose(message));\n",
+      from: '    else this.#parts.peers.send(this.#durableIndexes.enclose(message));\n',
+      to: "    else if (message.type !== 'MsgApp' || message.entries.length > 0) this.#parts.peers.send(this.#durableIndexes.enclose(message));\n",
       reason: 'whoever asked another manager waits for a tick more',
     },
     {

@@ -274,8 +274,8 @@ export const electionMutants: readonly Mutant[] = [
     },
     {
       name: 'election-timeout-not-drawn',
-      from: 'this.randomizedElectionTicks = electionTicks + chance.below(electionTicks);',
-      to: 'this.randomizedElectionTicks = electionTicks + chance.below(1);',
+      from: 'this.randomizedElectionTicks = electionTicks + randomness.below(electionTicks);',
+      to: 'this.randomizedElectionTicks = electionTicks + randomness.below(1);',
       reason: 'paper §5.2: members stand at once for ever',
     },
     {

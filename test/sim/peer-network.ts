@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Peers } from '../../manager/consensus/peers.ts';
-import { Standing } from '../../manager/consensus/standing.ts';
+import { PeerAdmission } from '../../manager/consensus/peer-admission.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { Message } from '../../manager/raft/message.ts';
 import type { SimConsensus } from './consensus.ts';
@@ -39,7 +39,7 @@ export interface PeerMember {
 interface Place extends PeerMember {
   /** Raft ids of those that it knows where to find. */
   readonly known: Set<number>;
-  readonly standing: Standing;
+  readonly admission: PeerAdmission;
   /** Raft ids of those that a recovery left behind: they are told. */
   former: readonly number[];
 }
@@ -90,7 +90,7 @@ export class PeerNetwork {
       update: (peers, removed) => {
         const from = place();
         if (from === undefined) return;
-        from.standing.remove(removed);
+        from.admission.remove(removed);
         for (const { id } of peers) from.known.add(id);
         for (const id of removed) {
           from.known.delete(id);
@@ -101,7 +101,7 @@ export class PeerNetwork {
       belong: ({ incarnation, former }) => {
         const from = place();
         if (from === undefined) return;
-        from.standing.belong(incarnation);
+        from.admission.belong(incarnation);
         if (from.former.length === 0 && former.length > 0) this.#planHellos(from);
         from.former = former.map(({ id }) => id);
       },
@@ -118,10 +118,10 @@ export class PeerNetwork {
   }
 
   enter(member: PeerMember): void {
-    const standing = new Standing(member.incarnation, (incarnation) => {
+    const admission = new PeerAdmission(member.incarnation, (incarnation) => {
       member.consensus.removed(incarnation);
     });
-    this.#places.set(member.raftId, { ...member, known: new Set(), standing, former: [] });
+    this.#places.set(member.raftId, { ...member, known: new Set(), admission, former: [] });
   }
 
   /** The consensus of the member has ended, and with `isHeard` its machine says so. */
@@ -147,14 +147,14 @@ export class PeerNetwork {
   async #endStream(from: Place, to: Place): Promise<void> {
     await this.#ways.pass(from.node, to.node);
     await to.thread.pass();
-    const { incarnation } = from.standing;
+    const { incarnation } = from.admission;
     if (!this.#isThere(from) || !this.#isThere(to)) return;
-    to.standing.refused({ reason: 'removed', incarnation });
+    to.admission.refused({ reason: 'removed', incarnation });
   }
 
   #send(from: Place, message: Message): void {
     const to = this.#places.get(message.to);
-    if (to === undefined || from.standing.isLeftBehind || !from.known.has(message.to)) {
+    if (to === undefined || from.admission.isLeftBehind || !from.known.has(message.to)) {
       from.consensus.unreachable(message.to);
       return;
     }
@@ -206,12 +206,12 @@ export class PeerNetwork {
 
   /** True when `to` listens to `from`; if not, `from` hears why. */
   #isHeard(from: Place, to: Place): boolean {
-    const { incarnation } = from.standing;
-    const reason = to.standing.judge({ raftId: from.raftId, incarnation });
+    const { incarnation } = from.admission;
+    const reason = to.admission.judge({ raftId: from.raftId, incarnation });
     if (reason === undefined) return true;
     this.#clock.schedule(this.#delay(), () => {
       if (!this.#isThere(from) || !this.#ways.isOpen(to.node, from.node)) return;
-      from.standing.refused({ reason, incarnation: to.standing.incarnation });
+      from.admission.refused({ reason, incarnation: to.admission.incarnation });
     });
     return false;
   }

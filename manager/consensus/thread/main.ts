@@ -8,7 +8,7 @@ import { invariant } from '../../../common/pure/invariant.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { ConsensusDriver } from '../driver.ts';
 import { noPeers, type Peers } from '../peers.ts';
-import { Batch } from './batch.ts';
+import { MessageBatch } from './message-batch.ts';
 import { LastWill } from './last-will.ts';
 import { NodeLogCipher } from './node-cipher.ts';
 import { GrpcTransport } from '../transport/transport.ts';
@@ -23,7 +23,7 @@ async function main(): Promise<void> {
   invariant(isThreadConfig(config), 'the thread is given its configuration');
   // Others take a leader that is late for a dead one, whatever main and the collector are busy with.
   preferThisThread();
-  const batch = new Batch<FromConsensus>('moves', (messages, transfer) => {
+  const batch = new MessageBatch<FromConsensus>('moves', (messages, transfer) => {
     port.postMessage(messages, transfer);
   });
   const transport = newTransport(config);
@@ -58,7 +58,7 @@ async function main(): Promise<void> {
 /** @returns false when it cannot: main is told why */
 async function listen(
   transport: GrpcTransport | undefined,
-  batch: Batch<FromConsensus>,
+  batch: MessageBatch<FromConsensus>,
 ): Promise<boolean> {
   try {
     await transport?.listen();

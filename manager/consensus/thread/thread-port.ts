@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { lendPriority, preferHelperThread } from '../../../common/platform/thread-priority.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from '../port.ts';
-import { Batch } from './batch.ts';
+import { MessageBatch } from './message-batch.ts';
 import { LastWill } from './last-will.ts';
 import type { ThreadConfig } from './thread-config.ts';
 
@@ -19,7 +19,7 @@ const endMs = 2000;
 export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   readonly #worker: Worker;
   readonly #will: LastWill | undefined;
-  readonly #batch: Batch<ToConsensus>;
+  readonly #batch: MessageBatch<ToConsensus>;
   readonly #ended = Promise.withResolvers<void>();
   #early: FromConsensus[] = [];
   #handler: ((message: FromConsensus) => void) | undefined;
@@ -31,7 +31,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
     this.#will = config.transport && new LastWill(config.transport);
     this.#worker = new Worker(entry, { workerData: config, name: 'consensus' });
     const asPreferred = lendPriority();
-    this.#batch = new Batch('copies', (messages, transfer) => {
+    this.#batch = new MessageBatch('copies', (messages, transfer) => {
       asPreferred(() => {
         this.#worker.postMessage(messages, transfer);
       });

@@ -24,7 +24,7 @@ export interface ProtocolRange {
 }
 
 /** Who hears what comes from the others. None may throw unless it says so. */
-export interface TransportHearer {
+export interface TransportHandler {
   receive(message: Envelope): void;
   /** @throws when it was not stored */
   receiveSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void>;

@@ -12,7 +12,7 @@ import {
 import { toWire } from '../peer-codec.ts';
 import type { Envelope } from '../peers.ts';
 import type { Message } from '../../raft/message.ts';
-import type { Refusal } from '../standing.ts';
+import type { RefusalNotice } from '../peer-admission.ts';
 import { messagesMethod, raftChannelOptions } from './raft-service.ts';
 import { readRefusal } from './refusal.ts';
 
@@ -29,7 +29,7 @@ export interface PeerSenderParts {
   /** The stream was open, and ended without a reason. */
   readonly lost: () => void;
   /** The other side does not listen to this member. */
-  readonly refused: (refusal: Refusal) => void;
+  readonly refused: (refusal: RefusalNotice) => void;
   /** Wait between dials, in milliseconds, for one that is likely to be away; soon after a connection was lost, then less often, when absent. */
   readonly redialMs?: number;
 }

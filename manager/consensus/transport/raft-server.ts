@@ -19,13 +19,13 @@ import { newPeerAnswer } from '../../../proto/gen/raft.ts';
 import type { PeerAnswer, PeerFrame, PeerHello, SnapshotFrame } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';
 import { fromWire } from '../peer-codec.ts';
-import type { PeerRefusal, Standing } from '../standing.ts';
-import type { TransportConfig, TransportHearer } from './config.ts';
+import type { PeerRefusal, PeerAdmission } from '../peer-admission.ts';
+import type { TransportConfig, TransportHandler } from './config.ts';
 import { PeerAcceptor } from './peer-acceptor.ts';
 import { protocol, raftChannelOptions, raftService } from './raft-service.ts';
 import { refusalStatus, type StreamRefusal } from './refusal.ts';
 
-export interface RaftServerEvents extends Pick<TransportHearer, 'receive' | 'receiveSnapshot'> {
+export interface RaftServerEvents extends Pick<TransportHandler, 'receive' | 'receiveSnapshot'> {
   /** Somebody is not listened to. */
   refused(reason: PeerRefusal): void;
   /** Another member says where it is. */
@@ -44,7 +44,7 @@ const longestMs = 2 ** 31 - 1;
 /** Takes what other members send, from those only that prove to be managers of this cluster, and each under its own raft id. */
 export class RaftServer implements AsyncDisposable {
   readonly #config: TransportConfig;
-  readonly #standing: Standing;
+  readonly #admission: PeerAdmission;
   readonly #events: RaftServerEvents;
   readonly #credentials: ReloadableServerCredentials;
   readonly #server: Server;
@@ -56,9 +56,9 @@ export class RaftServer implements AsyncDisposable {
   #injector: ConnectionInjector;
   #trustRootPem: string;
 
-  constructor(config: TransportConfig, standing: Standing, events: RaftServerEvents) {
+  constructor(config: TransportConfig, admission: PeerAdmission, events: RaftServerEvents) {
     this.#config = config;
-    this.#standing = standing;
+    this.#admission = admission;
     this.#events = events;
     this.#trustRootPem = config.trustRootPem;
     this.#credentials = new ReloadableServerCredentials(config);
@@ -104,7 +104,8 @@ export class RaftServer implements AsyncDisposable {
 
   /** Ends the streams of those that belong to the group no more. */
   endRemoved(): void {
-    for (const [raftId, end] of this.#streams) if (this.#standing.isRemoved(raftId)) end('removed');
+    for (const [raftId, end] of this.#streams)
+      if (this.#admission.isRemoved(raftId)) end('removed');
   }
 
   /** Ends all streams: this member is none any more. */
@@ -215,7 +216,7 @@ export class RaftServer implements AsyncDisposable {
     const id = peer.raftId ?? 0;
     if (id === 0 || id === raftId || hello?.raftId !== id || hello.nodeId !== peer.nodeId)
       return 'otherMember';
-    const refusal = this.#versionRefusal(hello) ?? this.#standing.judge(hello);
+    const refusal = this.#versionRefusal(hello) ?? this.#admission.judge(hello);
     if (refusal === undefined) this.#events.heard(hello);
     return refusal ?? id;
   }
@@ -228,7 +229,7 @@ export class RaftServer implements AsyncDisposable {
 
   #refusal(reason: StreamRefusal): ReturnType<typeof refusalStatus> {
     this.#events.refused(reason);
-    return refusalStatus(reason, this.#standing.incarnation);
+    return refusalStatus(reason, this.#admission.incarnation);
   }
 
   #isFrom({ from, to }: Message, raftId: number): boolean {

@@ -1,5 +1,5 @@
 import { limits } from '../../../common/pure/limits.ts';
-import type { PeerRefusal } from '../standing.ts';
+import type { PeerRefusal } from '../peer-admission.ts';
 
 /** How often others were not listened to, or did not listen to this member, for one reason. */
 export interface RefusalCount {

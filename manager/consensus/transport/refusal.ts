@@ -1,5 +1,5 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
-import type { PeerRefusal, Refusal } from '../standing.ts';
+import type { PeerRefusal, RefusalNotice } from '../peer-admission.ts';
 
 /** Those that a member can be told: who is refused a connection hears nothing. */
 export type StreamRefusal = Exclude<PeerRefusal, 'total' | 'address'>;
@@ -52,7 +52,9 @@ export function refusalStatus(reason: StreamRefusal, incarnation: number): Parti
 }
 
 /** Undefined when a call ended for another reason. */
-export function readRefusal({ metadata }: Pick<StatusObject, 'metadata'>): Refusal | undefined {
+export function readRefusal({
+  metadata,
+}: Pick<StatusObject, 'metadata'>): RefusalNotice | undefined {
   const [reason] = metadata.get(reasonKey);
   const incarnation = Number(metadata.get(incarnationKey)[0]);
   const isRefusal = typeof reason === 'string' && Number.isSafeInteger(incarnation);

@@ -13,8 +13,8 @@ import { newPeerHello, type PeerHello } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';
 import type { Belonging, Envelope, Peers } from '../peers.ts';
 import type { PeerAddress } from '../port.ts';
-import { Standing } from '../standing.ts';
-import type { TransportConfig, TransportHearer } from './config.ts';
+import { PeerAdmission } from '../peer-admission.ts';
+import type { TransportConfig, TransportHandler } from './config.ts';
 import { PeerSender, type PeerSenderParts } from './peer-sender.ts';
 import { protocol } from './raft-service.ts';
 import { RaftServer } from './raft-server.ts';
@@ -27,9 +27,9 @@ import { sendSnapshot } from './send-snapshot.ts';
  */
 export class GrpcTransport implements Peers, AsyncDisposable {
   readonly #config: TransportConfig;
-  #hearer: TransportHearer | undefined;
+  #handler: TransportHandler | undefined;
   readonly #random: Random;
-  readonly #standing: Standing;
+  readonly #admission: PeerAdmission;
   readonly #refusals: RefusalTally;
   readonly #server: RaftServer;
   readonly #senders = new Map<number, PeerSender>();
@@ -49,24 +49,24 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     this.#random = random;
     this.#advertise = config.advertise;
     this.#credentials = config;
-    this.#standing = new Standing(config.incarnation, (incarnation) => {
+    this.#admission = new PeerAdmission(config.incarnation, (incarnation) => {
       if (incarnation > 0) this.#fallSilent();
-      this.#hearer?.removed(incarnation);
+      this.#handler?.removed(incarnation);
     });
     this.#refusals = new RefusalTally((refused) => {
-      this.#hearer?.refused(refused);
+      this.#handler?.refused(refused);
     });
-    this.#server = new RaftServer(config, this.#standing, {
+    this.#server = new RaftServer(config, this.#admission, {
       refused: (reason) => {
         this.#refusals.note('self', reason);
       },
       receive: (message) => {
-        this.#hearer?.receive(message);
+        this.#handler?.receive(message);
       },
       receiveSnapshot: async (message, content) => {
-        if (this.#hearer === undefined)
+        if (this.#handler === undefined)
           throw new ShoalError('unavailable', 'this member has not begun');
-        await this.#hearer.receiveSnapshot(message, content);
+        await this.#handler.receiveSnapshot(message, content);
       },
       heard: (hello) => {
         this.#heard(hello);
@@ -79,9 +79,9 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     });
   }
 
-  /** Whatever comes from now on goes to `hearer`; before, it is lost. */
-  attach(hearer: TransportHearer): void {
-    this.#hearer = hearer;
+  /** Whatever comes from now on goes to `handler`; before, it is lost. */
+  attach(handler: TransportHandler): void {
+    this.#handler = handler;
   }
 
   /** @throws ShoalError `unavailable` when the address cannot be bound */
@@ -91,7 +91,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
 
   update(peers: readonly PeerAddress[], removed: readonly number[], self?: string): void {
     if (self !== undefined && self !== this.#advertise) this.#moved(self);
-    this.#standing.remove(removed);
+    this.#admission.remove(removed);
     const ids = new Set(peers.map(({ id }) => id));
     // Main may know the group as it was long ago: who is new to it has said itself where it is.
     for (const id of this.#told.keys()) if (!ids.has(id)) this.#forget(id);
@@ -105,7 +105,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   }
 
   belong({ incarnation, former }: Belonging): void {
-    this.#standing.belong(incarnation);
+    this.#admission.belong(incarnation);
     const places = new Map(former.map(({ id, address }) => [id, address]));
     for (const [id, herald] of this.#heralds) {
       if (places.get(id) === herald.address) continue;
@@ -125,7 +125,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
 
   send(message: Envelope): void {
     const sender = this.#sender(message.to);
-    if (sender === undefined) this.#hearer?.unreachable(message.to);
+    if (sender === undefined) this.#handler?.unreachable(message.to);
     else sender.send(message);
   }
 
@@ -174,7 +174,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   #parted(id: number): void {
     if (!this.#isParted(id)) return;
     setTimeout(() => {
-      if (!this.#isClosed && this.#isParted(id)) this.#hearer?.gone(id);
+      if (!this.#isClosed && this.#isParted(id)) this.#handler?.gone(id);
     }, limits.peerPartedMs);
   }
 
@@ -210,12 +210,12 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     if (known !== undefined && known.address === address) return known;
     known?.close();
     this.#senders.delete(id);
-    const isOut = this.#standing.isLeftBehind || this.#standing.isRemoved(id);
+    const isOut = this.#admission.isLeftBehind || this.#admission.isRemoved(id);
     if (address === undefined || isOut) return undefined;
     const sender = new PeerSender({
       ...this.#way(id, address),
       unreachable: () => {
-        this.#hearer?.unreachable(id);
+        this.#handler?.unreachable(id);
       },
       lost: () => {
         this.#parted(id);
@@ -223,7 +223,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
       refused: (refusal) => {
         const { reason } = refusal;
         if (reason === 'older' || reason === 'newer') this.#refusals.note('other', reason);
-        this.#standing.refused(refusal);
+        this.#admission.refused(refusal);
       },
     });
     this.#senders.set(id, sender);
@@ -232,14 +232,14 @@ export class GrpcTransport implements Peers, AsyncDisposable {
 
   /** Tells a member of before that the cluster was recovered without it, as often as it takes. It may know of a later recovery. */
   #tell(id: number, address: string): void {
-    if (this.#standing.isLeftBehind) return;
+    if (this.#admission.isLeftBehind) return;
     const herald = new PeerSender({
       ...this.#way(id, address),
       redialMs: limits.peerFormerMs,
       unreachable: () => undefined,
       lost: () => undefined,
       refused: (refusal) => {
-        this.#standing.refused(refusal);
+        this.#admission.refused(refusal);
       },
     });
     this.#heralds.set(id, herald);
@@ -270,7 +270,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
 
   #hello(): PeerHello {
     const { raftId, nodeId, protocol: range = protocol } = this.#config;
-    const { incarnation } = this.#standing;
+    const { incarnation } = this.#admission;
     const speaks = { protocolMin: range.min, protocolMax: range.max };
     return newPeerHello({ raftId, nodeId, address: this.#advertise, incarnation, ...speaks });
   }

@@ -13,7 +13,7 @@ import { type LogIdentity, type LogRecord, recordBytes, type SnapshotMark } from
 import { encodeSegmentHeader, segmentHeaderBytes, segmentName } from './segment.ts';
 import { SpareSegment } from './spare.ts';
 
-export interface LogOptions extends LogPlace {
+export interface WalOptions extends LogPlace {
   /** Who votes, as the first group of each segment says. */
   readonly voters: readonly number[];
   /** Length of a new segment; a multiple of the sector that holds several groups. */
@@ -62,7 +62,7 @@ const carriedBytes = 2048;
  * Failures?", ATC'20).
  */
 export class WriteAheadLog implements AsyncDisposable {
-  readonly #options: LogOptions;
+  readonly #options: WalOptions;
   readonly #ports: LogPorts;
   readonly #group = new TaskGroup();
   readonly #spare: SpareSegment;
@@ -79,7 +79,7 @@ export class WriteAheadLog implements AsyncDisposable {
   #failure: ShoalError | undefined;
   #isClosed = false;
 
-  private constructor(options: LogOptions, ports: LogPorts, read: ReadLog | undefined) {
+  private constructor(options: WalOptions, ports: LogPorts, read: ReadLog | undefined) {
     this.#options = options;
     this.#ports = ports;
     this.#accepted = read?.state ?? new LogState(1);
@@ -100,7 +100,7 @@ export class WriteAheadLog implements AsyncDisposable {
    *
    * @throws `corrupt`, `dataRootTooNew`, or what the disk throws.
    */
-  static async open(options: LogOptions, ports: LogPorts): Promise<WriteAheadLog> {
+  static async open(options: WalOptions, ports: LogPorts): Promise<WriteAheadLog> {
     invariant(
       options.segmentBytes % segmentHeaderBytes === 0,
       'a segment consists of whole sectors',

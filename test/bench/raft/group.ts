@@ -12,7 +12,7 @@ import { silentTrace } from '../../../manager/raft/trace.ts';
 const messageBytesMax = 65_536;
 
 const options: Omit<RaftOptions, 'id' | 'storage' | 'applied'> = {
-  chance: { below: () => 0 },
+  randomness: { below: () => 0 },
   trace: silentTrace,
   electionTicks: 10,
   heartbeatTicks: 2,

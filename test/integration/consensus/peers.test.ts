@@ -18,7 +18,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { toWire } from '../../../manager/consensus/peer-codec.ts';
 import type {
   ProtocolRange,
-  TransportHearer,
+  TransportHandler,
 } from '../../../manager/consensus/transport/config.ts';
 import {
   messagesMethod,
@@ -58,7 +58,7 @@ class Places {
 }
 
 /** What a member's transport told it. */
-class Hearer implements TransportHearer {
+class Hearer implements TransportHandler {
   readonly messages: Message[] = [];
   readonly unreachables: number[] = [];
   readonly goneIds: number[] = [];

@@ -395,7 +395,7 @@ function optionsOf(
   return {
     electionTicks,
     heartbeatTicks,
-    chance: { below: () => 0 },
+    randomness: { below: () => 0 },
     messageBytesMax: limit('max-size-per-msg'),
     applyingBytesMax: limit('max-committed-size-per-ready'),
     uncommittedBytesMax: limit('max-uncommitted-size'),

@@ -53,7 +53,7 @@ export interface MemberStart {
 
 /** What a member begins with unless a test says otherwise. */
 export const usualOptions: Omit<RaftOptions, 'id' | 'storage' | 'trace'> = {
-  chance: { below: () => 0 },
+  randomness: { below: () => 0 },
   electionTicks: 10,
   heartbeatTicks: 1,
   applied: 0,

@@ -48,7 +48,7 @@ export interface Scope {
 const options: MemberOptions = {
   electionTicks: 3,
   heartbeatTicks: 1,
-  chance: { below: () => 0 },
+  randomness: { below: () => 0 },
   trace: silentTrace,
   messageBytesMax: Infinity,
   applyingBytesMax: Infinity,

@@ -87,7 +87,7 @@ export function drawSetup(random: Random, trace: Trace = silentTrace): Setup {
       electionTicks,
       heartbeatTicks: 1,
       // Members tick at different times, which is chance enough; and scripts have none.
-      chance: { below: () => 0 },
+      randomness: { below: () => 0 },
       trace,
       messageBytesMax: [0, 40, Infinity][random.below(3)] ?? Infinity,
       applyingBytesMax: [1, 60, Infinity][random.below(3)] ?? Infinity,

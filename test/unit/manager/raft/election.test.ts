@@ -128,7 +128,7 @@ describe('elections (paper, §5.2)', () => {
     const seen = new Set<number>();
     for (let draw = 0; draw < 10; draw += 1) {
       for (const isCandidate of [false, true]) {
-        const member = new TestMember(1, { voters, options: { chance: chanceOf(draw) } });
+        const member = new TestMember(1, { voters, options: { randomness: chanceOf(draw) } });
         if (isCandidate) member.campaign();
         let ticks = 0;
         while (member.ticks(1).length === 0) ticks += 1;
@@ -139,7 +139,7 @@ describe('elections (paper, §5.2)', () => {
   });
 
   it('a timeout is drawn anew with each candidacy, so that two candidates part', () => {
-    const member = new TestMember(1, { voters, options: { chance: chanceOf(0, 7, 2) } });
+    const member = new TestMember(1, { voters, options: { randomness: chanceOf(0, 7, 2) } });
     member.campaign();
     const first = [0, 1].map(() => {
       let ticks = 1;
@@ -269,7 +269,7 @@ describe('a leader that is heard is not disturbed (thesis, §4.2.3)', () => {
   });
 
   it('once nothing was heard for an election timeout, it is answered', () => {
-    const options = { checkQuorum: true, chance: chanceOf(5) };
+    const options = { checkQuorum: true, randomness: chanceOf(5) };
     const member = new TestMember(2, { voters, options });
     member.receive({ type: 'MsgHeartbeat', from: 1, term: 1 });
     member.ticks(10);

@@ -2,7 +2,7 @@
 // majority whoever differs from the leader. The others are played by hand, on virtual time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { StateVotes } from '../../../../manager/membership/state-votes.ts';
+import { ConsistencyCheck } from '../../../../manager/membership/consistency-check.ts';
 import { newStateCheck, type StateCheck } from '../../../../proto/gen/changeset.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
@@ -11,14 +11,14 @@ let clock: VirtualClock;
 let group: TaskGroup;
 let managers: string[];
 let failures: string[];
-let votes: StateVotes;
+let votes: ConsistencyCheck;
 
 beforeEach(() => {
   clock = new VirtualClock();
   group = new TaskGroup();
   managers = ['self', 'b', 'c'];
   failures = [];
-  votes = new StateVotes({
+  votes = new ConsistencyCheck({
     selfNodeId: 'self',
     managers: () => managers,
     clock,

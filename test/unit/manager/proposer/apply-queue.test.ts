@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
-import { Intake } from '../../../../manager/proposer/intake.ts';
+import { ApplyQueue } from '../../../../manager/proposer/apply-queue.ts';
 import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { StoreFixture } from '../../../lib/store-fixture.ts';
@@ -15,10 +15,10 @@ function roundsToInstall(isOver: () => boolean): number {
   const data = cut.encodeSlice(limits.snapshotSliceRows);
   const store = new Store();
   const ignore = (): void => undefined;
-  const intake = new Intake(store, ignore, ignore);
-  intake.addChunk({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
+  const applyQueue = new ApplyQueue(store, ignore, ignore);
+  applyQueue.addChunk({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
   let rounds = 0;
-  for (; !intake.isEmpty; rounds += 1) intake.round(limits.applyTurnBytes, isOver);
+  for (; !applyQueue.isEmpty; rounds += 1) applyQueue.round(limits.applyTurnBytes, isOver);
   expect(stateHash(store)).toBe(stateHash(fixture.store));
   return rounds;
 }

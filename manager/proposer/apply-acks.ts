@@ -6,7 +6,7 @@ import type { ConsensusPort } from '../consensus/port.ts';
  *
  * Each message wakes its thread, so one that has just heard of something is told of what follows together.
  */
-export class Receipts {
+export class ApplyAcks {
   readonly #consensus: Pick<ConsensusPort, 'post'>;
   #index: number | undefined;
   #entries = 0;

@@ -16,7 +16,7 @@ type Work =
 export type StateComparer = (compared: NonNullable<ApplyResult['compared']>) => void;
 
 /** What one round of work did. */
-export interface IntakeRound {
+export interface ApplyRound {
   readonly entries: number;
   readonly bytes: number;
   readonly results: readonly SetResult[];
@@ -25,7 +25,7 @@ export interface IntakeRound {
 }
 
 /** What consensus hands over, taken into the store in order and in rounds that are short enough for one turn. */
-export class Intake {
+export class ApplyQueue {
   readonly #store: Store;
   readonly #compared: StateComparer;
   readonly #chunkTaken: () => void;
@@ -55,7 +55,7 @@ export class Intake {
    * Takes in about `bytes`, or less when `isOver` says so, but at least one piece.
    * @throws ShoalError `corrupt`, `levelTooLow`
    */
-  round(bytes: number, isOver: () => boolean): IntakeRound {
+  round(bytes: number, isOver: () => boolean): ApplyRound {
     const results: SetResult[] = [];
     let entries = 0;
     let entryBytes = 0;

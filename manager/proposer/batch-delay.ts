@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
 
-export interface GatheringParts {
+export interface BatchDelayParts {
   readonly clock: Clock;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
   /** The next ones wait until they are so many times as many as the last ones. */
@@ -18,13 +18,13 @@ const busySets = 4;
  *
  * Many that come back together show that as many are about to come, from those who were just answered. One alone never waits.
  */
-export class Gathering {
-  readonly #parts: GatheringParts;
+export class BatchDelay {
+  readonly #parts: BatchDelayParts;
   /** How many sets are waited for; 0: none. */
   #wanted = 0;
   #round = 0;
 
-  constructor(parts: GatheringParts) {
+  constructor(parts: BatchDelayParts) {
     this.#parts = parts;
   }
 

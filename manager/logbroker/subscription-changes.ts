@@ -4,7 +4,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
  * Reads that one node has to be told of: names only, each once. One that ends before the node heard of it is never told, so a node that does
  * not listen costs no more than there are reads.
  */
-export class NodeOrders {
+export class SubscriptionChanges {
   readonly #starts = new Set<string>();
   readonly #stops = new Set<string>();
   readonly #changed = new Wakeup();

@@ -13,7 +13,7 @@ const gatherTicks = 6;
  *
  * `moves`: large buffers are handed over and are gone here; otherwise all are copied and stay the caller's.
  */
-export class Batch<Message extends ToConsensus | FromConsensus> {
+export class MessageBatch<Message extends ToConsensus | FromConsensus> {
   readonly #post: (messages: readonly Message[], transfer: Transferable[]) => void;
   readonly #moves: boolean;
   #messages: Message[] = [];

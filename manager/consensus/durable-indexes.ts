@@ -1,7 +1,7 @@
 import type { MemberId } from '../raft/member.ts';
 import { isElectionMessage, type Message } from '../raft/message.ts';
 import type { ConfState } from '../raft/snapshot.ts';
-import type { Envelope, Holding } from './peers.ts';
+import type { Envelope, DurableIndex } from './peers.ts';
 
 /**
  * Up to which committed entry each member has had the log on its disk. No leader ever takes such an entry back: a member whose log ends before
@@ -10,7 +10,7 @@ import type { Envelope, Holding } from './peers.ts';
  * Raft's own record of this dies with each leadership. So leaders tell it with their heartbeats, and everybody with each word of an election:
  * such a member is found out by whoever it meets first, before it votes or is elected. It is kept in memory only.
  */
-export class Holdings {
+export class DurableIndexes {
   readonly #indexes = new Map<MemberId, number>();
 
   /** 0 where nothing is known. */
@@ -18,7 +18,7 @@ export class Holdings {
     return this.#indexes.get(id) ?? 0;
   }
 
-  note({ id, index }: Holding): void {
+  note({ id, index }: DurableIndex): void {
     if (index > this.of(id)) this.#indexes.set(id, index);
   }
 

@@ -1,5 +1,5 @@
 /** Why a member is not listened to, though it proves to be one. */
-export type StandingRefusal =
+export type AdmissionRefusal =
   /** It belongs to the group no more. */
   | 'removed'
   /** The cluster was recovered without it. */
@@ -9,7 +9,7 @@ export type StandingRefusal =
 
 /** Why somebody who comes as another member is not listened to, or not any more. */
 export type PeerRefusal =
-  | StandingRefusal
+  | AdmissionRefusal
   /** No manager of this cluster. */
   | 'stranger'
   /** Its certificate is of another member than it says, or of the one that it speaks to. */
@@ -30,7 +30,7 @@ export type PeerRefusal =
   | 'address';
 
 /** What a member is told that is not listened to. */
-export interface Refusal {
+export interface RefusalNotice {
   readonly reason: string;
   /** Of the cluster, as who refuses knows it. */
   readonly incarnation: number;
@@ -40,7 +40,7 @@ export interface Refusal {
  * Whether this member and another one belong to the same group. Each forced recovery begins another incarnation of the cluster, with one
  * member of the one before: where two meet, the later one counts, whoever has more members.
  */
-export class Standing {
+export class PeerAdmission {
   readonly #removed: (incarnation: number) => void;
   #incarnation: number;
   #removedIds: ReadonlySet<number> = new Set();
@@ -80,7 +80,7 @@ export class Standing {
   judge(hello: {
     readonly raftId: number;
     readonly incarnation: number;
-  }): StandingRefusal | undefined {
+  }): AdmissionRefusal | undefined {
     if (hello.incarnation < this.#incarnation) return 'recovered';
     if (this.isRemoved(hello.raftId)) return 'removed';
     if (hello.incarnation > this.#incarnation) this.#leaveBehind(hello.incarnation);
@@ -88,7 +88,7 @@ export class Standing {
   }
 
   /** Another member does not listen to this one. What one of an earlier incarnation says means nothing. */
-  refused({ reason, incarnation }: Refusal): void {
+  refused({ reason, incarnation }: RefusalNotice): void {
     if (incarnation > this.#incarnation) this.#leaveBehind(incarnation);
     else if (reason === 'removed' && incarnation === this.#incarnation) this.#removed(0);
   }

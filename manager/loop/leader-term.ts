@@ -41,7 +41,7 @@ interface Seat {
 }
 
 /** One leadership's run of the control loop. Everything here dies with it. */
-export class Leadership {
+export class LeaderTerm {
   readonly #ports: LoopPorts;
   readonly #term: number;
   readonly #group: TaskGroup;

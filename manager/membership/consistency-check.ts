@@ -9,7 +9,7 @@ import { agrees } from '../store/state-checks.ts';
 const remedy =
   'on another manager demote this node and promote it again, and it gets their state (if they have no quorum without it, run init with --force-new-cluster on one of them instead)';
 
-export interface StateVotesParts {
+export interface ConsistencyCheckParts {
   readonly selfNodeId: string;
   /** Node ids of all managers, this one among them. */
   readonly managers: () => readonly string[];
@@ -28,8 +28,8 @@ export interface StateVotesParts {
  * `limits.stateVotesMs`: it is what users were answered from. But not on the word of the log alone, which is read again at each start and
  * keeps the checks of a leader that was wrong itself: some manager has to say that it has something else.
  */
-export class StateVotes {
-  readonly #parts: StateVotesParts;
+export class ConsistencyCheck {
+  readonly #parts: ConsistencyCheckParts;
   /** What this manager has, at the last checks; oldest first. */
   #own: readonly StateCheck[] = [];
   /** What others have told last, by node id; oldest first. */
@@ -39,7 +39,7 @@ export class StateVotes {
   #sharedIndex = 0;
   #isInDoubt = false;
 
-  constructor(parts: StateVotesParts) {
+  constructor(parts: ConsistencyCheckParts) {
     this.#parts = parts;
   }
 

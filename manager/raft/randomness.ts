@@ -1,5 +1,5 @@
 /** Where the spread of election timeouts comes from. */
-export interface Chance {
+export interface Randomness {
   /** A whole number from 0 to `bound` - 1, evenly. `bound` is at least 1. */
   below(bound: number): number;
 }
