@@ -21,9 +21,9 @@ import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { Allocator } from './allocator/allocator.ts';
 import { attachmentHandlers } from './cluster/attachment-handlers.ts';
 import { takeBackup } from './backup/take.ts';
-import { Joining } from './ca/joining.ts';
+import { JoinService } from './ca/join-service.ts';
 import type { NodeSigner } from './ca/port.ts';
-import { UnlockKeyFollower, type KeyFile } from './ca/unlock-key.ts';
+import { UnlockKeySync, type UnlockKeyFile } from './ca/unlock-key.ts';
 import { CallBroker } from './calls/call-broker.ts';
 import { RootRotationDecider } from './ca/rotation-decider.ts';
 import { clusterHandlers } from './cluster/cluster-handlers.ts';
@@ -72,7 +72,7 @@ export interface ManagerParts {
   readonly entropy: Entropy;
   readonly signer: NodeSigner;
   /** Follows the unlock key. Absent if the manager's keys are not on a disk. */
-  readonly keyFile?: KeyFile;
+  readonly keyFile?: UnlockKeyFile;
   /** Managers that this one knows of before its log has come: those that it was told when it joined. */
   readonly knownManagers: readonly ManagerAddress[];
   /** host:port of its own cluster services. */
@@ -123,7 +123,7 @@ export class Manager implements AsyncDisposable {
   readonly #others: PeerManagers;
   readonly #membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
-  readonly #unlockKey: UnlockKeyFollower | undefined;
+  readonly #unlockKey: UnlockKeySync | undefined;
   /** Resolved once the store holds the cluster that this manager serves. */
   readonly #begun = Promise.withResolvers<void>();
   /** Resolved once this member votes. */
@@ -183,7 +183,7 @@ export class Manager implements AsyncDisposable {
         isManager: (nodeId) => this.view.node(nodeId)?.lifecycle.role === NodeRole.manager,
       }),
     ];
-    this.#unlockKey = this.#newUnlockKeyFollower();
+    this.#unlockKey = this.#newUnlockKeySync();
     this.api = new ControlApi({
       unlockKey: this.#unlockKey,
       proposer: this.#proposer,
@@ -444,12 +444,10 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  #newUnlockKeyFollower(): UnlockKeyFollower | undefined {
+  #newUnlockKeySync(): UnlockKeySync | undefined {
     const { keyFile, clock, log } = this.#parts;
     const watch = (wake: () => void): (() => void) => this.#subscribe(wake, wake);
-    return (
-      keyFile && new UnlockKeyFollower({ proposer: this.#proposer, keyFile, watch, clock, log })
-    );
+    return keyFile && new UnlockKeySync({ proposer: this.#proposer, keyFile, watch, clock, log });
   }
 
   #newCallBroker(): CallBroker {
@@ -513,9 +511,9 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  #newJoining(newSetId: () => SetId): Joining {
+  #newJoining(newSetId: () => SetId): JoinService {
     const { clock, entropy, signer } = this.#parts;
-    return new Joining({
+    return new JoinService({
       proposer: this.#proposer,
       signer,
       clock,

@@ -2,17 +2,17 @@ import { asId } from '../../common/pure/ids.ts';
 import type { TaskId } from '../../common/pure/ids.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { Table, TaskState } from '../../proto/gen/objects.ts';
-import { readWhole, type Follower } from '../store/decider.ts';
+import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
-import { keyPortions } from '../store/key-portions.ts';
+import { keyPages } from '../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { TaskReading } from '../store/task-reading.ts';
+import { TaskScan } from '../store/task-scan.ts';
 import { isOver } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { bareAddress } from './address-source.ts';
 import { HostPorts } from './host-ports.ts';
 import { addressSpace } from './spaces.ts';
-import { WaitingTasks, type WaitingGroup } from './waiting-tasks.ts';
+import { UnallocatedTasks, type UnallocatedGroup } from './unallocated-tasks.ts';
 
 /** The address that was given out last in a network. */
 interface LastGiven {
@@ -26,21 +26,21 @@ interface LastGiven {
  * Follows the view, so that a call costs what there is to do and not what is there. The last address given out is a
  * hint: it is remembered when its task is gone, so that it is not given out again at once.
  */
-export class AllocationIndex implements Follower {
+export class AllocationIndex implements DerivedIndex {
   /** Ports that no claim tells of and that are still not free to choose. */
   readonly hostPorts: HostPorts = new HostPorts();
   #view: StoreView | undefined;
-  readonly #waiting = new WaitingTasks();
+  readonly #waiting = new UnallocatedTasks();
   readonly #releasable = new Set<string>();
   readonly #lastGiven = new Map<string, LastGiven>();
   /** Services that could not have what they ask for. */
   readonly #refused = new Set<string>();
-  readonly #reading = new TaskReading();
+  readonly #reading = new TaskScan();
 
   /** An index of `view` as it is now, for one call. */
   static of(view: StoreView): AllocationIndex {
     const index = new AllocationIndex();
-    readWhole(index, view);
+    buildIndex(index, view);
     return index;
   }
 
@@ -59,7 +59,7 @@ export class AllocationIndex implements Follower {
     yield* this.#reading.steps(view, (task) => {
       this.#add(task, view);
     });
-    for (const ids of keyPortions(view.eachService(), ({ id }) => id)) {
+    for (const ids of keyPages(view.eachService(), ({ id }) => id)) {
       // The list may be older than what was told of since: each row is read as it is now.
       for (const id of ids) this.#judge(id, view.service(asId<'service'>(id)));
       yield undefined;
@@ -79,7 +79,7 @@ export class AllocationIndex implements Follower {
   }
 
   /** The service's tasks that wait for addresses. */
-  waitingOf(serviceId: string): readonly WaitingGroup[] {
+  waitingOf(serviceId: string): readonly UnallocatedGroup[] {
     return this.#waiting.of(serviceId);
   }
 

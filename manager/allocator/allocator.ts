@@ -11,7 +11,7 @@ import {
   type Decision,
 } from '../store/decider.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
-import { keyPortions } from '../store/key-portions.ts';
+import { keyPages } from '../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isOver } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -35,7 +35,7 @@ const tunnelsKey = 'cluster';
  */
 export class Allocator implements Decider {
   readonly name = 'allocator';
-  readonly follower: AllocationIndex = new AllocationIndex();
+  readonly derivedIndex: AllocationIndex = new AllocationIndex();
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return this.#keysOfService(event, view);
@@ -55,8 +55,8 @@ export class Allocator implements Decider {
     // Whichever service is looked at first gives back what no task needs any more, be it there or not.
     if (index.hasReleasable) yield ['service/'];
     if (tunnelKeys(view).length > 0) yield [tunnelsKey];
-    yield* keyPortions(view.networks(), ({ id }) => `network/${id}`);
-    yield* keyPortions(view.eachService(), (service) =>
+    yield* keyPages(view.networks(), ({ id }) => `network/${id}`);
+    yield* keyPages(view.eachService(), (service) =>
       needsNothing(service) && !index.hasWaiting(service.id) ? undefined : `service/${service.id}`,
     );
   }
@@ -74,7 +74,7 @@ export class Allocator implements Decider {
   }
 
   #indexOf(view: StoreView): AllocationIndex {
-    return this.follower.covers(view) ? this.follower : AllocationIndex.of(view);
+    return this.derivedIndex.covers(view) ? this.derivedIndex : AllocationIndex.of(view);
   }
 
   #keysOfService(event: ServiceEvent, view: StoreView): readonly string[] {

@@ -8,13 +8,13 @@ import { addressKey, type AddressPool } from './address-pool.ts';
 import { attachmentsOf } from './attachments.ts';
 import { putTaskNetwork, readTaskNetwork } from './drafts.ts';
 import { addressSpace } from './spaces.ts';
-import { inOrder, type WaitingGroup } from './waiting-tasks.ts';
+import { inOrder, type UnallocatedGroup } from './unallocated-tasks.ts';
 
 export interface TaskInput {
   readonly view: StoreView;
   readonly pool: AddressPool;
   /** Tasks of one service that have no addresses yet. */
-  readonly waiting: readonly WaitingGroup[];
+  readonly waiting: readonly UnallocatedGroup[];
   /** Why the service itself cannot be allocated, which then is each task's error too; or empty. */
   readonly refusal: string;
 }
@@ -44,7 +44,7 @@ function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefin
   // By version of the spec: nothing is given back meanwhile, so that what one task is refused, those behind it are too.
   const refusals = new Map<number, string>();
   const refusalOf = (version: number): string => input.refusal || (refusals.get(version) ?? '');
-  const isKnown = ({ specVersion, error }: WaitingGroup): boolean =>
+  const isKnown = ({ specVersion, error }: UnallocatedGroup): boolean =>
     error !== '' && error === refusalOf(specVersion);
   for (const task of inOrder(input.waiting, isKnown)) {
     const { version } = task.revision;

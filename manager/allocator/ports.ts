@@ -9,7 +9,7 @@ import { portName, portSpace, protocolName } from './spaces.ts';
 const dynamicPorts = { first: 30_000, last: 32_767 } as const;
 
 /** The ports of a service with their published numbers, or why one could not be had. */
-export type PortPlan =
+export type PortAllocation =
   | { readonly kind: 'planned'; readonly ports: readonly PortConfig[] }
   | { readonly kind: 'refused'; readonly error: string };
 
@@ -20,7 +20,11 @@ export type PortPlan =
  * target port, then the lowest ones of the dynamic range that nobody publishes in either mode. Host-mode ports are the
  * node's to bind.
  */
-export function planPorts(view: StoreView, service: ServiceRow, hostPorts: HostPorts): PortPlan {
+export function planPorts(
+  view: StoreView,
+  service: ServiceRow,
+  hostPorts: HostPorts,
+): PortAllocation {
   const wanted = service.current.spec.endpoint?.ports ?? [];
   const search = new PortSearch(view, service, hostPorts);
   for (const port of wanted) {

@@ -4,7 +4,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { encodeBackupHead } from '../store/backup.ts';
-import { cutSnapshot } from '../store/snapshot.ts';
+import { captureSnapshot } from '../store/snapshot.ts';
 import type { Store } from '../store/store.ts';
 
 export interface BackupParts {
@@ -38,7 +38,7 @@ export async function encodeSnapshot(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<readonly Uint8Array[]> {
-  const cut = cutSnapshot(store);
+  const cut = captureSnapshot(store);
   const slices: Uint8Array[] = [];
   try {
     while (!cut.isDone) {

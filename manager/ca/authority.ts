@@ -9,7 +9,7 @@ import { defaultNodeCertificateMs, nodeTemplate, rootTemplate } from './template
 import type { NodeCertificateRequest } from './templates.ts';
 
 /** What a new cluster is founded on. */
-export interface Foundation {
+export interface NewAuthority {
   readonly keys: AuthorityKeys;
   readonly trustRootPem: string;
   readonly issuerSubject: Uint8Array;
@@ -17,11 +17,11 @@ export interface Foundation {
 }
 
 /** Makes the root of a new cluster and its two join tokens. */
-export async function foundAuthority(
+export async function createAuthority(
   signer: CertificateSigner,
   entropy: Entropy,
   wallMs: number,
-): Promise<Foundation> {
+): Promise<NewAuthority> {
   const rootKeys = await signer.newKeyPair();
   const rootDer = await signer.selfSign(rootTemplate(wallMs), rootKeys);
   const rootDigest = signer.sha256(rootDer);
@@ -51,7 +51,7 @@ export async function signNode(
 }
 
 /** A key pair and the certificate for it. */
-export interface NodeCredentials {
+export interface IssuedCredentials {
   readonly keys: KeyPair;
   readonly certificateDer: Uint8Array;
 }
@@ -68,7 +68,7 @@ export async function issueNode(
     /** 90 days when absent. */
     readonly validityMs?: number;
   },
-): Promise<NodeCredentials> {
+): Promise<IssuedCredentials> {
   const nodeKeys = await signer.newKeyPair();
   const certificateDer = await signNode(signer, keys, {
     nodeId: request.nodeId,

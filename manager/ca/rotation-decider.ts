@@ -18,7 +18,7 @@ const scope: readonly string[] = ['cluster'];
  */
 export class RootRotationDecider implements Decider {
   readonly name = 'root-rotation';
-  readonly follower: undefined = undefined;
+  readonly derivedIndex: undefined = undefined;
 
   keysOf({ table }: StoreEvent, view: StoreView): readonly string[] {
     const isRelevant = table === Table.nodes || table === Table.authorities;

@@ -19,16 +19,16 @@ export function storedUnlockKey(view: StoreView): string {
 }
 
 /** The file that holds this manager's keys. An empty unlock key means that they are not sealed. */
-export interface KeyFile {
+export interface UnlockKeyFile {
   /** The unlock key last passed to `seal`, even if that call failed. */
   unlockKey(): string;
   /** Rewrites the file atomically; durable once it resolves. */
   seal(unlockKey: string): Promise<void>;
 }
 
-export interface UnlockKeyFollowerParts {
+export interface UnlockKeySyncParts {
   readonly proposer: Pick<ProposerPort, 'barrier' | 'view'>;
-  readonly keyFile: KeyFile;
+  readonly keyFile: UnlockKeyFile;
   /** Calls `wake` after every change of the store. The result unsubscribes. */
   readonly watch: (wake: () => void) => () => void;
   readonly clock: Clock;
@@ -36,12 +36,12 @@ export interface UnlockKeyFollowerParts {
 }
 
 /** Keeps this manager's key file sealed with the cluster's unlock key. */
-export class UnlockKeyFollower {
-  readonly #parts: UnlockKeyFollowerParts;
+export class UnlockKeySync {
+  readonly #parts: UnlockKeySyncParts;
   /** The latest write, until it has succeeded. */
   #unfinished: Promise<void> | undefined;
 
-  constructor(parts: UnlockKeyFollowerParts) {
+  constructor(parts: UnlockKeySyncParts) {
     this.#parts = parts;
   }
 

@@ -12,7 +12,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { newNetworkSpec, newNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterSpec, NodeAvailability } from '../../proto/gen/specs.ts';
-import type { Foundation } from '../ca/authority.ts';
+import type { NewAuthority } from '../ca/authority.ts';
 import type { SetRequest } from '../proposer/port.ts';
 import { newestLevel } from '../store/levels.ts';
 import { createOp } from '../store/ops.ts';
@@ -28,7 +28,7 @@ export interface Bootstrap {
   readonly managerAddress: string;
   readonly availability: NodeAvailability;
   readonly spec: ClusterSpec;
-  readonly foundation: Foundation;
+  readonly foundation: NewAuthority;
   readonly addressPools: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;

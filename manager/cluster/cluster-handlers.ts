@@ -18,7 +18,7 @@ import {
   managersHandlers,
   nodesHandlers,
 } from '../../proto/rpc/managers.ts';
-import type { Joining } from '../ca/joining.ts';
+import type { JoinService } from '../ca/join-service.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { DropReason, ForwardedOutcome } from '../proposer/port.ts';
 import type { Proposer } from '../proposer/proposer.ts';
@@ -26,7 +26,7 @@ import type { Proposer } from '../proposer/proposer.ts';
 export interface ClusterHandlersParts {
   readonly proposer: Pick<Proposer, 'submitForwarded'>;
   readonly appliedIndex: () => number;
-  readonly joining: Joining;
+  readonly joining: JoinService;
   readonly observe: (call: ServerCall) => AsyncIterable<Observation>;
   /** What the log has made of this manager. */
   readonly compare: (call: ServerCall) => AsyncIterable<StateCheck>;

@@ -28,7 +28,7 @@ import {
   type NodeSpec,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
-import { storedUnlockKey, type UnlockKeyFollower } from '../ca/unlock-key.ts';
+import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../calls/call-broker.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
@@ -76,7 +76,7 @@ export interface ControlApiParts extends ManagersSeen {
   readonly calls?: Pick<CallBroker, 'channelTo'>;
   readonly ca: CaParts;
   /** Absent if this manager has no key file. */
-  readonly unlockKey?: Pick<UnlockKeyFollower, 'sync'> | undefined;
+  readonly unlockKey?: Pick<UnlockKeySync, 'sync'> | undefined;
   readonly takeBackup: (signal: AbortSignal) => Promise<Uint8Array>;
   /** Id of the node that leads, as this manager knows it; empty when nobody does. */
   readonly leaderNodeId: () => string;

@@ -124,7 +124,7 @@ export class LeaderTerm {
     this.#time = new ClusterTime(this.#view.clusterMs, clock.nowMs());
     this.#beginSlice();
     this.#restarts = this.#seats.flatMap(
-      ({ decider }) => decider.follower?.restart(this.#view) ?? [],
+      ({ decider }) => decider.derivedIndex?.restart(this.#view) ?? [],
     );
     // Nothing else tells of what an earlier leader left undone.
     this.#beginPass(0);
@@ -173,7 +173,7 @@ export class LeaderTerm {
   }
 
   #follow(event: StoreEvent): void {
-    for (const { decider } of this.#seats) decider.follower?.follow(event);
+    for (const { decider } of this.#seats) decider.derivedIndex?.follow(event);
   }
 
   async #step(signal: AbortSignal): Promise<void> {

@@ -11,7 +11,7 @@ import type { ConsensusPort, FromConsensus, Leadership } from '../consensus/port
 
 import type { ConfChange } from '../raft/confchange/change.ts';
 import type { LocalTime } from '../store/cluster-time.ts';
-import { cutSnapshot } from '../store/snapshot.ts';
+import { captureSnapshot } from '../store/snapshot.ts';
 import type { Store } from '../store/store.ts';
 import type { StoreView } from '../store/view.ts';
 import { Barriers } from './barriers.ts';
@@ -601,7 +601,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#isStreaming = true;
     // Consensus takes a snapshot only of what it knows to be applied.
     this.#applyAcks.send();
-    const cut = cutSnapshot(this.#store);
+    const cut = captureSnapshot(this.#store);
     this.#spawn('snapshot', async (signal) => {
       try {
         while (!cut.isDone) {

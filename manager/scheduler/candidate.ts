@@ -4,10 +4,10 @@ import type { Demand, Offer } from './filters/filter.ts';
 import { hold, pickResources } from './generic-resources.ts';
 import { hostPortKey } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
-import type { Standing } from './standing.ts';
+import type { NodeScore } from './node-score.ts';
 
 /** A node as one decision sees it: its load in the view plus what the decision has placed on it so far. */
-export class Candidate implements Offer, Standing {
+export class Candidate implements Offer, NodeScore {
   readonly row: NodeRow;
   readonly failures: number;
   readonly failedAtMs: number;
@@ -23,17 +23,17 @@ export class Candidate implements Offer, Standing {
   readonly #demand: Demand;
   #hasPlaced = false;
 
-  constructor(standing: Standing, load: NodeLoad, demand: Demand) {
-    const { row } = standing;
+  constructor(score: NodeScore, load: NodeLoad, demand: Demand) {
+    const { row } = score;
     this.row = row;
-    this.failures = standing.failures;
-    this.occupants = standing.occupants;
-    this.failedAtMs = standing.failedAtMs;
+    this.failures = score.failures;
+    this.occupants = score.occupants;
+    this.failedAtMs = score.failedAtMs;
     this.#load = load;
     this.#held = load.genericResources;
     this.#demand = demand;
-    this.serviceTasks = standing.serviceTasks;
-    this.totalTasks = standing.totalTasks;
+    this.serviceTasks = score.serviceTasks;
+    this.totalTasks = score.totalTasks;
     this.freeNanoCpus = (row.status.description?.nanoCpus ?? 0) - load.nanoCpus;
     this.freeMemoryBytes = (row.status.description?.memoryBytes ?? 0) - load.memoryBytes;
   }

@@ -4,7 +4,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { Candidate } from './candidate.ts';
-import { Pipeline } from './filters/pipeline.ts';
+import { FilterPipeline } from './filters/pipeline.ts';
 import { noLoad, withTasks } from './node-index.ts';
 import { demandOf } from './place-group.ts';
 
@@ -25,9 +25,9 @@ export function hasRoom(
   const load = withTasks(noLoad, tasks);
   const fits = (serviceId: string, spec: ServiceSpec): boolean => {
     const occupants = tasks.filter((task) => task.serviceId === serviceId).length;
-    const standing = { row, occupants, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
+    const score = { row, occupants, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
     const demand = demandOf(view, serviceId, spec);
-    return new Pipeline(demand).admits(new Candidate(standing, load, demand));
+    return new FilterPipeline(demand).admits(new Candidate(score, load, demand));
   };
   if (!fits(service.id, service.current.spec)) return false;
   const pending = [

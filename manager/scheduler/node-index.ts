@@ -1,11 +1,11 @@
 import { asId } from '../../common/pure/ids.ts';
 import type { TaskId } from '../../common/pure/ids.ts';
 import { Table as TableName, TaskState } from '../../proto/gen/objects.ts';
-import { readWhole, type Follower } from '../store/decider.ts';
+import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { Table } from '../store/table.ts';
-import { TaskReading } from '../store/task-reading.ts';
+import { TaskScan } from '../store/task-scan.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hold, type HeldResources } from './generic-resources.ts';
@@ -14,8 +14,8 @@ import { Ranking, type Rank } from './ranking.ts';
 import { RecentFailures } from './recent-failures.ts';
 import { ReplacedTasks } from './replaced-tasks.ts';
 import { addTo, ServiceCounts } from './service-counts.ts';
-import type { Standing } from './standing.ts';
-import { WaitingTasks, type WaitingGroup } from './waiting-tasks.ts';
+import type { NodeScore } from './node-score.ts';
+import { UnplacedTasks, type UnplacedGroup } from './unplaced-tasks.ts';
 
 /** What the tasks of one node use of it. */
 export interface NodeLoad {
@@ -52,7 +52,7 @@ export const noLoad: NodeLoad = {
  * The spread goes with what is wanted of a task; resources, ports and the per-node limit with whether it has ended: a task that is being stopped
  * still uses them.
  */
-export class NodeIndex implements Follower {
+export class NodeIndex implements DerivedIndex {
   readonly failures: RecentFailures = new RecentFailures();
   #view: StoreView | undefined;
   readonly #loads = new Map<string, Load>();
@@ -61,15 +61,15 @@ export class NodeIndex implements Follower {
   readonly #stopping = new ServiceCounts();
   readonly #replaced = new ReplacedTasks();
   #ranking: Ranking = this.#newRanking();
-  readonly #waiting = new WaitingTasks();
+  readonly #waiting = new UnplacedTasks();
   /** Rows as they were counted: what is taken off when they change. */
   #counted = new Table<TaskRow>();
-  readonly #reading = new TaskReading();
+  readonly #reading = new TaskScan();
 
   /** An index of `view` as it is now, for one call. */
   static of(view: StoreView): NodeIndex {
     const index = new NodeIndex();
-    readWhole(index, view);
+    buildIndex(index, view);
     return index;
   }
 
@@ -118,28 +118,28 @@ export class NodeIndex implements Follower {
    * All nodes, in the order in which one task of the service would be offered to them if none had failed: `isBetter` of each and the next.
    * Made as they are asked for, so that who takes the first pays for no other.
    */
-  *inOrderFor(serviceId: string): Generator<Standing, undefined> {
+  *inOrderFor(serviceId: string): Generator<NodeScore, undefined> {
     const counts = this.#tasksOn.of(serviceId);
     const replaced = this.#replaced.counts.of(serviceId);
     const later = new Map<number, Rank[]>();
     for (const rank of this.#ranking.inOrder()) {
       const serviceTasks = (counts?.get(rank.id) ?? 0) - (replaced?.get(rank.id) ?? 0);
-      if (serviceTasks === 0) yield* this.#standing(rank, serviceId);
+      if (serviceTasks === 0) yield* this.#score(rank, serviceId);
       else groupOf(later, serviceTasks).push(rank);
     }
     for (const serviceTasks of [...later.keys()].toSorted((left, right) => left - right)) {
-      for (const rank of groupOf(later, serviceTasks)) yield* this.#standing(rank, serviceId);
+      for (const rank of groupOf(later, serviceTasks)) yield* this.#score(rank, serviceId);
     }
     return undefined;
   }
 
   /** One node as `inOrderFor` gives it; undefined for one that is not there. */
-  standingOf(nodeId: string, serviceId: string): Standing | undefined {
-    return this.#standing({ id: nodeId, tasks: this.loadOf(nodeId).tasks }, serviceId)[0];
+  scoreOf(nodeId: string, serviceId: string): NodeScore | undefined {
+    return this.#score({ id: nodeId, tasks: this.loadOf(nodeId).tasks }, serviceId)[0];
   }
 
   /** The service's tasks that could run if they had a node, or if the one they are made for were confirmed. */
-  waitingOf(serviceId: string): readonly WaitingGroup[] {
+  waitingOf(serviceId: string): readonly UnplacedGroup[] {
     return this.#waiting.of(serviceId);
   }
 
@@ -192,7 +192,7 @@ export class NodeIndex implements Follower {
     } else this.#stopping.add(task, sign);
   }
 
-  #standing({ id, tasks }: Rank, serviceId: string): readonly Standing[] {
+  #score({ id, tasks }: Rank, serviceId: string): readonly NodeScore[] {
     const row = this.#view?.node(asId<'node'>(id));
     if (row === undefined) return [];
     const wanted = this.#tasksOn.on(id, serviceId);

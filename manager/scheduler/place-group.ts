@@ -5,13 +5,13 @@ import type { StoreView } from '../store/view.ts';
 import { Candidate } from './candidate.ts';
 import { neededCapabilities } from './filters/capabilities.ts';
 import type { Demand } from './filters/filter.ts';
-import { Pipeline } from './filters/pipeline.ts';
+import { FilterPipeline } from './filters/pipeline.ts';
 import { neededPlugins } from './filters/plugins.ts';
 import { hostPortsOf } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
 import { arrange } from './spread.ts';
-import type { Standing } from './standing.ts';
-import type { WaitingGroup } from './waiting-tasks.ts';
+import type { NodeScore } from './node-score.ts';
+import type { UnplacedGroup } from './unplaced-tasks.ts';
 
 /** A node for a task. */
 export interface Placed {
@@ -32,24 +32,24 @@ export interface GroupPlacement {
 export interface Nodes {
   readonly view: StoreView;
   /** All nodes, those that are better for tasks of that spec first, made as they are asked for. */
-  inOrder(specVersion: number): Iterable<Standing>;
-  standingOf(nodeId: string): Standing | undefined;
+  inOrder(specVersion: number): Iterable<NodeScore>;
+  scoreOf(nodeId: string): NodeScore | undefined;
   loadOf(nodeId: string): NodeLoad;
 }
 
 /** Places tasks that ask for any node, the lower slots first, as even as the spread preferences and the filters allow. */
 export function placeGroup(
   nodes: Nodes,
-  tasks: WaitingGroup['tasks'],
+  tasks: UnplacedGroup['tasks'],
   budget: Budget,
 ): GroupPlacement {
   const [first] = tasks.rows();
   if (first === undefined) return { placed: [], explanation: '' };
   const demand = demandOf(nodes.view, first.serviceId, first.revision.spec);
-  const pipeline = new Pipeline(demand);
+  const pipeline = new FilterPipeline(demand);
   const preferences = demand.spec.placement?.spreadPreferences ?? [];
   const root = arrange(nodes.inOrder(first.revision.version), preferences, {
-    offer: (standing) => new Candidate(standing, nodes.loadOf(standing.row.id), demand),
+    offer: (score) => new Candidate(score, nodes.loadOf(score.row.id), demand),
     admits: (candidate) => pipeline.admits(candidate),
     stillAdmits: (candidate) => pipeline.stillAdmits(candidate),
   });
@@ -65,10 +65,10 @@ export function placeGroup(
 
 /** Places a task on the node that it was made for, or says why that does not take it. */
 export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
-  const standing = nodes.standingOf(task.nodeId);
+  const score = nodes.scoreOf(task.nodeId);
   const demand = demandOf(nodes.view, task.serviceId, task.revision.spec);
-  const pipeline = new Pipeline(demand);
-  const candidate = standing && new Candidate(standing, nodes.loadOf(task.nodeId), demand);
+  const pipeline = new FilterPipeline(demand);
+  const candidate = score && new Candidate(score, nodes.loadOf(task.nodeId), demand);
   if (candidate === undefined || !pipeline.admits(candidate))
     return { placed: [], explanation: pipeline.explain() };
   candidate.place();

@@ -5,8 +5,8 @@ import type { StoreView } from '../store/view.ts';
 import { withTasks, type NodeIndex } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import type { Failing } from './recent-failures.ts';
-import { isBetter, type Standing } from './standing.ts';
-import type { WaitingGroup } from './waiting-tasks.ts';
+import { isBetter, type NodeScore } from './node-score.ts';
+import type { UnplacedGroup } from './unplaced-tasks.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -33,7 +33,7 @@ export interface ServicePlacement {
 /** Places the waiting tasks of one service: those made for one node there, then those of the newer specs, the lower slots first. */
 export function placeService(
   service: ServiceScope,
-  waiting: readonly WaitingGroup[],
+  waiting: readonly UnplacedGroup[],
   budget: Budget,
 ): ServicePlacement {
   const nodes = new PlacedOn(service);
@@ -58,7 +58,7 @@ export function placeService(
 /** False when the budget ended. */
 function confirmGroup(
   nodes: PlacedOn,
-  { tasks }: WaitingGroup,
+  { tasks }: UnplacedGroup,
   { explained, budget }: { readonly explained: Explained[]; readonly budget: Budget },
 ): boolean {
   for (const task of tasks.rows()) {
@@ -84,41 +84,41 @@ class PlacedOn implements Nodes {
     this.view = service.view;
   }
 
-  inOrder(specVersion: number): Iterable<Standing> {
+  inOrder(specVersion: number): Iterable<NodeScore> {
     const { id, index, clusterMs } = this.#service;
     const failing = index.failures.nodesOf({ id, specVersion }, clusterMs);
     return failing.size === 0 ? this.#byLoad() : failingLast(this.#byLoad(), failing);
   }
 
   /** The index has the order of the nodes as they were: those that took something since are put where they belong now. */
-  *#byLoad(): Generator<Standing, undefined> {
+  *#byLoad(): Generator<NodeScore, undefined> {
     const moved = [...this.#tasks.keys()]
-      .map((id) => this.standingOf(id))
-      .filter((standing) => standing !== undefined)
+      .map((id) => this.scoreOf(id))
+      .filter((score) => score !== undefined)
       .toSorted((left, right) => (isBetter(left, right) ? -1 : 1));
     let next = 0;
-    for (const standing of this.#service.index.inOrderFor(this.#service.id)) {
-      if (this.#tasks.has(standing.row.id)) continue;
-      for (let one = moved[next]; one !== undefined && isBetter(one, standing);) {
+    for (const score of this.#service.index.inOrderFor(this.#service.id)) {
+      if (this.#tasks.has(score.row.id)) continue;
+      for (let one = moved[next]; one !== undefined && isBetter(one, score);) {
         yield one;
         next += 1;
         one = moved[next];
       }
-      yield standing;
+      yield score;
     }
     yield* moved.slice(next);
     return undefined;
   }
 
-  standingOf(nodeId: string): Standing | undefined {
-    const standing = this.#service.index.standingOf(nodeId, this.#service.id);
+  scoreOf(nodeId: string): NodeScore | undefined {
+    const score = this.#service.index.scoreOf(nodeId, this.#service.id);
     const more = this.#tasks.get(nodeId)?.length ?? 0;
-    if (standing === undefined || more === 0) return standing;
+    if (score === undefined || more === 0) return score;
     return {
-      ...standing,
-      occupants: standing.occupants + more,
-      serviceTasks: standing.serviceTasks + more,
-      totalTasks: standing.totalTasks + more,
+      ...score,
+      occupants: score.occupants + more,
+      serviceTasks: score.serviceTasks + more,
+      totalTasks: score.totalTasks + more,
     };
   }
 
@@ -142,14 +142,14 @@ class PlacedOn implements Nodes {
 
 /** The nodes in their order, but for those on which the tasks keep failing: they are offered when no other takes a task. */
 function* failingLast(
-  nodes: Iterable<Standing>,
+  nodes: Iterable<NodeScore>,
   failing: ReadonlyMap<string, Failing>,
-): Generator<Standing, undefined> {
-  const last: Standing[] = [];
-  for (const standing of nodes) {
-    const failed = failing.get(standing.row.id);
-    if (failed === undefined) yield standing;
-    else last.push({ ...standing, ...failed });
+): Generator<NodeScore, undefined> {
+  const last: NodeScore[] = [];
+  for (const score of nodes) {
+    const failed = failing.get(score.row.id);
+    if (failed === undefined) yield score;
+    else last.push({ ...score, ...failed });
   }
   yield* last.toSorted((left, right) => (isBetter(left, right) ? -1 : 1));
   return undefined;

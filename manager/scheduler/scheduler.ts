@@ -19,7 +19,7 @@ import {
   type Draft,
 } from '../store/decider.ts';
 import { taskOf, type StoreEvent } from '../store/events.ts';
-import { keyPortions } from '../store/key-portions.ts';
+import { keyPages } from '../store/key-pages.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
@@ -36,7 +36,7 @@ import { placeService, type ServicePlacement } from './place-service.ts';
  */
 export class Scheduler implements Decider {
   readonly name = 'scheduler';
-  readonly follower: NodeIndex = new NodeIndex();
+  readonly derivedIndex: NodeIndex = new NodeIndex();
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [...this.allKeys(view)].flat();
@@ -48,9 +48,11 @@ export class Scheduler implements Decider {
 
   /** Services with tasks that wait for a node. */
   allKeys(view: StoreView): Iterable<readonly string[]> {
-    const { follower } = this;
-    const ids = follower.covers(view) ? follower.waitingServices : view.services().map(idOf);
-    return keyPortions(ids, (id) => `service/${id}`);
+    const { derivedIndex } = this;
+    const ids = derivedIndex.covers(view)
+      ? derivedIndex.waitingServices
+      : view.services().map(idOf);
+    return keyPages(ids, (id) => `service/${id}`);
   }
 
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
@@ -67,7 +69,7 @@ export class Scheduler implements Decider {
   }
 
   #indexOf(view: StoreView): NodeIndex {
-    return this.follower.covers(view) ? this.follower : NodeIndex.of(view);
+    return this.derivedIndex.covers(view) ? this.derivedIndex : NodeIndex.of(view);
   }
 }
 

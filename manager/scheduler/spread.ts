@@ -1,6 +1,6 @@
 import type { NodeRow } from '../store/rows.ts';
 import type { Candidate } from './candidate.ts';
-import { isBetter, type Standing } from './standing.ts';
+import { isBetter, type NodeScore } from './node-score.ts';
 
 /**
  * Nodes of one demand, arranged by its spread preferences: on each level those with the same value of a label form a
@@ -16,7 +16,7 @@ export interface Branch {
 
 /** What the demand makes of the nodes; asked of a node only when its turn comes. */
 export interface Offers {
-  offer(standing: Standing): Candidate;
+  offer(score: NodeScore): Candidate;
   /** True when the node may take a task; asked once for each. */
   admits(candidate: Candidate): boolean;
   /** True when a node on which a task was just placed may take another one. */
@@ -28,7 +28,7 @@ export interface Offers {
  * @param preferences label paths such as `node.labels.zone`, the most important first.
  */
 export function arrange(
-  nodes: Iterable<Standing>,
+  nodes: Iterable<NodeScore>,
   preferences: readonly string[],
   offers: Offers,
 ): Pick<Branch, 'place'> {
@@ -38,7 +38,7 @@ export function arrange(
 }
 
 function branchOf(
-  nodes: readonly Standing[],
+  nodes: readonly NodeScore[],
   preferences: readonly string[],
   offers: Offers,
 ): Branch {
@@ -47,12 +47,12 @@ function branchOf(
     const tasks = nodes.reduce((sum, { serviceTasks }) => sum + serviceTasks, 0);
     return new Leaf(nodes, tasks, offers);
   }
-  const groups = new Map<string, Standing[]>();
-  for (const standing of nodes) {
-    const value = labelValue(standing.row, preference);
+  const groups = new Map<string, NodeScore[]>();
+  for (const score of nodes) {
+    const value = labelValue(score.row, preference);
     const group = groups.get(value);
-    if (group === undefined) groups.set(value, [standing]);
-    else group.push(standing);
+    if (group === undefined) groups.set(value, [score]);
+    else group.push(score);
   }
   const branches = [...groups.entries()]
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
@@ -116,12 +116,12 @@ class Fork implements Branch {
 class Leaf implements Branch {
   tasks: number;
   readonly #offers: Offers;
-  readonly #others: Iterator<Standing>;
+  readonly #others: Iterator<NodeScore>;
   /** The best of the others, once it is known. */
   #other: Candidate | undefined;
   readonly #heap: Candidate[] = [];
 
-  constructor(nodes: Iterable<Standing>, tasks: number, offers: Offers) {
+  constructor(nodes: Iterable<NodeScore>, tasks: number, offers: Offers) {
     this.tasks = tasks;
     this.#offers = offers;
     this.#others = nodes[Symbol.iterator]();

@@ -1,7 +1,7 @@
-import { idSum, mix, textSum } from './content-sum.ts';
+import { idSum, mix, textSum } from './checksum.ts';
 import { compareText } from './order.ts';
 import { Table } from './table.ts';
-import type { TableCut } from './table.ts';
+import type { TableSnapshot } from './table.ts';
 
 /** A key that is taken. */
 export interface ClaimRow {
@@ -42,8 +42,8 @@ export class ClaimTable {
   }
 
   /** All claims as they are now, space by space. */
-  cut(): TableCut<ClaimRow>[] {
-    return [...this.#spaces.values()].map((space) => space.rows.cut());
+  snapshot(): TableSnapshot<ClaimRow>[] {
+    return [...this.#spaces.values()].map((space) => space.rows.snapshot());
   }
 
   /** Gives the free key (space, key) to `owner`. */
@@ -52,7 +52,7 @@ export class ClaimTable {
     // One text for all claims of a space.
     const claim = { space: keys.name, key, owner };
     keys.rows.set(key, claim);
-    this.#sum = (this.#sum + claimSum(claim)) | 0;
+    this.#sum = (this.#sum + claimChecksum(claim)) | 0;
     const claims = this.#byOwner.get(owner);
     if (claims === undefined) this.#byOwner.set(owner, claim);
     else if (Array.isArray(claims)) claims.push(claim);
@@ -65,7 +65,7 @@ export class ClaimTable {
     const claim = space?.get(key);
     if (space === undefined || claim === undefined) return;
     space.delete(key);
-    this.#sum = (this.#sum - claimSum(claim)) | 0;
+    this.#sum = (this.#sum - claimChecksum(claim)) | 0;
     if (space.size === 0) this.#spaces.delete(spaceName);
     this.#forget(claim);
   }
@@ -96,6 +96,6 @@ export function compareClaims(
 }
 
 /** What a claim counts. */
-export function claimSum({ space, key, owner }: ClaimRow): number {
+export function claimChecksum({ space, key, owner }: ClaimRow): number {
   return mix(mix(mix(0xc1a1, textSum(space)), textSum(key)), idSum(owner));
 }

@@ -39,7 +39,7 @@ export interface Decision {
  * `follow` comes after every change of a row in the view: an applied set, a set of our own that goes in flight (its
  * revision is then the view's), and one that came to nothing. Reading the row again must be enough.
  */
-export interface Follower {
+export interface DerivedIndex {
   /**
    * Forgets all and reads `view` whole, some rows a step; from now on `follow` tells its changes, also between steps. Nothing is decided
    * before the last one.
@@ -53,11 +53,11 @@ export interface Follower {
  *
  * Applying its decision and deciding again yields nothing. It makes no ids: `placeholderId(n)` is replaced by the loop
  * with a fresh one, the same within one decision for the same n. A decision depends on the view, the key and the time
- * only; a view that the follower does not follow gives the same one, only slower.
+ * only; a view that the derivedIndex does not follow gives the same one, only slower.
  */
 export interface Decider {
   readonly name: string;
-  readonly follower: Follower | undefined;
+  readonly derivedIndex: DerivedIndex | undefined;
   /**
    * Scopes that `event` may concern; the key never says what happened. Keys: `service/<id>`, `slot/<service id>/<slot>`
    * (of a global service `slot/<service id>/0/<node id>`),
@@ -66,15 +66,15 @@ export interface Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[];
   /**
    * Every scope in which something may be to do, for the start of a leadership and the slow resync; read little by little while the view
-   * goes on. Comes in portions, each after a look at a bounded number of rows: one may be empty.
+   * goes on. Comes in pages, each after a look at a bounded number of rows: one may be empty.
    */
   allKeys(view: StoreView): Iterable<readonly string[]>;
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision;
 }
 
-/** Has a follower read the whole view at once, for a view that is looked at once only. */
-export function readWhole(follower: Follower, view: StoreView): void {
-  for (const steps = follower.restart(view); steps.next().done !== true;);
+/** Has a derivedIndex read the whole view at once, for a view that is looked at once only. */
+export function buildIndex(derivedIndex: DerivedIndex, view: StoreView): void {
+  for (const steps = derivedIndex.restart(view); steps.next().done !== true;);
 }
 
 /** How a placeholder begins: a character that no id, name or address holds. */

@@ -25,11 +25,11 @@ type Content = Exclude<SnapshotRecordRecord, { readonly kind: 'header' | 'end' }
  *
  * The bytes are records, each with its length (varint) before it: header, spec revisions, rows, claims, buckets, timeline, end.
  */
-export class SnapshotCut {
+export class StoreSnapshot {
   /** The entry that the snapshot includes last. */
   readonly applied: AppliedPoint;
   readonly #header: SnapshotHeader;
-  readonly #content: ContentCut;
+  readonly #content: ContentSnapshot;
   readonly #hash = new StateHash();
   #records = 0;
   #stage: 'header' | 'content' | 'done' = 'header';
@@ -46,7 +46,7 @@ export class SnapshotCut {
       term: applied.term,
       outcomeSum,
     });
-    this.#content = cutContent(state);
+    this.#content = captureContent(state);
   }
 
   /** True when `encodeSlice` has given everything. */
@@ -92,8 +92,8 @@ export class SnapshotCut {
 }
 
 /** Cuts a snapshot of `store` as it is now: what it holds is copied when its turn comes, or just before it changes. */
-export function cutSnapshot(store: Store): SnapshotCut {
-  return new SnapshotCut(store.state);
+export function captureSnapshot(store: Store): StoreSnapshot {
+  return new StoreSnapshot(store.state);
 }
 
 /** Hash of the whole state of `store`: equal on all members after the same entry. Takes as long as a snapshot. */
@@ -101,7 +101,7 @@ export function stateHash(store: Store): number {
   const hash = new StateHash();
   const { revision, clusterMs, level } = store.view;
   hash.add(hashedHeader(newSnapshotHeader({ revision, clusterMs, level })));
-  for (const record of cutContent(store.state).records) {
+  for (const record of captureContent(store.state).records) {
     hashContent(hash, record.kind, encodeSnapshotRecord({ record }));
   }
   return hash.value();
@@ -120,27 +120,27 @@ export function hashedHeader({ revision, clusterMs, level }: SnapshotHeader): Ui
 }
 
 /** What a state holds at one moment, in the order of a snapshot. */
-interface ContentCut {
+interface ContentSnapshot {
   readonly records: Generator<Content, undefined>;
   readonly close: () => void;
 }
 
 /** Rows never change, lists that were handed out do not either: only tables and the index of tasks need a cut. */
-function cutContent(state: State): ContentCut {
-  const revisions = state.revisions.cut();
-  const tasks = state.cutTasks();
-  const cuts = tables.map((table) => ({
+function captureContent(state: State): ContentSnapshot {
+  const revisions = state.revisions.snapshot();
+  const tasks = state.snapshotTasks();
+  const snapshots = tables.map((table) => ({
     table,
     rows: table.table === Table.tasks ? tasks.rows() : state.eachRow(table.table),
   }));
-  const claims = state.claims.cut();
-  const buckets = state.cutBuckets();
+  const claims = state.claims.snapshot();
+  const buckets = state.snapshotBuckets();
   const timeline = state.timeline.lines();
   const records = (function* content(): Generator<Content, undefined> {
     for (const row of revisions.rows()) {
       yield { kind: 'specRevision', value: newSpecRevision(row) };
     }
-    for (const { table, rows } of cuts) {
+    for (const { table, rows } of snapshots) {
       for (const row of rows) yield { kind: 'row', value: encodeRowRecord(table, row) };
     }
     for (const space of claims) for (const value of space.rows()) yield { kind: 'claim', value };
@@ -149,7 +149,7 @@ function cutContent(state: State): ContentCut {
     return undefined;
   })();
   const close = (): void => {
-    for (const cut of [revisions, tasks, ...claims, buckets]) cut.close();
+    for (const snapshot of [revisions, tasks, ...claims, buckets]) snapshot.close();
   };
   return { records, close };
 }

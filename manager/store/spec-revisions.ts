@@ -1,7 +1,7 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { contentSum, mix, numberSum, textSum } from './content-sum.ts';
+import { contentChecksum, mix, numberSum, textSum } from './checksum.ts';
 import type { SpecRevisionRow } from './rows.ts';
 import { Table } from './table.ts';
 
@@ -48,7 +48,7 @@ export class SpecRevisions {
   add(row: SpecRevisionRow): void {
     const older = this.#newest.get(row.serviceId);
     invariant(row.version > (older?.row.version ?? 0), 'a new spec revision is the newest');
-    const sum = revisionSum(row);
+    const sum = revisionChecksum(row);
     this.#sum = (this.#sum + sum) | 0;
     this.#newest.set(row.serviceId, { row, sum, tasks: 0, older });
   }
@@ -85,8 +85,8 @@ export class SpecRevisions {
   }
 
   /** All revisions as they are now, service by service, oldest first. */
-  cut(): { readonly rows: () => Iterable<SpecRevisionRow>; readonly close: () => void } {
-    const services = this.#newest.cut();
+  snapshot(): { readonly rows: () => Iterable<SpecRevisionRow>; readonly close: () => void } {
+    const services = this.#newest.snapshot();
     return {
       *rows() {
         for (const newest of services.rows()) yield* rowsUntil(newest);
@@ -112,7 +112,7 @@ function rowsUntil(newest: Kept | undefined): SpecRevisionRow[] {
 }
 
 /** What a kept revision of a spec counts. */
-export function revisionSum(row: SpecRevisionRow): number {
+export function revisionChecksum(row: SpecRevisionRow): number {
   const place = mix(mix(0x5bec, textSum(row.serviceId)), numberSum(row.version));
-  return mix(mix(place, contentSum(row.spec)), numberSum(row.writtenAtMs));
+  return mix(mix(place, contentChecksum(row.spec)), numberSum(row.writtenAtMs));
 }

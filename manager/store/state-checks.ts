@@ -31,7 +31,7 @@ export function agrees(one: StateCheck, other: StateCheck): boolean {
 }
 
 /** The sum after an entry. @param results what became of its sets. */
-export function nextSum(
+export function nextChecksum(
   sum: number,
   after: { readonly index: number; readonly revision: number; readonly clusterMs: number },
   results: readonly { readonly outcome: RecordedOutcome; readonly repeated: boolean }[],

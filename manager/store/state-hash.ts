@@ -1,4 +1,4 @@
-import { spread } from './content-sum.ts';
+import { spread } from './checksum.ts';
 
 /** Offset basis of FNV-1a, 32 bits, and another one. */
 const [basis, otherBasis] = [0x811c9dc5, 0x9e3779b9];

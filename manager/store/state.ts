@@ -7,15 +7,15 @@ import { ClaimTable } from './claim-table.ts';
 import type { ClaimRow } from './claim-table.ts';
 import { IndexedRows } from './indexed-rows.ts';
 import { oldestLevel } from './levels.ts';
-import { rowSumChange } from './row-sum.ts';
+import { rowChecksumDelta } from './row-checksum.ts';
 import type { SpecRevisionRow, TaskRow } from './rows.ts';
 import { SpecRevisions } from './spec-revisions.ts';
 import { Table } from './table.ts';
-import type { TableCut } from './table.ts';
+import type { TableSnapshot } from './table.ts';
 import type { Stamp } from './table-description.ts';
 import { TableView, type RowIn } from './table-view.ts';
 import { type ListedTable, describeTable, tables, type RowOf, type StoredTable } from './tables.ts';
-import type { TaskCut } from './task-cut.ts';
+import type { TaskSnapshot } from './task-snapshot.ts';
 import { TaskIndex } from './task-index.ts';
 import { Timeline } from './timeline.ts';
 import type { StoreView } from './view.ts';
@@ -61,7 +61,7 @@ export class State extends TableView implements StoreView {
    * Sum over the content of all rows, spec revisions and claims, 32 bits: equal at all members after the same entry. Kept as they change, and
    * so made anew by whoever reads them from a snapshot.
    */
-  get contentSum(): number {
+  get contentChecksum(): number {
     return (this.#rowSum + this.revisions.sum + this.claims.sum) >>> 0;
   }
 
@@ -137,13 +137,13 @@ export class State extends TableView implements StoreView {
   }
 
   /** All tasks as they are now, in the order of `tasks`: whoever reads them back inserts at the end. */
-  cutTasks(): TaskCut {
-    return this.#taskIndex.cut();
+  snapshotTasks(): TaskSnapshot {
+    return this.#taskIndex.snapshot();
   }
 
   /** All buckets that have a version. */
-  cutBuckets(): TableCut<BucketRow> {
-    return this.#buckets.cut();
+  snapshotBuckets(): TableSnapshot<BucketRow> {
+    return this.#buckets.snapshot();
   }
 
   /** Takes over what one set does. Its reads and claims were checked against this very state. */
@@ -157,7 +157,7 @@ export class State extends TableView implements StoreView {
 
   /** Puts one row into its table and indexes; spec revisions and buckets stay as they are. */
   commitRow(change: RowChange): void {
-    this.#rowSum = (this.#rowSum + rowSumChange(change)) | 0;
+    this.#rowSum = (this.#rowSum + rowChecksumDelta(change)) | 0;
     if (change.table === TableName.tasks) this.#commitTask(change.before, change.after);
     else this.#tables.get(change.table)?.commit(change.before, change.after);
   }

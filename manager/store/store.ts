@@ -8,7 +8,7 @@ import { LiveView } from './live-view.ts';
 import { appliedLine, outcomeOf, refusedLine } from './outcome.ts';
 import type { RecordedOutcome } from './outcome.ts';
 import type { Refusal } from './refusal.ts';
-import { nextSum, StateChecks } from './state-checks.ts';
+import { nextChecksum, StateChecks } from './state-checks.ts';
 import { State } from './state.ts';
 import type { AppliedPoint } from './state.ts';
 import type { StoreView } from './view.ts';
@@ -87,7 +87,7 @@ export class Store {
     const results = sets.map((set) => this.#applySet(set, entry.term));
     state.applied = { index: entry.index, term: entry.term };
     const { revision, clusterMs } = state;
-    state.outcomeSum = nextSum(
+    state.outcomeSum = nextChecksum(
       state.outcomeSum,
       { index: entry.index, revision, clusterMs },
       results,
@@ -129,7 +129,7 @@ export class Store {
 
   /** What this member has made of the log so far, for others to compare with. */
   get check(): StateCheck {
-    const { applied, outcomeSum: sum, contentSum: content } = this.#state;
+    const { applied, outcomeSum: sum, contentChecksum: content } = this.#state;
     return newStateCheck({ index: applied.index, sum, content });
   }
 

@@ -6,7 +6,7 @@ const shardCount = 256;
  */
 export class Table<Row> {
   readonly #shards: (Map<string, Row> | undefined)[] = [];
-  readonly #cuts = new Set<TableCut<Row>>();
+  readonly #snapshots = new Set<TableSnapshot<Row>>();
   #size = 0;
 
   get size(): number {
@@ -18,7 +18,7 @@ export class Table<Row> {
   }
 
   set(key: string, row: Row): void {
-    this.#tellCuts(key, row);
+    this.#notifySnapshots(key, row);
     const shard = this.#shardFor(key);
     const sizeBefore = shard.size;
     shard.set(key, row);
@@ -26,7 +26,7 @@ export class Table<Row> {
   }
 
   delete(key: string): void {
-    this.#tellCuts(key, undefined);
+    this.#notifySnapshots(key, undefined);
     if (this.#shards[shardOf(key)]?.delete(key) === true) this.#size -= 1;
   }
 
@@ -45,15 +45,15 @@ export class Table<Row> {
   }
 
   /** All rows as they are now, to be read little by little while the table goes on. Close it when it was not read to its end. */
-  cut(): TableCut<Row> {
-    const cut = new TableCut<Row>(this.#shards, () => this.#cuts.delete(cut));
-    this.#cuts.add(cut);
-    return cut;
+  snapshot(): TableSnapshot<Row> {
+    const snapshot = new TableSnapshot<Row>(this.#shards, () => this.#snapshots.delete(snapshot));
+    this.#snapshots.add(snapshot);
+    return snapshot;
   }
 
-  #tellCuts(key: string, next: Row | undefined): void {
-    if (this.#cuts.size === 0) return;
-    for (const cut of this.#cuts) cut.willChange(key, next);
+  #notifySnapshots(key: string, next: Row | undefined): void {
+    if (this.#snapshots.size === 0) return;
+    for (const snapshot of this.#snapshots) snapshot.willChange(key, next);
   }
 
   #shardFor(key: string): Map<string, Row> {
@@ -70,7 +70,7 @@ export class Table<Row> {
  *
  * Nothing is copied at that moment: a shard is when its turn comes. A change keeps only the row that it replaces: the changes of one entry may touch every shard.
  */
-export class TableCut<Row> {
+export class TableSnapshot<Row> {
   readonly #shards: readonly (Map<string, Row> | undefined)[];
   readonly #ended: () => void;
   /** By shard, the before-image of each key that has changed; `undefined` for one that had no row. */

@@ -2,7 +2,7 @@ import { OrderedRows } from './ordered-rows.ts';
 import type { TaskRow } from './rows.ts';
 
 /** Tasks of one service that have `Traits` in common: what is known of one is known of all, however many there are. */
-export type TaskGroup<Traits> = Traits & {
+export type TraitGroup<Traits> = Traits & {
   /** Never none; the lower slots first. */
   readonly tasks: Pick<OrderedRows<TaskRow>, 'rows' | 'size'>;
 };
@@ -28,7 +28,7 @@ export class TaskGroups<Traits extends object> {
     return this.#services.has(serviceId);
   }
 
-  of(serviceId: string): readonly TaskGroup<Traits>[] {
+  of(serviceId: string): readonly TraitGroup<Traits>[] {
     return [...(this.#services.get(serviceId)?.values() ?? [])];
   }
 

@@ -2,7 +2,7 @@ import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import { OrderedRows } from './ordered-rows.ts';
 import { compareIds, compareText } from './order.ts';
 import type { TaskRow } from './rows.ts';
-import { TaskCut } from './task-cut.ts';
+import { TaskSnapshot } from './task-snapshot.ts';
 import { isRetired } from './task-state.ts';
 
 interface ServiceTasks {
@@ -21,7 +21,7 @@ export class TaskIndex {
   readonly #services = new Map<ServiceId, ServiceTasks>();
   readonly #nodes = new Map<NodeId, OrderedRows<TaskId>>();
   readonly #retired = new OrderedRows<TaskId>(compareText);
-  readonly #cuts = new Set<TaskCut>();
+  readonly #snapshots = new Set<TaskSnapshot>();
   readonly #serviceIds = new OrderedRows<ServiceId>(compareText);
 
   /** @param find gives a task that is in the index, as it is now. */
@@ -32,7 +32,7 @@ export class TaskIndex {
   /** Follows one change of one task. */
   commit(before: TaskRow | undefined, after: TaskRow | undefined): void {
     const serviceId = (after ?? before)?.serviceId;
-    if (serviceId !== undefined) for (const cut of this.#cuts) cut.hold(serviceId);
+    if (serviceId !== undefined) for (const snapshot of this.#snapshots) snapshot.hold(serviceId);
     if (before !== undefined) this.#removeMoved(before, after);
     if (after !== undefined) this.#put(before, after);
   }
@@ -67,14 +67,14 @@ export class TaskIndex {
   }
 
   /** All tasks as they are now, in the order of `all`, to be read little by little while the index goes on. */
-  cut(): TaskCut {
-    const cut: TaskCut = new TaskCut({
+  snapshot(): TaskSnapshot {
+    const snapshot: TaskSnapshot = new TaskSnapshot({
       services: this.services(),
       tasksOf: (id) => this.ofService(id),
-      ended: () => this.#cuts.delete(cut),
+      ended: () => this.#snapshots.delete(snapshot),
     });
-    this.#cuts.add(cut);
-    return cut;
+    this.#snapshots.add(snapshot);
+    return snapshot;
   }
 
   hasService(id: ServiceId): boolean {

@@ -6,7 +6,7 @@ import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { newId } from '../../common/pure/ids.ts';
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { foundAuthority, issueNode } from '../../manager/ca/authority.ts';
+import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import { newUnlockKey } from '../../manager/ca/unlock-key.ts';
 import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
@@ -52,7 +52,7 @@ export async function planInit(
   // Loaded here only: the library that writes certificates is large, and a running cluster of one node signs nothing.
   const { X509Signer } = await import('../../manager/ca/signer/x509-signer.ts');
   const signer = new X509Signer();
-  const foundation = await foundAuthority(signer, parts.entropy, wallMs);
+  const foundation = await createAuthority(signer, parts.entropy, wallMs);
   const credentials = await issueNode(signer, foundation.keys, {
     nodeId,
     clusterId,

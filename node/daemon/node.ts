@@ -14,7 +14,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { EventMemory } from '../../manager/controlapi/event-memory.ts';
+import { EventHistory } from '../../manager/controlapi/event-history.ts';
 import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec.ts';
 import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import { laterIncarnation } from '../../manager/cluster/recovery.ts';
@@ -57,7 +57,7 @@ export class Node implements NodeControl, AsyncDisposable {
   readonly #parts: NodeParts;
   readonly #identityFile: IdentityFile;
   readonly #unfinished: UnfinishedMark;
-  readonly #events = new EventMemory();
+  readonly #events = new EventHistory();
   #state: LifecycleState = initialLifecycle;
   #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;

@@ -1,7 +1,7 @@
 import type { ClusterApi } from '../../common/ports/cluster-api.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { KeyFile } from '../../manager/ca/unlock-key.ts';
+import type { UnlockKeyFile } from '../../manager/ca/unlock-key.ts';
 import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
@@ -45,7 +45,7 @@ export interface ManagerLaunch {
   readonly identity: Identity;
   /** Set only for the manager that bootstraps the cluster. */
   readonly bootstrap: Bootstrap | undefined;
-  readonly keyFile: KeyFile;
+  readonly keyFile: UnlockKeyFile;
   /** Persists the incarnation that the manager serves. The manager awaits it before it listens. */
   readonly saveIncarnation: (incarnation: number) => Promise<void>;
   /** The cluster removed this manager (`incarnation` is 0), or was recovered without it. */

@@ -2,8 +2,8 @@ import { NodeEntropy } from '../../common/platform/entropy.ts';
 import { proveKey } from '../../common/platform/tls/key-proof.ts';
 import type { ClusterRotations } from '../../common/ports/cluster-api.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';
-import { foundAuthority } from '../../manager/ca/authority.ts';
-import { Joining } from '../../manager/ca/joining.ts';
+import { createAuthority } from '../../manager/ca/authority.ts';
+import { JoinService } from '../../manager/ca/join-service.ts';
 import { RootRotationDecider } from '../../manager/ca/rotation-decider.ts';
 import { X509Signer } from '../../manager/ca/signer/x509-signer.ts';
 import { ControlApi } from '../../manager/controlapi/control-api.ts';
@@ -55,7 +55,7 @@ export class CaRig {
       sleep: (ms: number, until: AbortSignal) => this.clock.sleep(ms, until),
     },
   };
-  readonly joining = new Joining({
+  readonly joining = new JoinService({
     ...this.#parts,
     newNodeId: () => paddedId<'node'>(`n${(this.#ids += 1)}x`),
     newRaftId: () => this.#ids,
@@ -80,7 +80,7 @@ export class CaRig {
 
   static async found(): Promise<CaRig> {
     const rig = new CaRig();
-    const { keys, ...root } = await foundAuthority(
+    const { keys, ...root } = await createAuthority(
       rig.#parts.signer,
       rig.#parts.entropy,
       rig.wallMs,

@@ -1,7 +1,7 @@
 import { type ClusterId, asId, type NodeId } from '../../common/pure/ids.ts';
 import { NodeEntropy } from '../../common/platform/entropy.ts';
 import type { NodeCredentials } from '../../common/platform/tls/credentials.ts';
-import { type Foundation, foundAuthority } from '../../manager/ca/authority.ts';
+import { type NewAuthority, createAuthority } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import type { CertificateTemplate, Issuer, KeyPair } from '../../manager/ca/port.ts';
 import { X509Signer } from '../../manager/ca/signer/x509-signer.ts';
@@ -32,10 +32,10 @@ interface NodeWish {
 /** A root and the certificates that it signs, real ones. */
 export class TestAuthority {
   readonly clusterId: ClusterId;
-  readonly foundation: Foundation;
+  readonly foundation: NewAuthority;
   readonly #signer: X509Signer;
 
-  private constructor(clusterId: ClusterId, foundation: Foundation, signer: X509Signer) {
+  private constructor(clusterId: ClusterId, foundation: NewAuthority, signer: X509Signer) {
     this.clusterId = clusterId;
     this.foundation = foundation;
     this.#signer = signer;
@@ -45,7 +45,7 @@ export class TestAuthority {
     clusterId: ClusterId = paddedId<'cluster'>('cluster'),
   ): Promise<TestAuthority> {
     const signer = new X509Signer();
-    const foundation = await foundAuthority(signer, new NodeEntropy(), Date.now());
+    const foundation = await createAuthority(signer, new NodeEntropy(), Date.now());
     return new TestAuthority(clusterId, foundation, signer);
   }
 

@@ -7,8 +7,8 @@ import type { DialedChannel, RpcHandler } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../common/run/rpc/memory-channel.ts';
-import { foundAuthority, signNode } from '../../manager/ca/authority.ts';
-import type { Foundation } from '../../manager/ca/authority.ts';
+import { createAuthority, signNode } from '../../manager/ca/authority.ts';
+import type { NewAuthority } from '../../manager/ca/authority.ts';
 import { X509Signer } from '../../manager/ca/signer/x509-signer.ts';
 import type { ClusterNet, ClusterNets } from '../../node/daemon/cluster-net.ts';
 import type { Identity } from '../../node/roles/identity.ts';
@@ -27,7 +27,7 @@ const entropy: Entropy = { bytes: (length) => new Uint8Array(randomBytes(length)
  * Managers of one cluster at addresses, over memory: they take nodes in and renew certificates with real keys, and are told what to answer otherwise.
  */
 export class FakeManagers implements ClusterNets {
-  readonly foundation: Foundation;
+  readonly foundation: NewAuthority;
   /** Thrown by the manager at that address, instead of an answer. Whoever is in no address book does not answer at all. */
   readonly failures = new Map<string, ShoalError>();
   readonly dialed: string[] = [];
@@ -48,13 +48,13 @@ export class FakeManagers implements ClusterNets {
   readonly #clock: Clock;
   readonly #servers = new Map<string, MemoryRpcServer>();
 
-  private constructor(foundation: Foundation, clock: Clock) {
+  private constructor(foundation: NewAuthority, clock: Clock) {
     this.foundation = foundation;
     this.#clock = clock;
   }
 
   static async found(clock: Clock): Promise<FakeManagers> {
-    return new FakeManagers(await foundAuthority(signer, entropy, clock.wallMs()), clock);
+    return new FakeManagers(await createAuthority(signer, entropy, clock.wallMs()), clock);
   }
 
   dialJoin(at: string): DialedChannel {

@@ -22,7 +22,7 @@ import type {
   SwarmState,
 } from '../../common/ports/node-control.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { EventMemory } from '../../manager/controlapi/event-memory.ts';
+import { EventHistory } from '../../manager/controlapi/event-history.ts';
 import {
   newClusterLifecycle,
   newNetworkAllocation,
@@ -367,7 +367,7 @@ export class FakeNodeControl implements NodeControl {
   lastJoin: JoinRequest | undefined;
   /** What joining ends with; the node becomes a worker when undefined. */
   joinFailure: ShoalError | undefined;
-  readonly memory: EventMemory = new EventMemory();
+  readonly memory: EventHistory = new EventHistory();
   readonly #ended = new AbortController();
 
   /** A node that is a manager already. */

@@ -10,7 +10,7 @@ import {
 } from '../../store/decider.ts';
 import { nodeMatcher } from '../../store/constraint.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
-import { keyPortions } from '../../store/key-portions.ts';
+import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
@@ -29,7 +29,7 @@ import { planNode, type NodeStep } from './plan-node.ts';
  */
 export class GlobalDecider implements Decider {
   readonly name = 'global';
-  readonly follower: GlobalServices = new GlobalServices();
+  readonly derivedIndex: GlobalServices = new GlobalServices();
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [`node/${event.key}`];
@@ -44,7 +44,7 @@ export class GlobalDecider implements Decider {
   }
 
   allKeys(view: StoreView): Iterable<readonly string[]> {
-    return keyPortions(view.eachService(), (service) =>
+    return keyPages(view.eachService(), (service) =>
       isGlobal(service) ? serviceKey(service.id) : undefined,
     );
   }
@@ -63,7 +63,7 @@ export class GlobalDecider implements Decider {
   }
 
   #decideNode(view: StoreView, nodeId: NodeId, now: DecideTime, budget: Budget): Decision {
-    const decisions = this.follower.in(view).map((service, index) => {
+    const decisions = this.derivedIndex.in(view).map((service, index) => {
       const slots = [slotIn(view, service.id, { number: 0, nodeId })];
       return decideSlots({ view, service, slots, firstId: index }, now, budget);
     });

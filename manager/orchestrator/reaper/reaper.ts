@@ -12,7 +12,7 @@ import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { deleteOp, giveBack, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskChunks } from '../../store/task-chunks.ts';
-import { taskPortions } from '../../store/task-portions.ts';
+import { taskPages } from '../../store/task-pages.ts';
 import { statusOf } from '../../store/task-row.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -33,7 +33,7 @@ const orphanedText = 'Task belonged to a node that has been deleted';
  */
 export class ReaperDecider implements Decider {
   readonly name = 'reaper';
-  readonly follower = undefined;
+  readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return event.kind === 'delete' ? onNode(event, view) : [];
@@ -47,7 +47,7 @@ export class ReaperDecider implements Decider {
   }
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
-    for (const tasks of taskPortions(view)) {
+    for (const tasks of taskPages(view)) {
       yield [...new Set(tasks.flatMap((task) => keysOfTask(task, view)))];
     }
   }

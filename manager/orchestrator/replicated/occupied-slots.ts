@@ -1,13 +1,13 @@
 import type { ServiceId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { Follower } from '../../store/decider.ts';
+import type { DerivedIndex } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
 import { noNode, slotIn } from '../slot/slot.ts';
 import { ServiceSlots } from './service-slots.ts';
 
 /** The slots of each service that count as replicas, once it was asked about. Follows slot by slot. */
-export class OccupiedSlots implements Follower {
+export class OccupiedSlots implements DerivedIndex {
   #view: StoreView | undefined;
   readonly #services = new Map<string, ServiceSlots>();
 

@@ -8,7 +8,7 @@ import {
   type Decision,
 } from '../../store/decider.ts';
 import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
-import { keyPortions } from '../../store/key-portions.ts';
+import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, spendUpTo, type Step } from '../slot/chunks.ts';
@@ -24,7 +24,7 @@ import { OccupiedSlots } from './occupied-slots.ts';
  */
 export class ReplicatedDecider implements Decider {
   readonly name = 'replicated';
-  readonly follower: OccupiedSlots = new OccupiedSlots();
+  readonly derivedIndex: OccupiedSlots = new OccupiedSlots();
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return isSpecChange(event) ? [serviceKey(event.key)] : [];
@@ -35,12 +35,12 @@ export class ReplicatedDecider implements Decider {
 
   /** Services whose replicas are wanted or there, and those of which only tasks are left. */
   *allKeys(view: StoreView): Iterable<readonly string[]> {
-    yield* keyPortions(view.eachService(), (service) =>
+    yield* keyPages(view.eachService(), (service) =>
       wantedReplicas(service) === 0 && view.tasksOfService(service.id).length === 0
         ? undefined
         : serviceKey(service.id),
     );
-    yield* keyPortions(view.servicesWithTasks(), (id) =>
+    yield* keyPages(view.servicesWithTasks(), (id) =>
       view.service(id) === undefined ? serviceKey(id) : undefined,
     );
   }
@@ -54,7 +54,7 @@ export class ReplicatedDecider implements Decider {
     const mode = service.current.spec.mode?.mode;
     if (mode?.kind !== 'replicated') return noDecision;
     budget.spend(1);
-    const occupied = this.follower.of(view, serviceId);
+    const occupied = this.derivedIndex.of(view, serviceId);
     const missing = mode.value.replicas - occupied.size;
     if (missing === 0) return noDecision;
     const count = spendUpTo(budget, Math.abs(missing));

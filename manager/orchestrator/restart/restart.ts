@@ -11,7 +11,7 @@ import {
 } from '../../store/decider.ts';
 import type { NodeEvent, StoreEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
-import { taskPortions } from '../../store/task-portions.ts';
+import { taskPages } from '../../store/task-pages.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -34,7 +34,7 @@ import { isOver, planRestart, type RestartStep } from './plan-restart.ts';
 /** Replaces tasks that ended, or whose node was lost or fails their constraints, by the restart policy of their spec. Looks at one slot a call. */
 export class RestartDecider implements Decider {
   readonly name = 'restart';
-  readonly follower = undefined;
+  readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
@@ -47,7 +47,7 @@ export class RestartDecider implements Decider {
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const mayChange = (task: TaskRow): boolean =>
       isWanted(task) && (task.desiredState === TaskState.ready || isOver(view, task));
-    for (const tasks of taskPortions(view)) yield slotKeysOf(tasks.filter(mayChange));
+    for (const tasks of taskPages(view)) yield slotKeysOf(tasks.filter(mayChange));
   }
 
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {

@@ -1,8 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { Follower } from '../../store/decider.ts';
+import type { DerivedIndex } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import { keyPortions } from '../../store/key-portions.ts';
+import { keyPages } from '../../store/key-pages.ts';
 import { compareText } from '../../store/order.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -12,15 +12,15 @@ export function isGlobal(service: ServiceRow | undefined): service is ServiceRow
 }
 
 /** The global services: a change of a node concerns all of them, and none of the many others that there may be. */
-export class GlobalServices implements Follower {
+export class GlobalServices implements DerivedIndex {
   #view: StoreView | undefined;
   readonly #ids = new Set<string>();
 
   *restart(view: StoreView): Generator<undefined, undefined> {
     this.#view = view;
     this.#ids.clear();
-    const portions = keyPortions(view.eachService(), ({ id }) => id);
-    for (const ids of portions) {
+    const pages = keyPages(view.eachService(), ({ id }) => id);
+    for (const ids of pages) {
       for (const id of ids) this.#read(id, view);
       yield undefined;
     }

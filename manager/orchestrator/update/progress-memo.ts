@@ -1,7 +1,7 @@
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import { NodeState, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import type { Follower } from '../../store/decider.ts';
+import type { DerivedIndex } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { ServiceRow, SpecRevisionRow } from '../../store/rows.ts';
 import { isUnplaced } from '../../store/task-state.ts';
@@ -28,7 +28,7 @@ interface Known {
  *
  * Services that are not being updated are looked at whole and not remembered.
  */
-export class ProgressMemo implements Follower {
+export class ProgressMemo implements DerivedIndex {
   readonly globals: GlobalServices = new GlobalServices();
   #view: StoreView | undefined;
   readonly #services = new Map<ServiceId, Known>();

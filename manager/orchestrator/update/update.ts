@@ -11,7 +11,7 @@ import {
   type Draft,
 } from '../../store/decider.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../../store/events.ts';
-import { keyPortions } from '../../store/key-portions.ts';
+import { keyPages } from '../../store/key-pages.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
@@ -46,7 +46,7 @@ import type { UpdateStep } from './slot-steps.ts';
  */
 export class UpdateDecider implements Decider {
   readonly name = 'update';
-  readonly follower: ProgressMemo = new ProgressMemo();
+  readonly derivedIndex: ProgressMemo = new ProgressMemo();
   readonly #hasRoom: RoomCheck;
 
   constructor(hasRoom: RoomCheck) {
@@ -57,7 +57,7 @@ export class UpdateDecider implements Decider {
     if (event.table === Table.services) return concernsUpdate(event) ? [serviceKey(event.key)] : [];
     if (event.table === Table.nodes) {
       // A node that is there again may have a task of an older spec.
-      const globals = this.follower.globals.in(view).map(({ id }) => serviceKey(id));
+      const globals = this.derivedIndex.globals.in(view).map(({ id }) => serviceKey(id));
       return [...globals, ...misplacedOn(asId<'node'>(event.key), view)];
     }
     const task = taskOf(event);
@@ -68,7 +68,7 @@ export class UpdateDecider implements Decider {
 
   /** Nothing of a service runs an older spec if it never had one. */
   allKeys(view: StoreView): Iterable<readonly string[]> {
-    return keyPortions(view.eachService(), ({ id, previous }) =>
+    return keyPages(view.eachService(), ({ id, previous }) =>
       previous === undefined ? undefined : serviceKey(id),
     );
   }
@@ -81,7 +81,7 @@ export class UpdateDecider implements Decider {
     if (service === undefined || (kind !== 'replicated' && kind !== 'global')) return noDecision;
     const tasks = view.tasksOfService(service.id);
     budget.spend(scanCost(tasks.length));
-    const memo = this.follower;
+    const memo = this.derivedIndex;
     if (!isInProgress(service.lifecycle)) {
       memo.forget(service.id);
       if (!hasStale(view, service, tasks)) return noDecision;

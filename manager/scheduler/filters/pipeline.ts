@@ -9,7 +9,7 @@ import { readyFilter } from './ready.ts';
 import { resourcesFilter } from './resources.ts';
 
 /** All filters for one demand, in swarm mode's order, and how often each was the first to refuse a node. */
-export class Pipeline {
+export class FilterPipeline {
   readonly #demand: Demand;
   readonly #filters: readonly Filter[];
   readonly #dynamic: readonly Filter[];

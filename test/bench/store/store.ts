@@ -3,7 +3,7 @@
 import { decodeBatch, type Op } from '../../../proto/gen/changeset.ts';
 import type { Task } from '../../../proto/gen/objects.ts';
 import { SnapshotInstaller } from '../../../manager/store/snapshot-installer.ts';
-import { cutSnapshot, stateHash } from '../../../manager/store/snapshot.ts';
+import { captureSnapshot, stateHash } from '../../../manager/store/snapshot.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { measureReconcile, type ChangeFigures, type ReconcileFigures } from './reconcile.ts';
@@ -160,7 +160,7 @@ async function measureSnapshot(
 ): Promise<number> {
   const installer = new SnapshotInstaller();
   const changes = statusChanges(ids, ids.length)[Symbol.iterator]();
-  const cut = slices.time('cut', () => cutSnapshot(applier.store));
+  const cut = slices.time('cut', () => captureSnapshot(applier.store));
   let bytes = 0;
   while (!cut.isDone) {
     const data = slices.time('encode', () => cut.encodeSlice(limits.snapshotSliceRows));

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { bootstrapSet } from '../../../manager/cluster/bootstrap.ts';
 import { Manager, type ManagerParts } from '../../../manager/manager.ts';
 import { encodeSet } from '../../../manager/proposer/encode-set.ts';
-import { cutSnapshot } from '../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../manager/store/snapshot.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { decodeChangeSet, encodeBatch, newBatch } from '../../../proto/gen/changeset.ts';
 import { newManagerAddress } from '../../../proto/gen/dispatcher.ts';
@@ -40,7 +40,7 @@ function snapshotPieces(): {
   if (encoded.kind === 'refused') throw new Error('the founding set is refused');
   const data = encodeBatch(newBatch({ sets: [decodeChangeSet(encoded.bytes)] }));
   store.apply({ index: 1, term: 1, data });
-  const cut = cutSnapshot(store);
+  const cut = captureSnapshot(store);
   const pieces: Uint8Array[] = [];
   while (!cut.isDone) pieces.push(cut.encodeSlice(1));
   return { ...cut.applied, pieces };

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { NodeEntropy } from '../../../../common/platform/entropy.ts';
-import { foundAuthority, issueNode, signNode } from '../../../../manager/ca/authority.ts';
-import type { Foundation, NodeCredentials } from '../../../../manager/ca/authority.ts';
+import { createAuthority, issueNode, signNode } from '../../../../manager/ca/authority.ts';
+import type { NewAuthority, IssuedCredentials } from '../../../../manager/ca/authority.ts';
 import { toPem } from '../../../../manager/ca/pem.ts';
 import { ThreadSigner } from '../../../../manager/ca/signer/thread-signer.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
@@ -21,14 +21,14 @@ const nodeId = asId<'node'>('n'.repeat(25));
 const wallMs = Date.now();
 
 let folder: string;
-let foundation: Foundation;
-let credentials: NodeCredentials;
+let foundation: NewAuthority;
+let credentials: IssuedCredentials;
 let root: X509Certificate;
 let leaf: X509Certificate;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'shoal-ca-'));
-  foundation = await foundAuthority(signer, entropy, wallMs);
+  foundation = await createAuthority(signer, entropy, wallMs);
   credentials = await issueNode(signer, foundation.keys, { nodeId, clusterId, raftId: 7, wallMs });
   root = new X509Certificate(foundation.trustRootPem);
   leaf = new X509Certificate(credentials.certificateDer);
@@ -184,7 +184,7 @@ describe('a node', () => {
   });
 
   test('of another cluster is not accepted', async () => {
-    const other = await foundAuthority(signer, entropy, wallMs);
+    const other = await createAuthority(signer, entropy, wallMs);
     const stranger = await issueNode(signer, other.keys, { nodeId, clusterId, raftId: 7, wallMs });
     expect(verify(stranger.certificateDer)).toMatch(/error (?:18|20|30)/);
   });

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { AllocationIndex } from '../../../../manager/allocator/allocation-index.ts';
-import { inOrder } from '../../../../manager/allocator/waiting-tasks.ts';
+import { inOrder } from '../../../../manager/allocator/unallocated-tasks.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { createOp, deleteOp, take } from '../../../../manager/store/ops.ts';
 import { isOver, isTerminal } from '../../../../manager/store/task-state.ts';
@@ -16,7 +16,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { newNetworkSpec, PortProtocol } from '../../../../proto/gen/specs.ts';
-import { readWhole } from '../../../../manager/store/decider.ts';
+import { buildIndex } from '../../../../manager/store/decider.ts';
 import { DeciderRig } from '../../../lib/decider-rig.ts';
 import { parseServiceSpec } from '../../../lib/decider-words.ts';
 
@@ -116,7 +116,7 @@ describe('the index', () => {
   test('follows the view as if it were made anew', () => {
     const rig = newRig('10.0.0.0/28');
     const followed = new AllocationIndex();
-    readWhole(followed, rig.view);
+    buildIndex(followed, rig.view);
     const watcher = rig.fixture.store.watch(undefined, () => undefined);
     addService(rig, 'web', { replicas: '16', ports: '8080:80' });
     rig.settle(new ReplicatedDecider(), 'service/web');
@@ -140,7 +140,7 @@ describe('the index', () => {
   test('knows a host port as long as some service names it', () => {
     const rig = newRig('10.0.0.0/28');
     const followed = new AllocationIndex();
-    readWhole(followed, rig.view);
+    buildIndex(followed, rig.view);
     const watcher = rig.fixture.store.watch(undefined, () => undefined);
     const isKnown = (): boolean => {
       const taken = watcher.take();

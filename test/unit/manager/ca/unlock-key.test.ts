@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { UnlockKeyFollower } from '../../../../manager/ca/unlock-key.ts';
+import { UnlockKeySync } from '../../../../manager/ca/unlock-key.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
@@ -15,7 +15,7 @@ afterEach(() => group[Symbol.asyncDispose]());
 function follow(start: { file: string; applied: string; committed: string }) {
   const state = { ...start, written: [] as string[], failures: 0, hasQuorum: true };
   const clock = new VirtualClock();
-  const follower = new UnlockKeyFollower({
+  const follower = new UnlockKeySync({
     proposer: {
       view: { authority: () => ({ keys: { unlockKey: state.applied } }) } as never,
       barrier: async () => {

@@ -4,7 +4,7 @@ import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
-import { Joining } from '../../../../manager/ca/joining.ts';
+import { JoinService } from '../../../../manager/ca/join-service.ts';
 import { clusterHandlers } from '../../../../manager/cluster/cluster-handlers.ts';
 import { renumber } from '../../../../manager/membership/roles.ts';
 import type { ForwardedOutcome } from '../../../../manager/proposer/port.ts';
@@ -49,7 +49,7 @@ beforeEach(() => {
     lifecycle: newNodeLifecycle({ role: NodeRole.manager, raftId: 2 }),
   });
   proposer.fixture.node('w', { lifecycle: newNodeLifecycle({ role: NodeRole.worker }) });
-  const joining = new Joining({
+  const joining = new JoinService({
     proposer,
     signer: noSigner,
     clock,

@@ -46,7 +46,7 @@ describe('one leadership', () => {
     bench.rig.node('n1');
     const late: Decider = {
       name: 'late',
-      follower: {
+      derivedIndex: {
         *restart() {
           yield undefined;
           bench.rig.service('web', parseServiceSpec(new Map([['replicas', '2']])));
@@ -100,7 +100,7 @@ describe('one leadership', () => {
     let calls = 0;
     const tunnels: Decider = {
       name: 'tunnels',
-      follower: undefined,
+      derivedIndex: undefined,
       keysOf: () => [],
       allKeys: () => [['cluster']],
       decide: () => {

@@ -23,7 +23,7 @@ function keysIn(queue: WorkQueue): string[] {
 describe('the pass over everything', () => {
   const decider: Decider = {
     name: 'each',
-    follower: undefined,
+    derivedIndex: undefined,
     keysOf: () => [],
     allKeys: () => Array.from({ length: 20 }, (_, at) => [`key ${String(at)}`]),
     decide: () => noDecision,

@@ -10,7 +10,7 @@ import { UpdateDecider } from '../../../../manager/orchestrator/update/update.ts
 import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
 import { RowBudget } from '../../../../manager/loop/row-budget.ts';
-import { readWhole, type Decision } from '../../../../manager/store/decider.ts';
+import { buildIndex, type Decision } from '../../../../manager/store/decider.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
@@ -93,7 +93,7 @@ class History {
     this.rig.service('web', this.#spec());
     this.rig.converge(others);
     for (const task of this.#tasks()) this.rig.report(task, TaskState.running);
-    readWhole(this.#following.follower, this.rig.view);
+    buildIndex(this.#following.derivedIndex, this.rig.view);
   }
 
   get service(): NonNullable<ReturnType<DeciderRig['view']['service']>> {
@@ -199,7 +199,7 @@ class History {
   #expectSameFromMemory(): void {
     const take = this.#watcher.take();
     if (take.kind === 'events')
-      for (const event of take.events) this.#following.follower.follow(event);
+      for (const event of take.events) this.#following.derivedIndex.follow(event);
     const now = { nowMs: this.rig.nowMs, clusterMs: this.rig.fixture.wallMs };
     const decide = (decider: UpdateDecider): Decision =>
       decider.decide(this.rig.view, 'service/web', now, new RowBudget(1_000_000));

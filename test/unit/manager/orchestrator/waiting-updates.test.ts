@@ -10,7 +10,7 @@ import { UpdateDecider } from '../../../../manager/orchestrator/update/update.ts
 import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
 import { NodeIndex } from '../../../../manager/scheduler/node-index.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
-import { readWhole } from '../../../../manager/store/decider.ts';
+import { buildIndex } from '../../../../manager/store/decider.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../../../../manager/store/task-state.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
@@ -50,7 +50,7 @@ class Cluster {
   constructor(nodes: number, words: Words, prepare?: (rig: DeciderRig) => void) {
     for (let node = 1; node <= nodes; node += 1) this.rig.node(`n${node}`);
     prepare?.(this.rig);
-    readWhole(this.#index, this.rig.view);
+    buildIndex(this.#index, this.rig.view);
     this.#watcher = this.rig.fixture.store.watch(undefined, () => undefined);
     this.rig.service('web', this.#spec({ image: 'old', parallel: 1, monitor: '1s', ...words }));
     this.run(2);

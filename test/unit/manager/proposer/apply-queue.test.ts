@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { ApplyQueue } from '../../../../manager/proposer/apply-queue.ts';
-import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { StoreFixture } from '../../../lib/store-fixture.ts';
 
@@ -11,7 +11,7 @@ function roundsToInstall(isOver: () => boolean): number {
   const fixture = new StoreFixture();
   fixture.service('web');
   for (let slot = 0; slot < tasks; slot += 1) fixture.task(`t${slot}`, { serviceId: 'web', slot });
-  const cut = cutSnapshot(fixture.store);
+  const cut = captureSnapshot(fixture.store);
   const data = cut.encodeSlice(limits.snapshotSliceRows);
   const store = new Store();
   const ignore = (): void => undefined;

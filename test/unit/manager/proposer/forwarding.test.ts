@@ -22,7 +22,7 @@ import { Forwarding } from '../../../../manager/proposer/forwarding.ts';
 import { Outbox } from '../../../../manager/proposer/outbox.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 import type { ForwardedOutcome, LeaderLink } from '../../../../manager/proposer/port.ts';
-import { cutSnapshot } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { ProposerRig } from '../../../lib/proposer-rig.ts';
 import { StoreFixture } from '../../../lib/store-fixture.ts';
 
@@ -323,7 +323,7 @@ describe('a set of a manager that follows', () => {
     const elsewhere = new StoreFixture();
     if (isKnown) elsewhere.applyBytes(entryOf(call));
     else elsewhere.node('other');
-    const cut = cutSnapshot(elsewhere.store);
+    const cut = captureSnapshot(elsewhere.store);
     const data = cut.encodeSlice(100);
     rig.consensus.say({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
     await rig.clock.advance(limits.proposerRetryMs);

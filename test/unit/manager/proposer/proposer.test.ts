@@ -6,7 +6,7 @@ import { Table, newNode } from '../../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { Leadership } from '../../../../manager/consensus/port.ts';
 import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts';
-import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
 import { ProposerRig } from '../../../lib/proposer-rig.ts';
 
@@ -464,7 +464,7 @@ describe('taking in what is committed', () => {
     const fixture = new StoreFixture();
     for (let n = 0; n < 50; n += 1) fixture.node(`n${n}`);
     await using rig = new ProposerRig({ leads: false });
-    const cut = cutSnapshot(fixture.store);
+    const cut = captureSnapshot(fixture.store);
     const { index, term } = cut.applied;
     while (!cut.isDone) {
       const data = cut.encodeSlice(7);
@@ -481,7 +481,7 @@ describe('taking in what is committed', () => {
   it('takes in all of a snapshot that comes behind the last entries of a turn', async () => {
     const fixture = new StoreFixture();
     for (let n = 0; n < 3 * limits.snapshotSliceRows; n += 1) fixture.node(`n${n}`);
-    const cut = cutSnapshot(fixture.store);
+    const cut = captureSnapshot(fixture.store);
     const data = cut.encodeSlice(Number.MAX_SAFE_INTEGER);
     await using rig = new ProposerRig({ leads: false });
     const sets = new StoreFixture();

@@ -5,10 +5,10 @@ import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import type { Demand, Offer } from '../../../../manager/scheduler/filters/filter.ts';
-import { Pipeline } from '../../../../manager/scheduler/filters/pipeline.ts';
+import { FilterPipeline } from '../../../../manager/scheduler/filters/pipeline.ts';
 import { hostPortKey, hostPortsOf } from '../../../../manager/scheduler/host-port.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
-import { readWhole } from '../../../../manager/store/decider.ts';
+import { buildIndex } from '../../../../manager/store/decider.ts';
 import type { NodeRow, TaskRow } from '../../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../../manager/store/view.ts';
@@ -80,7 +80,7 @@ function pickFor(view: StoreView, task: TaskRow, placedOn: ReadonlyMap<string, s
     capabilities: [],
     plugins: [],
   };
-  const pipeline = new Pipeline(demand);
+  const pipeline = new FilterPipeline(demand);
   const offers = view.nodes().map((row) => offerOf(view, row, { serviceId, placedOn }));
   const admitted = offers.filter((offer) => pipeline.admits(offer));
   const sound = admitted.filter(({ row }) => failedAtMs(view, task, row) === 0);
@@ -209,12 +209,12 @@ test('the pick in kept order is the pick of a look at every node', () => {
       for (const [at, service] of shape.services.entries())
         rig.service(`s${at}`, parseServiceSpec(wordsOf(service, 'first:1')));
       const scheduler = new Scheduler();
-      if (isFollowed) readWhole(scheduler.follower, rig.view);
+      if (isFollowed) buildIndex(scheduler.derivedIndex, rig.view);
       const watcher = rig.fixture.store.watch(undefined, () => undefined);
       const follow = (): void => {
         const take = watcher.take();
         if (take.kind === 'events')
-          for (const event of take.events) scheduler.follower.follow(event);
+          for (const event of take.events) scheduler.derivedIndex.follow(event);
       };
       for (const step of [0, ...shape.steps]) {
         if (step > 0) disturb(rig, shape, step);

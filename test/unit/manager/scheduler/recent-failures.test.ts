@@ -6,7 +6,7 @@ import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/r
 import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
 import { RecentFailures } from '../../../../manager/scheduler/recent-failures.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
-import { readWhole } from '../../../../manager/store/decider.ts';
+import { buildIndex } from '../../../../manager/store/decider.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
@@ -19,14 +19,15 @@ test('a replica leaves a node after five failures though its slot keeps fewer ro
   rig.node('n2');
   rig.service('web', parseServiceSpec(new Map()));
   const scheduler = new Scheduler();
-  readWhole(scheduler.follower, rig.view);
+  buildIndex(scheduler.derivedIndex, rig.view);
   const watcher = rig.fixture.store.watch(undefined, () => undefined);
   const nodes: string[] = [];
   for (let attempt = 0; attempt < 6; attempt += 1) {
     rig.converge([new ReplicatedDecider(), new RestartDecider(), new Allocator()]);
     rig.converge([new ReaperDecider()]);
     const take = watcher.take();
-    if (take.kind === 'events') for (const event of take.events) scheduler.follower.follow(event);
+    if (take.kind === 'events')
+      for (const event of take.events) scheduler.derivedIndex.follow(event);
     rig.apply(rig.ask(scheduler, 'service/web').sets);
     const task = rig.tasks('web').at(-1);
     if (task === undefined) throw new Error('the slot is empty');

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { minLevelOf } from '../../../../manager/store/min-level.ts';
-import { cutSnapshot } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { decodeBatch, type PutValue } from '../../../../proto/gen/changeset.ts';
@@ -39,7 +39,7 @@ function replay(log: readonly string[]): Store {
 }
 
 function snapshotOf(store: Store): string[] {
-  const cut = cutSnapshot(store);
+  const cut = captureSnapshot(store);
   const records: string[] = [];
   while (!cut.isDone) records.push(hexOf(cut.encodeSlice(1)));
   return records;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
-import { cutSnapshot } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import {
   newContainerSpec,
   newReplicatedMode,
@@ -47,7 +47,7 @@ test('a scaled service keeps the task object of the revision before, and so does
 
 test('the same holds after the store was read from a snapshot', () => {
   const { fixture, versions } = scaledAndRolledBack();
-  const cut = cutSnapshot(fixture.store);
+  const cut = captureSnapshot(fixture.store);
   const installer = new SnapshotInstaller();
   while (!cut.isDone) installer.feed(cut.encodeSlice(100));
   while (installer.step(100));

@@ -6,8 +6,8 @@ import { encodeSnapshotRecord, newSnapshotHeader } from '../../../../proto/gen/c
 import { TaskState, newTaskStatus } from '../../../../proto/gen/objects.ts';
 import { take } from '../../../../manager/store/ops.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
-import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
-import type { SnapshotCut } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
+import type { StoreSnapshot } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
 
@@ -27,7 +27,7 @@ function someStore(tasks = 30): StoreFixture {
   return fixture;
 }
 
-function allBytes(cut: SnapshotCut): Uint8Array {
+function allBytes(cut: StoreSnapshot): Uint8Array {
   const parts: Uint8Array[] = [];
   while (!cut.isDone) parts.push(cut.encodeSlice(7));
   return concatBytes(parts);
@@ -48,7 +48,7 @@ describe('a snapshot', () => {
   it('is of the moment at which it was cut', () => {
     const fixture = someStore();
     const hash = stateHash(fixture.store);
-    const cut = cutSnapshot(fixture.store);
+    const cut = captureSnapshot(fixture.store);
     const first = cut.encodeSlice(3);
     fixture.task('late', { serviceId: 'web' });
     fixture.change({
@@ -66,13 +66,13 @@ describe('a snapshot', () => {
 
   it.each([1, 3, 1000])('can be read in pieces of %i bytes', (pieceBytes) => {
     const fixture = someStore();
-    const other = install(allBytes(cutSnapshot(fixture.store)), pieceBytes);
+    const other = install(allBytes(captureSnapshot(fixture.store)), pieceBytes);
     expect(stateHash(other)).toBe(stateHash(fixture.store));
   });
 
   it('keeps fields that this version does not know, and answers to retries', () => {
     const fixture = someStore();
-    const other = install(allBytes(cutSnapshot(fixture.store)));
+    const other = install(allBytes(captureSnapshot(fixture.store)));
     const task = [...other.view.tasks()].find((row) => row.desiredState === TaskState.new);
     expect(task?.unknown?.row).toEqual(unknown);
     expect(other.view.services()[0]?.unknown).toEqual(unknown);
@@ -82,13 +82,13 @@ describe('a snapshot', () => {
   });
 
   it('has the same bytes for the same history', () => {
-    expect(allBytes(cutSnapshot(someStore().store))).toEqual(
-      allBytes(cutSnapshot(someStore().store)),
+    expect(allBytes(captureSnapshot(someStore().store))).toEqual(
+      allBytes(captureSnapshot(someStore().store)),
     );
   });
 
   it('is refused when any byte is wrong', () => {
-    const bytes = allBytes(cutSnapshot(someStore(2).store));
+    const bytes = allBytes(captureSnapshot(someStore(2).store));
     const intact = stateHash(install(bytes));
     for (let at = 0; at < bytes.length; at += 1) {
       const damaged = bytes.slice();
@@ -106,7 +106,7 @@ describe('a snapshot', () => {
   });
 
   it('is refused when it ends early', () => {
-    const bytes = allBytes(cutSnapshot(someStore(3).store));
+    const bytes = allBytes(captureSnapshot(someStore(3).store));
     for (let length = 0; length < bytes.length; length += 17) {
       expect(() => install(bytes.subarray(0, length))).toThrow(
         expect.objectContaining({ code: 'corrupt' }),
@@ -115,7 +115,7 @@ describe('a snapshot', () => {
   });
 
   it('is refused when it goes on after its end', () => {
-    const bytes = allBytes(cutSnapshot(someStore().store));
+    const bytes = allBytes(captureSnapshot(someStore().store));
     expect(() => install(concatBytes([bytes, bytes]))).toThrow(
       expect.objectContaining({ code: 'corrupt' }),
     );

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { encodeBatch, newBatch, newStateCheck } from '../../../../proto/gen/changeset.ts';
 import type { StateCheck } from '../../../../proto/gen/changeset.ts';
-import { agrees, nextSum, StateChecks } from '../../../../manager/store/state-checks.ts';
+import { agrees, nextChecksum, StateChecks } from '../../../../manager/store/state-checks.ts';
 import type { RecordedOutcome } from '../../../../manager/store/outcome.ts';
-import { cutSnapshot } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { newCluster, Table } from '../../../../proto/gen/objects.ts';
@@ -40,7 +40,7 @@ function differs(store: Store, check: LogEntry): boolean {
 test('members that applied the same agree, also from a snapshot on', () => {
   const leader = applied(20);
   const behind = new Store();
-  const cut = cutSnapshot(applied(10));
+  const cut = captureSnapshot(applied(10));
   const installer = new SnapshotInstaller();
   while (!cut.isDone) installer.feed(cut.encodeSlice(10));
   while (installer.step(100));
@@ -109,19 +109,19 @@ test('the last few thousand are known, and nothing older, whatever indexes are l
 
 test('members that made the same of an entry have the same sum, and no others', () => {
   const results = [{ outcome: done, repeated: false }];
-  const sum = nextSum(1, after, results);
-  expect(nextSum(1, { ...after }, [...results])).toBe(sum);
+  const sum = nextChecksum(1, after, results);
+  expect(nextChecksum(1, { ...after }, [...results])).toBe(sum);
   const refused: RecordedOutcome = { kind: 'refused', refusal: { kind: 'term' } };
   const others = [
-    nextSum(2, after, results),
-    nextSum(1, { ...after, index: 8 }, results),
-    nextSum(1, { ...after, revision: 4 }, results),
-    nextSum(1, { ...after, clusterMs: after.clusterMs + 1 }, results),
-    nextSum(1, { ...after, clusterMs: after.clusterMs + 2 ** 32 }, results),
-    nextSum(1, after, [{ outcome: done, repeated: true }]),
-    nextSum(1, after, [{ outcome: refused, repeated: false }]),
-    nextSum(1, after, [...results, ...results]),
-    nextSum(1, after, []),
+    nextChecksum(2, after, results),
+    nextChecksum(1, { ...after, index: 8 }, results),
+    nextChecksum(1, { ...after, revision: 4 }, results),
+    nextChecksum(1, { ...after, clusterMs: after.clusterMs + 1 }, results),
+    nextChecksum(1, { ...after, clusterMs: after.clusterMs + 2 ** 32 }, results),
+    nextChecksum(1, after, [{ outcome: done, repeated: true }]),
+    nextChecksum(1, after, [{ outcome: refused, repeated: false }]),
+    nextChecksum(1, after, [...results, ...results]),
+    nextChecksum(1, after, []),
   ];
   expect(new Set([sum, ...others]).size).toBe(others.length + 1);
 });
@@ -137,8 +137,8 @@ test('no two reasons to refuse look the same', () => {
     { kind: 'invalid', message: 'm' },
   ] as const;
   const sums = refusals.map((refusal) =>
-    nextSum(1, after, [{ outcome: { kind: 'refused', refusal }, repeated: false }]),
+    nextChecksum(1, after, [{ outcome: { kind: 'refused', refusal }, repeated: false }]),
   );
-  sums.push(nextSum(1, after, [{ outcome: done, repeated: false }]));
+  sums.push(nextChecksum(1, after, [{ outcome: done, repeated: false }]));
   expect(new Set(sums).size).toBe(refusals.length + 1);
 });

@@ -10,7 +10,7 @@ import type { StoreEvent } from '../../../../manager/store/events.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
-import { cutSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import type { StoreView } from '../../../../manager/store/view.ts';
 import { StoreFixture } from '../../../lib/store-fixture.ts';
@@ -30,7 +30,7 @@ function filled(entries: readonly Partial<ChangeSet>[][]): StoreFixture {
 }
 
 function restored(store: Store, sliceRows: number): Store {
-  const cut = cutSnapshot(store);
+  const cut = captureSnapshot(store);
   const installer = new SnapshotInstaller();
   while (!cut.isDone) {
     installer.feed(cut.encodeSlice(sliceRows));
@@ -43,7 +43,7 @@ function restored(store: Store, sliceRows: number): Store {
 
 /** A snapshot of `store` as it is now, each slice of which is encoded only after one more entry of `later` was applied. */
 function restoredDuring(fixture: StoreFixture, later: readonly Partial<ChangeSet>[][]): Store {
-  const cut = cutSnapshot(fixture.store);
+  const cut = captureSnapshot(fixture.store);
   const installer = new SnapshotInstaller();
   const rest = [...later];
   while (!cut.isDone) {

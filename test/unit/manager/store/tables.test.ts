@@ -5,7 +5,7 @@ import { configBucket, networkBucket, secretBucket } from '../../../../manager/s
 import { minLevelOf } from '../../../../manager/store/min-level.ts';
 import { createOp, deleteOp, homeOf, readBucket, readOf } from '../../../../manager/store/ops.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
-import { cutSnapshot } from '../../../../manager/store/snapshot.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { tables } from '../../../../manager/store/tables.ts';
 import {
@@ -130,14 +130,15 @@ describe('a store at level 2', () => {
     const value = newTaskAddress({ networkId: 'net', address: '10.0.2.3/24' });
     fixture.change({ ops: [putValue('a', { kind: 'attachmentAddress', value })] });
     const installer = new SnapshotInstaller();
-    for (const cut = cutSnapshot(fixture.store); !cut.isDone;) installer.feed(cut.encodeSlice(5));
+    for (const cut = captureSnapshot(fixture.store); !cut.isDone;)
+      installer.feed(cut.encodeSlice(5));
     while (installer.step(100));
     const state = installer.finish();
     for (const { table } of tables)
       if (table !== Table.tasks) expect(state.rows(table)).toEqual(fixture.view.rows(table));
     expect(state.nodes()[0]?.tunnel).toEqual(tunnel);
     expect(state.attachmentsOfNode(asId('n1'))).toMatchObject([{ address: value }]);
-    expect(state.contentSum).toBe(fixture.store.state.contentSum);
+    expect(state.contentChecksum).toBe(fixture.store.state.contentChecksum);
   });
 });
 

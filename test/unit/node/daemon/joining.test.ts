@@ -5,7 +5,7 @@ import type { JoinRequest } from '../../../../common/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
-import { foundAuthority } from '../../../../manager/ca/authority.ts';
+import { createAuthority } from '../../../../manager/ca/authority.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { enrol, planJoin } from '../../../../node/daemon/joining.ts';
 import { certificateDigest, issuerFacts } from '../../../../node/identity/certificate.ts';
@@ -60,7 +60,7 @@ describe('a node is taken in', () => {
   });
 
   test('and trusts no root but the one that its token names', async () => {
-    managers.appendedPem = (await foundAuthority(new X509Signer(), entropy, 0)).trustRootPem;
+    managers.appendedPem = (await createAuthority(new X509Signer(), entropy, 0)).trustRootPem;
     expect((await join()).trustRootPem).toBe(managers.foundation.trustRootPem);
   });
 
@@ -154,7 +154,7 @@ describe('a node does not join', () => {
   });
 
   test('a cluster with another root: the secret is not told, nor another manager asked', async () => {
-    const other = await foundAuthority(new X509Signer(), entropy, clock.wallMs());
+    const other = await createAuthority(new X509Signer(), entropy, clock.wallMs());
     const token = other.keys.workerJoinToken;
     const error = await refusal(join({ token, remoteAddresses: ['m1:2377', 'm2:2377'] }));
     const digest = Buffer.from(certificateDigest(other.trustRootPem)).toString('hex');

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { EventMemory } from '../../../../manager/controlapi/event-memory.ts';
+import { EventHistory } from '../../../../manager/controlapi/event-history.ts';
 
 function event(id: string, type: ClusterEvent['type'] = 'service'): ClusterEvent {
   return { type, action: 'update', id, attributes: new Map(), timeMs: 1 };
@@ -14,7 +14,7 @@ function idsOf(batch: IteratorResult<readonly ClusterEvent[], unknown>): readonl
 
 describe('the memory of events', () => {
   test('gives what was first, in order over all types, then what comes', async () => {
-    const memory = new EventMemory();
+    const memory = new EventHistory();
     memory.note(event('a'));
     memory.note(event('b', 'task'));
     memory.note(event('c'));
@@ -27,7 +27,7 @@ describe('the memory of events', () => {
   });
 
   test('holds the last of each type, so that tasks do not push out services', async () => {
-    const memory = new EventMemory();
+    const memory = new EventHistory();
     memory.note(event('service'));
     for (let count = 0; count <= limits.eventMemory; count += 1) {
       memory.note(event(`task ${count}`, 'task'));
@@ -40,7 +40,7 @@ describe('the memory of events', () => {
   });
 
   test('ends for a reader that is too slow, and for nobody else', async () => {
-    const memory = new EventMemory();
+    const memory = new EventHistory();
     const signal = new AbortController().signal;
     const [slow, fast] = [memory.read(signal), memory.read(signal)];
     await slow.next();
@@ -55,7 +55,7 @@ describe('the memory of events', () => {
   });
 
   test('lets go when the signal aborts', async () => {
-    const memory = new EventMemory();
+    const memory = new EventHistory();
     const abort = new AbortController();
     const reading = memory.read(abort.signal);
     await reading.next();

@@ -8,14 +8,14 @@ const idChars = 10;
  * What a field holds while nobody has set it (nothing, 0, '', false, an empty list) is 0: a field that a newer version brings does not
  * count before it is used.
  */
-export function contentSum(value: unknown): number {
+export function contentChecksum(value: unknown): number {
   if (typeof value === 'number') return numberSum(value);
   if (typeof value === 'string') return textSum(value);
   if (typeof value === 'boolean') return value ? 1 : 0;
   return typeof value === 'object' && value !== null ? objectSum(value) : 0;
 }
 
-/** As `contentSum`, of a text. */
+/** As `contentChecksum`, of a text. */
 export function textSum(text: string, from = 0): number {
   if (text === '') return 0;
   let hash = 0x811c9dc5;
@@ -25,7 +25,7 @@ export function textSum(text: string, from = 0): number {
   return spread(hash);
 }
 
-/** As `contentSum`, of a number. */
+/** As `contentChecksum`, of a number. */
 export function numberSum(value: number): number {
   if (value === 0) return 0;
   return Number.isSafeInteger(value) ? placedNumber(0x811c9dc5, value) : textSum(String(value));
@@ -60,7 +60,7 @@ function objectSum(value: object): number {
   let sum = 0;
   // Whether a message is there is content too.
   for (const name in value) {
-    const held = contentSum(value[name as keyof typeof value]);
+    const held = contentChecksum(value[name as keyof typeof value]);
     if (held !== 0) sum = (sum + mix(textSum(name), held)) | 0;
   }
   return spread(sum ^ 0x27d4eb2f);
@@ -68,14 +68,14 @@ function objectSum(value: object): number {
 
 function mapSum(map: ReadonlyMap<unknown, unknown>): number {
   let sum = 0;
-  for (const [key, held] of map) sum = (sum + mix(textSum(String(key)), contentSum(held))) | 0;
+  for (const [key, held] of map) sum = (sum + mix(textSum(String(key)), contentChecksum(held))) | 0;
   return spread(sum ^ map.size);
 }
 
 function listSum(list: readonly unknown[]): number {
   if (list.length === 0) return 0;
   let hash = 0;
-  for (const value of list) hash = mix(hash, contentSum(value));
+  for (const value of list) hash = mix(hash, contentChecksum(value));
   return mix(hash, list.length);
 }
 

@@ -1,10 +1,10 @@
 import { Table } from '../../proto/gen/objects.ts';
-import { contentSum, idSum, mix, placedNumber, placedSum, textSum } from './content-sum.ts';
+import { contentChecksum, idSum, mix, placedNumber, placedSum, textSum } from './checksum.ts';
 import type { TaskRow } from './rows.ts';
 import { noTask } from './task-row.ts';
 
-/** As `rowSumChange`, of a task. Most of what a cluster writes are tasks, so each field is named here: to walk over names takes ten times as long. */
-export function taskSumChange(before: TaskRow | undefined, after: TaskRow | undefined): number {
+/** As `rowChecksumDelta`, of a task. Most of what a cluster writes are tasks, so each field is named here: to walk over names takes ten times as long. */
+export function taskChecksumDelta(before: TaskRow | undefined, after: TaskRow | undefined): number {
   const place = mix(Table.tasks, idSum((after ?? before ?? noTask).id));
   const presence = Number(after !== undefined) - Number(before !== undefined);
   return (
@@ -70,7 +70,7 @@ function text(place: number, field: number, before: string, after: string): numb
 function any(place: number, field: number, before: unknown, after: unknown): number {
   if (before === after) return 0;
   const at = fieldPlace(place, field);
-  return (placedSum(at, contentSum(after)) - placedSum(at, contentSum(before))) | 0;
+  return (placedSum(at, contentChecksum(after)) - placedSum(at, contentChecksum(before))) | 0;
 }
 
 function fieldPlace(place: number, field: number): number {

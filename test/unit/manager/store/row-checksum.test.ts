@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { newTaskAddress, newTaskStatus, Table } from '../../../../proto/gen/objects.ts';
 import { newPortConfig, newServiceSpec } from '../../../../proto/gen/specs.ts';
-import { contentSum, idSum } from '../../../../manager/store/content-sum.ts';
-import { claimSum } from '../../../../manager/store/claim-table.ts';
-import { rowSumChange } from '../../../../manager/store/row-sum.ts';
-import { revisionSum } from '../../../../manager/store/spec-revisions.ts';
+import { contentChecksum, idSum } from '../../../../manager/store/checksum.ts';
+import { claimChecksum } from '../../../../manager/store/claim-table.ts';
+import { rowChecksumDelta } from '../../../../manager/store/row-checksum.ts';
+import { revisionChecksum } from '../../../../manager/store/spec-revisions.ts';
 import type { SpecRevisionRow, TaskRow } from '../../../../manager/store/rows.ts';
 import { noTask } from '../../../../manager/store/task-row.ts';
 
@@ -21,7 +21,7 @@ const task: TaskRow = { ...noTask, id: asId<'task'>('t'), slot: 3 };
 
 function changeSum(before: TaskRow | undefined, after: TaskRow | undefined): number {
   const what = { revision: 0, kind: 'update', facets: [] } as const;
-  return rowSumChange({ ...what, table: Table.tasks, key: 't', before, after });
+  return rowChecksumDelta({ ...what, table: Table.tasks, key: 't', before, after });
 }
 
 /** Something else than what a field holds. */
@@ -77,39 +77,39 @@ test('a row of another table counts by all that it holds', () => {
     { ...node, labels: new Map([['a', 'c']]) },
     { ...node, labels: new Map([['b', 'a']]) },
     { ...node, spec: newServiceSpec({ name: 'other' }) },
-  ].map(contentSum);
+  ].map(contentChecksum);
   expect(new Set(sums).size).toBe(sums.length);
 });
 
 test('what is equal counts alike, in whatever order it was written', () => {
-  expect(contentSum({ a: 1, b: ['x', 'y'] })).toBe(contentSum({ b: ['x', 'y'], a: 1 }));
-  expect(contentSum({ b: ['y', 'x'] })).not.toBe(contentSum({ b: ['x', 'y'] }));
+  expect(contentChecksum({ a: 1, b: ['x', 'y'] })).toBe(contentChecksum({ b: ['x', 'y'], a: 1 }));
+  expect(contentChecksum({ b: ['y', 'x'] })).not.toBe(contentChecksum({ b: ['x', 'y'] }));
   expect(
-    contentSum(
+    contentChecksum(
       new Map([
         ['a', 1],
         ['b', 2],
       ]),
     ),
   ).toBe(
-    contentSum(
+    contentChecksum(
       new Map([
         ['b', 2],
         ['a', 1],
       ]),
     ),
   );
-  expect(contentSum(0.1)).not.toBe(contentSum(0.2));
-  expect(contentSum(2 ** 40)).not.toBe(contentSum(2 ** 41));
+  expect(contentChecksum(0.1)).not.toBe(contentChecksum(0.2));
+  expect(contentChecksum(2 ** 40)).not.toBe(contentChecksum(2 ** 41));
 });
 
 test('what nobody has set counts nothing, but that a message is there does', () => {
   const unset = [undefined, 0, '', false, [], new Uint8Array(), new Map()];
-  expect(unset.map(contentSum)).toEqual(unset.map(() => 0));
+  expect(unset.map(contentChecksum)).toEqual(unset.map(() => 0));
   const status = newTaskStatus({ message: 'm' });
-  expect(contentSum({ ...status, laterField: 0 })).toBe(contentSum(status));
-  expect(contentSum({})).not.toBe(0);
-  expect(contentSum({ a: {} })).not.toBe(contentSum({}));
+  expect(contentChecksum({ ...status, laterField: 0 })).toBe(contentChecksum(status));
+  expect(contentChecksum({})).not.toBe(0);
+  expect(contentChecksum({ a: {} })).not.toBe(contentChecksum({}));
 });
 
 test('revisions of a spec and claims count by all that they say', () => {
@@ -119,7 +119,7 @@ test('revisions of a spec and claims count by all that they say', () => {
     { ...revision, writtenAtMs: 8 },
     { ...revision, serviceId: asId<'service'>('r') },
     { ...revision, spec: newServiceSpec({ name: 'db' }) },
-  ].map(revisionSum);
+  ].map(revisionChecksum);
   expect(new Set(revisions).size).toBe(revisions.length);
   const claim = { space: 's', key: 'k', owner: 'o' };
   const claims = [
@@ -128,5 +128,5 @@ test('revisions of a spec and claims count by all that they say', () => {
     { ...claim, key: 'l' },
     { ...claim, owner: 'p' },
   ];
-  expect(new Set(claims.map(claimSum)).size).toBe(claims.length);
+  expect(new Set(claims.map(claimChecksum)).size).toBe(claims.length);
 });

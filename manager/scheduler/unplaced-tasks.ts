@@ -1,5 +1,5 @@
 import type { TaskRow } from '../store/rows.ts';
-import { TaskGroups, type TaskGroup } from '../store/task-groups.ts';
+import { TaskGroups, type TraitGroup } from '../store/task-groups.ts';
 
 /** What tasks ask of a node. */
 interface Wish {
@@ -9,10 +9,10 @@ interface Wish {
   readonly specVersion: number;
 }
 
-export type WaitingGroup = TaskGroup<Wish>;
+export type UnplacedGroup = TraitGroup<Wish>;
 
 /** Tasks that wait for a node, by service and by what they ask for. */
-export class WaitingTasks extends TaskGroups<Wish> {
+export class UnplacedTasks extends TaskGroups<Wish> {
   constructor() {
     super(
       ({ nodeId, revision }: TaskRow) => `${revision.version}/${nodeId}`,
@@ -21,7 +21,7 @@ export class WaitingTasks extends TaskGroups<Wish> {
   }
 
   /** Those made for one node first, then the newer specs. */
-  override of(serviceId: string): readonly WaitingGroup[] {
+  override of(serviceId: string): readonly UnplacedGroup[] {
     return super
       .of(serviceId)
       .toSorted(

@@ -39,7 +39,7 @@ import { judgeReissue } from './reissue.ts';
 /** Times a join is computed again because the store had moved on. */
 const attemptsMax = 8;
 
-export interface JoiningParts {
+export interface JoinServiceParts {
   readonly proposer: ProposerPort;
   readonly signer: NodeSigner;
   readonly clock: Clock;
@@ -62,10 +62,10 @@ type NodeChange = Pick<SetRequest, 'reads' | 'claims' | 'ops' | 'reason'>;
  *
  * What is asked for decides only whose key it is; role, ids and addresses are the cluster's to say.
  */
-export class Joining {
-  readonly #parts: JoiningParts;
+export class JoinService {
+  readonly #parts: JoinServiceParts;
 
-  constructor(parts: JoiningParts) {
+  constructor(parts: JoinServiceParts) {
     this.#parts = parts;
   }
 

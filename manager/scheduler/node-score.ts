@@ -1,7 +1,7 @@
 import type { NodeRow } from '../store/rows.ts';
 
 /** A node with what decides its place in the order of one service's candidates. */
-export interface Standing {
+export interface NodeScore {
   readonly row: NodeRow;
   /** Tasks of the service that are meant to stay there. */
   readonly serviceTasks: number;
@@ -19,7 +19,7 @@ export interface Standing {
  * True when `left` is to be taken first: fewest failures, then fewest tasks of the service, then fewest tasks, then the
  * lower id. Where they fail everywhere, the node that was left alone longest has its turn.
  */
-export function isBetter(left: Standing, right: Standing): boolean {
+export function isBetter(left: NodeScore, right: NodeScore): boolean {
   if (left.failures !== right.failures) return left.failures < right.failures;
   if (left.serviceTasks !== right.serviceTasks) return left.serviceTasks < right.serviceTasks;
   if (left.failedAtMs !== right.failedAtMs) return left.failedAtMs < right.failedAtMs;

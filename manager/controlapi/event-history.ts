@@ -14,7 +14,7 @@ interface NotedEvent {
  *
  * Of each type the last `limits.eventMemory` are kept, so that tasks, which change often, do not push out what users did.
  */
-export class EventMemory {
+export class EventHistory {
   readonly #ofType = new Map<ClusterEvent['type'], NotedEvent[]>();
   readonly #readers = new Set<EventQueue>();
   #noted = 0;

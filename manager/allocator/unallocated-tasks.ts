@@ -1,5 +1,5 @@
 import type { TaskRow } from '../store/rows.ts';
-import { bySlot, TaskGroups, type TaskGroup } from '../store/task-groups.ts';
+import { bySlot, TaskGroups, type TraitGroup } from '../store/task-groups.ts';
 
 /** What tasks ask for and were told. */
 interface Told {
@@ -9,10 +9,10 @@ interface Told {
   readonly error: string;
 }
 
-export type WaitingGroup = TaskGroup<Told>;
+export type UnallocatedGroup = TraitGroup<Told>;
 
 /** Tasks that wait for addresses, by service and by what they were told. */
-export class WaitingTasks {
+export class UnallocatedTasks {
   readonly #groups = new TaskGroups<Told>(
     ({ revision, networkError }) => `${revision.version}/${networkError}`,
     ({ revision, networkError }) => ({ specVersion: revision.version, error: networkError }),
@@ -29,7 +29,7 @@ export class WaitingTasks {
     return this.#groups.has(serviceId);
   }
 
-  of(serviceId: string): readonly WaitingGroup[] {
+  of(serviceId: string): readonly UnallocatedGroup[] {
     return this.#groups.of(serviceId);
   }
 
@@ -54,8 +54,8 @@ export class WaitingTasks {
 
 /** Tasks of all groups, the lower slots first. Nothing more comes of a group once `isSettled` says so, but for one that was up next. */
 export function inOrder(
-  groups: readonly WaitingGroup[],
-  isSettled: (group: WaitingGroup) => boolean,
+  groups: readonly UnallocatedGroup[],
+  isSettled: (group: UnallocatedGroup) => boolean,
 ): Iterable<TaskRow> {
   const [first, ...others] = groups.map((group) => unsettled(group, isSettled));
   return first === undefined ? [] : others.reduce(merge, first);
@@ -63,7 +63,10 @@ export function inOrder(
 
 type Rows = Generator<TaskRow, undefined>;
 
-function* unsettled(group: WaitingGroup, isSettled: (group: WaitingGroup) => boolean): Rows {
+function* unsettled(
+  group: UnallocatedGroup,
+  isSettled: (group: UnallocatedGroup) => boolean,
+): Rows {
   for (const task of group.tasks.rows()) {
     if (isSettled(group)) return undefined;
     yield task;

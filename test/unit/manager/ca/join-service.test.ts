@@ -5,7 +5,7 @@ import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { asId } from '../../../../common/pure/ids.ts';
-import { Joining } from '../../../../manager/ca/joining.ts';
+import { JoinService } from '../../../../manager/ca/join-service.ts';
 import type { CertificateTemplate, NodeSigner } from '../../../../manager/ca/port.ts';
 import { renumber } from '../../../../manager/membership/roles.ts';
 import type { SetOutcome } from '../../../../manager/proposer/port.ts';
@@ -72,7 +72,7 @@ class WritingSigner implements NodeSigner {
 
 let proposer: StoreProposer;
 let signer: WritingSigner;
-let joining: Joining;
+let joining: JoinService;
 let raftIds: number[];
 let clock: VirtualClock;
 /** Where managers said that they are, before it was written. */
@@ -86,7 +86,7 @@ beforeEach(() => {
   clock = new VirtualClock();
   let nodes = 0;
   let drawn = 100;
-  joining = new Joining({
+  joining = new JoinService({
     proposer,
     signer,
     clock,

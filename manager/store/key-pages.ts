@@ -1,8 +1,8 @@
-/** Items that are looked at for one portion. */
-const portionItems = 256;
+/** Items that are looked at for one page. */
+const pageSize = 256;
 
-/** The keys of `items`, in portions for `Decider.allKeys`; an item without one has undefined. */
-export function* keyPortions<Item>(
+/** The keys of `items`, in pages for `Decider.allKeys`; an item without one has undefined. */
+export function* keyPages<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => string | undefined,
 ): Generator<readonly string[]> {
@@ -12,7 +12,7 @@ export function* keyPortions<Item>(
     const key = keyOf(item);
     if (key !== undefined) keys.push(key);
     looked += 1;
-    if (looked % portionItems !== 0) continue;
+    if (looked % pageSize !== 0) continue;
     yield keys;
     keys = [];
   }

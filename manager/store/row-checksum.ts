@@ -1,16 +1,16 @@
 import { Table } from '../../proto/gen/objects.ts';
 import type { RowChange } from './changes.ts';
-import { contentSum, mix, numberSum, textSum } from './content-sum.ts';
+import { contentChecksum, mix, numberSum, textSum } from './checksum.ts';
 import type { SpecRevisionRow } from './rows.ts';
 import { describeTable, type AnyRow } from './tables.ts';
-import { taskSumChange } from './task-sum.ts';
+import { taskChecksumDelta } from './task-checksum.ts';
 
 /**
  * By how much one change of a row changes the sum over all rows, which is the sum of what each field of each row counts: in any order, and
  * without a look at fields that stay.
  */
-export function rowSumChange(change: RowChange): number {
-  if (change.table === Table.tasks) return taskSumChange(change.before, change.after);
+export function rowChecksumDelta(change: RowChange): number {
+  if (change.table === Table.tasks) return taskChecksumDelta(change.before, change.after);
   const { table, key } = change;
   const [before, after] = [change.before, change.after].map(
     (row) => row && (describeTable(table)?.checksumForm?.(row) ?? row),
@@ -34,7 +34,7 @@ function plainSum(place: number, row: AnyRow | undefined, other: AnyRow | undefi
 
 /** Revisions of a spec count once, where they are kept: here only which it is. */
 function fieldSum(value: unknown): number {
-  return isRevision(value) ? numberSum(value.version) : contentSum(value);
+  return isRevision(value) ? numberSum(value.version) : contentChecksum(value);
 }
 
 function isRevision(value: unknown): value is SpecRevisionRow {

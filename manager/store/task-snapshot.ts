@@ -14,7 +14,7 @@ interface TaskSource {
  *
  * Nothing is copied at that moment: the list of a service is kept when its turn comes, or just before one of its tasks changes.
  */
-export class TaskCut {
+export class TaskSnapshot {
   readonly #source: TaskSource;
   readonly #held = new Map<ServiceId, readonly TaskRow[]>();
   /** The service that is being read; those up to it need not be kept any more. */
