@@ -1,497 +1,636 @@
 import { invariant } from './invariant.ts';
 
-/** Every bound of the product, named once. Bytes, milliseconds or counts, as the name says. */
+/**
+ * Size limits, timeouts and intervals, grouped by subsystem. A name's suffix gives its unit
+ * (`Bytes`, `Ms`, `Ticks`); other values are counts. A size or count is a maximum unless its
+ * comment says otherwise.
+ */
 export const limits = {
+  // ---- Change sets and the store ----
+
   /** Operations in one change set. */
   setOps: 500,
-  /** Operations that a decider puts into one set; at their usual size far below `setBytes`. */
-  deciderChunkOps: 100,
-  /** Task addresses after which a decider begins another set. Each takes about 135 bytes. */
-  deciderChunkAddresses: 1000,
-  /** Encoded bytes of one change set. */
+  /** Encoded size of one change set. */
   setBytes: 262_144,
-  /** Encoded bytes of a set that only creates one secret or config. */
+  /** Encoded size of a change set that only creates one secret or config. */
   blobSetBytes: 1_044_480,
-  /** A secret's data must be smaller than this many bytes; Docker's limit. */
+  /** Change sets in the timeline. The timeline also deduplicates retried change sets. */
+  timelineSets: 10_000,
+  /** Characters of text in the timeline, including a fixed overhead per record. */
+  timelineBytes: 4_194_304,
+  /** Changes that one timeline record lists. */
+  timelineChanges: 8,
+  /** Newest spec revisions of a service that are kept even if no task runs them. */
+  specRevisions: 10,
+  /** Snapshot records encoded or decoded in one event-loop iteration. */
+  snapshotSliceRows: 100,
+  /** Snapshot bytes encoded or decoded in one event-loop iteration. */
+  snapshotSliceBytes: 524_288,
+  /** Size of one snapshot record. */
+  snapshotRecordBytes: 2_097_152,
+  /** Watchers of one store. */
+  watchers: 4096,
+  /** Store events kept for watchers that resume. */
+  watchHistoryEvents: 16_384,
+  /** Store events queued for one watcher. A watcher that falls further behind must list again. */
+  watchQueueEvents: 8192,
+  /** Past events of one type that `GET /events` can replay. The engine keeps the same number. */
+  eventMemory: 256,
+
+  // ---- Specs ----
+
+  /** Encoded size of a service, node or cluster spec. */
+  specBytes: 196_608,
+  /** Encoded size of a network spec. Every assignment of a task on the network repeats the spec. */
+  networkSpecBytes: 4096,
+  /** Encoded size of the name and labels of a secret or config. */
+  secretSpecBytes: 16_384,
+  /** A secret's data must be smaller than this (Docker's limit). */
   secretBytes: 512_000,
-  /** A config's data must be smaller than this many bytes; Docker's limit. */
+  /** A config's data must be smaller than this (Docker's limit). */
   configBytes: 1_024_000,
-  /** Steps of all templates in one task's container spec. */
+  /** Replicas of one service. */
+  serviceReplicas: 1_000_000,
+  /** Networks of one service. */
+  serviceNetworks: 100,
+  /**
+   * Published ports of one service. An update that replaces all of them must fit one change set.
+   */
+  servicePorts: 1000,
+  /** Address pools from which a cluster allocates network subnets. */
+  addressPools: 256,
+  /** Network attachments of one node. Removing a node releases all of them in one change set. */
+  nodeAttachments: 400,
+  /** Encoded size of an attachment's spec. A node's attachments must fit one RPC message. */
+  attachmentSpecBytes: 2048,
+
+  // ---- Templates ----
+
+  /** Evaluation steps of all templates in one task's container spec. */
   templateSpecSteps: 100_000,
   /** Output of all templates in one task's container spec. */
   templateSpecBytes: 1_048_576,
-  /** Steps of all templated secrets and configs of one task, and of `--format` for one object. */
+  /**
+   * Evaluation steps of one task's templated secrets and configs, or of `--format` for one object.
+   */
   templateFileSteps: 500_000,
-  /** Output of all templated secrets and configs of one task, and of `--format` for one object. */
+  /** Output of one task's templated secrets and configs, or of `--format` for one object. */
   templateFileBytes: 4_194_304,
-  /** A string that a function of a template builds. */
+  /** Size of a string built by a template function. */
   templateStringBytes: 2_097_152,
-  /** Nested `if`, `with`, `range` and parentheses in a template; each `else if` is a level. */
+  /**
+   * Nesting of `if`, `with`, `range` and parentheses in a template. Each `else if` adds a level.
+   */
   templateDepth: 200,
-  /** Encoded bytes of one entry (a batch of sets) in the log. */
+
+  // ---- Control loop and deciders ----
+
+  /** Uncommitted change sets of the control loop. At this limit the loop stops deciding. */
+  loopSetsInFlight: 256,
+  /** How long the control loop runs deciders before it yields to the event loop. */
+  loopSliceMs: 2,
+  /** Smallest and largest number of rows that one decision may process. */
+  loopBudgetRowsMin: 256,
+  loopBudgetRowsMax: 65_536,
+  /** Interval of the control loop's full resync, which reconciles unchanged scopes too. */
+  loopResyncMs: 60_000,
+  /** Pause between the parts of a full resync of a large store. */
+  loopResyncRestMs: 100,
+  /** Initial and maximum backoff before a scope is reconciled again after a rejected change set. */
+  loopRetryMs: 20,
+  loopRetryMsMax: 5000,
+  /** Operations that a decider puts into one change set; normally far below `setBytes`. */
+  deciderChunkOps: 100,
+  /** Task addresses (about 135 bytes each) after which a decider starts another change set. */
+  deciderChunkAddresses: 1000,
+  /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
+  updateFailedSlots: 5000,
+
+  // ---- Proposer ----
+
+  /** Encoded size of one Raft entry (a batch of change sets). */
   entryBytes: 2_097_152,
-  /** Operations in one entry, unless a single set has more: so that one entry leaves no watcher behind. */
+  /** Operations in one Raft entry, unless a single change set has more. Fits a watcher's queue. */
   entryOps: 1024,
-  /** Sets that wait in the proposer for an outcome. */
+  /** Change sets that may wait in the proposer for their outcome. */
   proposerSets: 4096,
-  /** Bytes that wait in the proposer. */
+  /** Total size of the change sets that wait in the proposer. */
   proposerBytes: 33_554_432,
-  /** How long a set may wait for its outcome, in milliseconds. */
+  /** How long a change set may wait for its outcome. */
   proposerAgeMs: 20_000,
-  /** Entries proposed and not yet answered, as long as each is full. */
+  /** Full Raft entries that may be proposed and not yet resolved. */
   proposerEntries: 64,
-  /** Entries proposed and not yet answered while few sets wait: those that come meanwhile share the next one. */
+  /** Raft entries in flight before the proposer holds back a partial batch to fill it up. */
   proposerSharedEntries: 1,
-  /** Batches of sets under way to the manager that leads, as long as each is full. */
+  /** Full batches that a follower may have in flight to the leader. */
   proposerForwards: 8,
-  /** Batches under way to the manager that leads while few sets wait: those that come meanwhile share the next one. */
+  /** Batches in flight to the leader before a follower holds back a partial batch to fill it up. */
   proposerSharedForwards: 1,
-  /** Wait before sets that did not get through to the leader are sent again, in milliseconds. */
+  /** Delay before a follower resends change sets that did not reach the leader. */
   proposerRetryMs: 50,
-  /** How long sets at most wait for others to go out with, in milliseconds. */
+  /** Maximum batching delay: how long a change set waits for others to share its Raft entry. */
   proposerGatherMs: 10,
-  /** How long main at most keeps from consensus what it has applied, in milliseconds. */
+  /** Maximum delay before the main thread reports its applied index to the consensus thread. */
   proposerReceiptMs: 50,
-  /** How long sets and reads wait for somebody to lead, in milliseconds; once nobody has led for so long they fail at once. */
+  /** How long writes and reads wait for a leader. After this long without one they fail at once. */
   leaderlessMs: 10_000,
-  /** How long a manager serves nodes though it knows of nobody who leads, in milliseconds. */
-  sessionsLeaderlessMs: 2000,
-  /** How long a node that found no manager for a while takes to find one that is there, however many are not: its longest wait between two rounds, and a round. */
-  sessionReturnMs: 15_000,
-  /** How long workers have to find the manager of a restored cluster before they are down. */
-  restoreGraceMs: 600_000,
-  /** How long the engine of a node may be away before its tasks go elsewhere, in milliseconds: longer than a restart or an upgrade takes. */
-  engineAwayMs: 300_000,
-  /** Checks of the state that a manager keeps, of its own and of each other manager, until all have told theirs. */
-  stateChecksKept: 16,
-  /** How long a manager whose state differs from the leader's waits for the others to say who is wrong, in milliseconds. */
-  stateVotesMs: 10_000,
-  /** How far a set's time stamp may run ahead of cluster time, beside what passed on the leader's own clock, in milliseconds. */
+  /** How far a change set's timestamp may exceed cluster time plus the leader's elapsed time. */
   wallAheadMs: 5000,
-  /** Bytes of entries and snapshot that main takes in before others get their turn. */
+  /** Bytes of Raft entries or snapshot that the main thread applies before it yields. */
   applyTurnBytes: 131_072,
-  /** How long it may take over it, in milliseconds; an entry that has begun is applied whole. */
+  /** How long the main thread applies entries before it yields. An entry is never split. */
   applyTurnMs: 2,
-  /** Entries handed from consensus to the main thread and not yet applied. */
-  consensusCreditEntries: 1024,
-  /** Bytes of such entries. */
-  consensusCreditBytes: 4_194_304,
-  /** Milliseconds of one tick of Raft. */
+
+  // ---- Raft ----
+
+  /** Duration of one Raft tick. */
   raftTickMs: 50,
-  /** Ticks without a leader after which a member stands for election, and up to twice as many by chance. */
+  /** Election timeout. Raft randomizes it between this value and twice this value. */
   raftElectionTicks: 10,
-  /** Ticks between two heartbeats of a leader. */
+  /** Interval of the leader's heartbeats. */
   raftHeartbeatTicks: 2,
-  /** Bytes of entries in one message between managers, unless a single one is larger. */
+  /** Size of the entries in one Raft message, unless a single entry is larger. */
   raftMessageBytes: 262_144,
-  /** Messages with entries that are under way to one manager. */
+  /** Unacknowledged append messages to one follower, and the size of their entries. */
   raftInflightMessages: 256,
-  /** Bytes of such entries. */
   raftInflightBytes: 4_194_304,
-  /** Bytes of entries that a follower's main has not applied: one that stands still takes no more, as if it were away. */
+  /** Size of a follower's unapplied entries. At this limit the follower accepts no more appends. */
   raftWaitingBytes: 268_435_456,
-  /** Messages and bytes of entries that wait for one other manager; beyond it they are lost, as on a broken wire. */
+  /** Entries passed to the main thread and not yet applied, and their size (backpressure). */
+  consensusCreditEntries: 1024,
+  consensusCreditBytes: 4_194_304,
+
+  // ---- Write-ahead log, snapshots and disk space ----
+
+  /** Bytes that the WAL writes with one fsync (group commit). */
+  walGroupBytes: 1_048_576,
+  /** Size of one WAL segment file. */
+  walSegmentBytes: 16_777_216,
+  /** Entries that trigger a snapshot, provided they cost as much to load as the last snapshot. */
+  snapshotEntries: 10_000,
+  /**
+   * Log size that triggers a snapshot on the same condition. A restart therefore replays about this
+   * much log, or as much as the snapshot's size.
+   */
+  snapshotLogBytes: 67_108_864,
+  /** Entries kept in the log after compaction, for followers that lag slightly. */
+  snapshotTrailingEntries: 500,
+  /**
+   * Free space in the data root below which user writes are rejected, to leave space for the
+   * cluster's own writes.
+   */
+  diskFreeBytesMin: 67_108_864,
+  /** Free space at which user writes are accepted again. */
+  diskFreeBytesAmple: 83_886_080,
+  /** Interval at which free disk space is checked. */
+  diskLookMs: 2000,
+
+  // ---- Raft transport between managers ----
+
+  /** Messages queued for one peer, and the size of their entries. Further messages are dropped. */
   peerQueueMessages: 4096,
   peerQueueBytes: 33_554_432,
-  /** Bytes after which messages that could share a frame go into the next. */
+  /** Frame size at which the transport stops batching Raft messages and starts another frame. */
   peerFrameBytes: 262_144,
-  /** How long an acknowledgement that says nothing new may wait for a message to go along with, in milliseconds. */
-  peerEchoMs: 10,
-  /** Bytes of one frame between managers: an entry, and what stands around it. */
+  /** Size of one transport frame: the largest entry plus overhead. */
   peerFrameBytesMax: 4_194_304,
-  /** Bytes of one piece of a snapshot on its way to another manager, and how long the next may take, in milliseconds. */
+  /** How long a redundant Raft acknowledgement may wait to be sent along with another message. */
+  peerEchoMs: 10,
+  /** Size of one chunk of a snapshot transfer, and the timeout for the next chunk. */
   peerPieceBytes: 262_144,
   peerPieceMs: 10_000,
-  /** How long the other side may take to store a snapshot that has come whole, in milliseconds. */
+  /** How long the receiver may take to persist a completely transferred snapshot. */
   peerStoreMs: 60_000,
-  /** How soon one of the connections with another manager must be there again after all were lost, in milliseconds: else its process is taken for gone. */
+  /** A peer counts as crashed if all its connections close and none is back within this time. */
   peerPartedMs: 20,
-  /** How long after a certificate renewal `peerPartedMs` does not apply, in milliseconds: members that renew together dial each other again. */
+  /** How long `peerPartedMs` is suspended after a certificate renewal, when peers reconnect. */
   peerRenewalMs: 1000,
-  /** Wait before a lost connection to another manager is dialled again: from the first to the last, in milliseconds. */
+  /** Initial and maximum backoff before reconnecting to a peer. */
   peerRedialMs: 20,
   peerRedialMsMax: 1000,
-  /** How long a dial may take, and how often and for how long a silent connection is asked whether it is there, in milliseconds. */
+  /** Timeout for connecting to a peer. */
   peerDialMs: 2000,
+  /** Interval and timeout of keepalive pings on a peer connection. */
   peerKeepaliveMs: 1000,
-  /** Connections of other managers, in total and from one address; each has one for messages and one for each snapshot. */
+  /**
+   * Incoming peer connections, in total and per address. A peer uses one for Raft messages and one
+   * per snapshot.
+   */
   peerConnections: 256,
   peerConnectionsPerAddress: 64,
-  /** How long who connects as another manager may say nothing, in milliseconds. */
+  /** How long a connecting peer has to send its first message. */
   peerHelloMs: 5000,
-  /** What other managers are refused is summed up for so long before it is counted and logged, in milliseconds. */
+  /** How long rejections of peers are aggregated before they are counted and logged. */
   peerRefusalsMs: 10_000,
-  /** How often managers of before a forced recovery are dialled, to tell them of it, in milliseconds. */
+  /** Interval at which managers removed by a forced recovery are dialled, to notify them. */
   peerFormerMs: 5000,
-  /** Bytes written and synced as one group by the log. */
-  walGroupBytes: 1_048_576,
-  /** Bytes of one segment of the log. */
-  walSegmentBytes: 16_777_216,
-  /** Bytes that must be free where the data root lies; with less, users' changes are refused, so that all others find room. */
-  diskFreeBytesMin: 67_108_864,
-  /** Bytes that must be free before changes are taken again. */
-  diskFreeBytesAmple: 83_886_080,
-  /** How often it is looked, in milliseconds. */
-  diskLookMs: 2000,
-  /** Entries applied since the last snapshot after which the next one is cut, if they cost as much as that one. */
-  snapshotEntries: 10_000,
-  /** Bytes of entries after which the same goes: a start reads about that much, or as much again as the snapshot. */
-  snapshotLogBytes: 67_108_864,
-  /** Entries before a snapshot that stay in the log for members that are a little behind. */
-  snapshotTrailingEntries: 500,
-  /** Outcomes of change sets kept for retries, and lines of the timeline. */
-  timelineSets: 10_000,
-  /** Characters of the timeline's texts, with an allowance for each line. */
-  timelineBytes: 4_194_304,
-  /** Changes that one line of the timeline names. */
-  timelineChanges: 8,
-  /** Newest spec revisions of a service that are kept though no task runs them. */
-  specRevisions: 10,
-  /** Records of a snapshot that are encoded or decoded in one turn. */
-  snapshotSliceRows: 100,
-  /** Bytes after which such a slice ends. */
-  snapshotSliceBytes: 524_288,
-  /** Bytes of one record of a snapshot. */
-  snapshotRecordBytes: 2_097_152,
-  /** Events kept for watchers that resume. */
-  watchHistoryEvents: 16_384,
-  /** Events queued for one watcher before it is told to list again. */
-  watchQueueEvents: 8192,
-  /** Events of one type that `/events` can show afterwards; as many as the engine keeps. */
-  eventMemory: 256,
-  /** Watchers of one store. */
-  watchers: 4096,
-  /** Replicas of one service. */
-  serviceReplicas: 1_000_000,
-  /** Failed slots of an update that its status names; more than that are too many whatever the ratio. */
-  updateFailedSlots: 5000,
-  /** Attachments of one node. The removal of a node releases all of them in one change set. */
-  nodeAttachments: 400,
-  /** Encoded bytes of an attachment's spec. A node's attachments must fit one RPC message. */
-  attachmentSpecBytes: 2048,
-  /** Bytes of a head of the API: registry configurations in headers reach 20 KB. */
-  apiHeadBytes: 1_048_576,
-  /** Bytes of a JSON request body of the API. */
-  apiBodyBytes: 4_194_304,
-  /** Bytes of a backup before encryption. The daemon and the command line hold it in memory. */
+
+  // ---- Managers: membership, consistency check, backup ----
+
+  /** How long removing a demoted node waits for it to leave the Raft group. */
+  demotionMs: 5000,
+  /** How long a leader that shuts down waits for the leadership transfer. */
+  leaderHandOverMs: 2000,
+  /** State checksums that a manager keeps for itself and for each peer, to compare them. */
+  stateChecksKept: 16,
+  /**
+   * How long a manager whose state checksum differs from the leader's waits for the other managers'
+   * checksums.
+   */
+  stateVotesMs: 10_000,
+  /** Size of a backup before encryption. The daemon and the CLI hold it in memory. */
   backupBytes: 1_073_741_824,
   /** How long a manager may take to make a backup; less than `clientAnswerMs`. */
   backupMs: 50_000,
-  /** Depth of nesting in a JSON request body. */
+
+  // ---- Dispatcher and agent sessions ----
+
+  /** How long a manager without a leader keeps serving agent sessions. */
+  sessionsLeaderlessMs: 2000,
+  /**
+   * Worst-case time for a disconnected agent to find a live manager: its maximum backoff plus one
+   * round of attempts.
+   */
+  sessionReturnMs: 15_000,
+  /** How long workers have to reconnect to a restored cluster before they are marked down. */
+  restoreGraceMs: 600_000,
+  /**
+   * How long a node's Docker Engine may be unavailable before its tasks are rescheduled. Longer
+   * than an engine restart or upgrade.
+   */
+  engineAwayMs: 300_000,
+  /** Encoded size of a node's description, which every manager stores. */
+  nodeDescriptionBytes: 65_536,
+  /** Characters of a task's status message and of its error. Longer texts are truncated. */
+  taskTextLength: 2048,
+  /** Endpoints of one service that are sent to a node. */
+  endpointSetTasks: 8192,
+  /** Calls in flight from one manager to one node. */
+  nodeCalls: 32,
+  /** Size of the request or the response of a call from a manager to a node. */
+  nodeCallBytes: 524_288,
+
+  // ---- Joining and node addresses ----
+
+  /** Timeout of a join request to one manager, after which the node tries the next address. */
+  joinAttemptMs: 5000,
+  /** How long a manager waits for a leader before it rejects a join request. */
+  joinLeaderMs: 3000,
+  /** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
+  joinWaitMs: 20_000,
+  /** Manager addresses that a node may be given to join or reconnect. */
+  joinRemotes: 64,
+  /** Interval at which a node checks whether its own address has changed. */
+  addressLookMs: 2000,
+  /**
+   * How long a node waits to learn the address that the cluster has for it before it reports its
+   * own.
+   */
+  addressHearMs: 5000,
+  /** Addresses of a node, besides its data path address, that are sent to the other nodes. */
+  peerAddresses: 8,
+  /**
+   * Host routes, addresses and resolvers that a node reports. It checks its own bridges against all
+   * of them.
+   */
+  hostNetworks: 256,
+  /** Interval at which a node polls its host's routes, addresses and resolvers. */
+  hostNetworksPollMs: 10_000,
+
+  // ---- Certificates ----
+
+  /** Initial and maximum backoff before a node retries a certificate request. */
+  renewRetryMs: 200,
+  renewRetryMsMax: 5000,
+  /** Longest time between two checks of the certificate against the wall clock, which may jump. */
+  certificateCheckMs: 60_000,
+  /**
+   * Shortest time between scheduled renewals. With a wrong clock a new certificate may be due at
+   * once.
+   */
+  certificateRenewalGapMs: 300_000,
+  /**
+   * Window over which nodes spread their renewals after the cluster's certificate policy changed.
+   */
+  certificateSpreadMs: 2000,
+  /**
+   * Shortest time between unscheduled renewals. The session's manager may lag behind the one that
+   * signs.
+   */
+  certificateRepeatMs: 1000,
+  /** How long a node is without a session before it checks whether it missed a root CA rotation. */
+  certificateProbeMs: 3000,
+  /** How long a root CA rotation waits for nodes that are down. */
+  rootRotationGraceMs: 30_000,
+  /** Completed root CA rotations that a node may miss and still find the current root. */
+  rootHistory: 32,
+
+  // ---- RPC between nodes ----
+
+  /** Size of one RPC message. */
+  rpcMessageBytes: 1_048_576,
+  /** Size at which a batch of rows is sent and another RPC message is started. */
+  rpcBatchBytes: 262_144,
+  /** Bytes buffered for one RPC stream. */
+  rpcStreamBytes: 2_097_152,
+  /** Encoded size of an RPC error. A larger error is sent without its fields. */
+  rpcErrorBytes: 4096,
+  /** Nesting depth that the protobuf decoder accepts. */
+  decodeDepth: 32,
+  /** Elements of one repeated field that the protobuf decoder accepts. */
+  decodeElements: 100_000,
+  /** Initial and maximum backoff before an RPC client reconnects. */
+  rpcRedialMs: 100,
+  rpcRedialMsMax: 1000,
+  /** Timeout for establishing an RPC connection. */
+  rpcConnectMs: 3000,
+  /** Default deadline of a unary RPC. */
+  rpcUnaryMs: 30_000,
+  /** Timeout of the TLS handshake on a manager's cluster port. */
+  tlsHandshakeMs: 3000,
+  /** Size of the TLS ClientHello, which selects the server that handles the connection. */
+  tlsHelloBytes: 16_384,
+  /** Connections that have not sent their ClientHello yet, in total and per address. */
+  rpcGreetings: 1024,
+  rpcGreetingsPerAddress: 512,
+  /** Listen backlog of the cluster port. */
+  rpcBacklog: 511,
+  /** Node connections to one manager. */
+  rpcConnections: 20_000,
+  /** Connections without a client certificate (joining nodes), in total and per address. */
+  rpcJoiningConnections: 256,
+  rpcJoiningConnectionsPerAddress: 32,
+  /** Lifetime of a connection without a client certificate. */
+  rpcJoiningMs: 10_000,
+  /** Calls in flight on one connection, with and without a client certificate. */
+  rpcCallsPerConnection: 1024,
+  rpcJoiningCalls: 8,
+  /** Calls in flight on one shared stream. At this limit the server stops reading the stream. */
+  rpcCallsPerStream: 64,
+  /**
+   * HTTP/2 memory of one connection, with and without a client certificate. Above it new calls are
+   * rejected.
+   */
+  rpcSessionMegabytes: 64,
+  rpcJoiningSessionMegabytes: 8,
+  /** Idle time before an RPC client sends a keepalive ping, and the ping's timeout. */
+  rpcKeepAliveMs: 2000,
+  rpcKeepAliveAnswerMs: 1500,
+  /** Idle time before an RPC server sends a keepalive ping, and the ping's timeout. */
+  rpcServerKeepAliveMs: 10_000,
+  rpcServerKeepAliveAnswerMs: 5000,
+
+  // ---- HTTP API ----
+
+  /** Size of a request's headers. Registry credentials in headers reach 20 KB. */
+  apiHeadBytes: 1_048_576,
+  /** Size of a JSON request body. */
+  apiBodyBytes: 4_194_304,
+  /** Nesting depth of a JSON request body. */
   apiJsonDepth: 64,
-  /** How long the API may take to begin an answer that the cluster gives. */
+  /** How long the API may take to start its response to a cluster request. */
   apiRequestMs: 20_000,
   /** How long after the daemon's start the API holds requests while the node resumes its swarm. */
   apiStartupHoldMs: 5000,
-  /** Looks of clients that wait for a service to converge, a second; beyond it each look waits its turn, but no longer than this. */
+  /** Rows of a list response that are encoded without yielding. */
+  apiListSliceRows: 200,
+  /** Slices of list responses encoded in one event-loop iteration, across all clients. */
+  apiListRenders: 4,
+  /**
+   * Polls per second by clients that wait for a service to converge, and the longest delay of a
+   * poll above that rate.
+   */
   waitingLooks: 100,
   waitingLookMsMax: 2_000,
-  /** How long the engine may take over its part of an answer that can be given without it. */
+  /** Timeout of an engine request whose result is optional for the API's response. */
   apiEngineMs: 5000,
-  /** How long the engine may take over its part of an answer that cannot. */
+  /** Timeout of an engine request whose result the API's response needs. */
   apiEngineAnswerMs: 60_000,
-  /** How long a registry may take to answer through the engine. */
-  apiDistributionMs: 2000,
-  /** The same, for an image that is known to come from the registry, or a registry that is known to be slow. */
-  apiDistributionSlowMs: 15_000,
-  /** How long a registry that did not answer is not asked again. */
-  registrySilentMs: 10_000,
-  /** Registries remembered, questions that wait for one of them, and those put to one that answers at one time. */
-  registriesKnown: 64,
-  registryLookups: 256,
-  registryLookupsAtOnce: 4,
-  /** How often a ping asks the engine for its versions, and how long it waits for them. */
+  /** How often `/_ping` asks the engine for its API versions, and the timeout of that request. */
   apiEngineProbeMs: 5000,
   apiEnginePingMs: 1000,
-  /** Connections to the engine that wait for the next call that only reads, and for how long. */
+  /** Idle keep-alive connections to the engine for read-only requests, and their idle timeout. */
   apiEngineIdleConnections: 32,
   apiEngineIdleMs: 500,
-  /** How often a client that has ended its half of a raw stream is asked whether it is still there. */
+  /**
+   * Interval at which the API checks whether a client that half-closed a raw stream has
+   * disconnected.
+   */
   apiGoneClientMs: 1000,
-  /** Rows of a list that are encoded at one go. */
-  apiListSliceRows: 200,
-  /** Such slices of long lists that are encoded in one turn, whoever asked for them. */
-  apiListRenders: 4,
-  /** Bytes of one RPC message. */
-  rpcMessageBytes: 1_048_576,
-  /** Bytes after which rows that could share one RPC message go into the next. */
-  rpcBatchBytes: 262_144,
-  /** Encoded bytes of what a node says of itself, which every manager keeps. */
-  nodeDescriptionBytes: 65_536,
-  /** Characters of a task's message and of its error; the rest is cut off. */
-  taskTextLength: 2048,
-  /** Endpoints of one service that a node is told of. */
-  endpointSetTasks: 8192,
-  /** Encoded bytes of the spec of a service, a node or the cluster. */
-  specBytes: 196_608,
-  /** Encoded bytes of the spec of a network. Every assignment of a task on the network repeats it. */
-  networkSpecBytes: 4096,
-  /** Networks of one service. */
-  serviceNetworks: 100,
-  /** Encoded bytes of the name and labels of a secret or config. */
-  secretSpecBytes: 16_384,
-  /** Pools from which the networks of a cluster get their subnets. */
-  addressPools: 256,
-  /** Ports that one service publishes: what claims them all, and gives back as many others, is one set. */
-  servicePorts: 1000,
-  /** Wait before a lost connection is dialled again, from the first to the last, in milliseconds. */
-  rpcRedialMs: 100,
-  rpcRedialMsMax: 1000,
-  /** How long a connection for RPC may take to come about, in milliseconds. */
-  rpcConnectMs: 3000,
-  /** How long a unary RPC may take when its caller names no deadline, in milliseconds. */
-  rpcUnaryMs: 30_000,
-  /** How long whoever connects to a manager has for the TLS handshake, in milliseconds. */
-  tlsHandshakeMs: 3000,
-  /** Bytes of the first message of TLS, from which the server is chosen that answers. */
-  tlsHelloBytes: 16_384,
-  /** Connections that have not said yet which server they want, in total and from one address. */
-  rpcGreetings: 1024,
-  rpcGreetingsPerAddress: 512,
-  /** Connections that wait to be accepted. */
-  rpcBacklog: 511,
-  /** Connections of nodes to one manager. */
-  rpcConnections: 20_000,
-  /** Connections of nodes that have no certificate yet, in total and from one address. */
-  rpcJoiningConnections: 256,
-  rpcJoiningConnectionsPerAddress: 32,
-  /** How long such a connection may last, in milliseconds. */
-  rpcJoiningMs: 10_000,
-  /** Calls in flight on one connection, and on one of a node without a certificate. */
-  rpcCallsPerConnection: 1024,
-  rpcJoiningCalls: 8,
-  /** Calls in flight on one stream that they share; more are not read. */
-  rpcCallsPerStream: 64,
-  /** Megabytes that HTTP/2 may hold for one connection; beyond it new calls are refused. */
-  rpcSessionMegabytes: 64,
-  rpcJoiningSessionMegabytes: 8,
-  /** Silence after which the caller's end of a connection is tested, and how long the answer may take, in milliseconds. */
-  rpcKeepAliveMs: 2000,
-  rpcKeepAliveAnswerMs: 1500,
-  /** The same of the end that is called, which many others depend on. */
-  rpcServerKeepAliveMs: 10_000,
-  rpcServerKeepAliveAnswerMs: 5000,
-  /** Bytes of an error as it goes over the network; a longer one loses its fields. */
-  rpcErrorBytes: 4096,
-  /** How long one manager may take to take a node in before the next address is tried, in milliseconds. */
-  joinAttemptMs: 5000,
-  /** How long a manager waits for a leader before it says to a node that joins that there is none, in milliseconds. */
-  joinLeaderMs: 3000,
-  /** How long whoever joins a node waits for its roles, in milliseconds; they go on afterwards. */
-  joinWaitMs: 20_000,
-  /** How often a node looks at which address it is, and how long it waits to hear what the cluster says of it before it tells, in milliseconds. */
-  addressLookMs: 2000,
-  /** How often a node polls its host's routes, addresses and resolvers. */
-  hostNetworksPollMs: 10_000,
-  /** Routes, addresses and resolvers that a node reports. It checks its own bridges against all of them. */
-  hostNetworks: 256,
-  /** Addresses of a node, besides its data path address, that the other nodes are told. */
-  peerAddresses: 8,
-  addressHearMs: 5000,
-  /** Addresses that a node may be given to join at, or to find its managers at. */
-  joinRemotes: 64,
-  /** First and longest wait before a node asks again for the certificate of another role, in milliseconds. */
-  renewRetryMs: 200,
-  renewRetryMsMax: 5000,
-  /** Longest time between two checks of the certificate against the wall clock, which may jump, in milliseconds. */
-  certificateCheckMs: 60_000,
-  /** Shortest time between two scheduled renewals, in milliseconds: with a wrong clock a new certificate may be due at once. */
-  certificateRenewalGapMs: 300_000,
-  /** Window over which nodes spread their renewals after the cluster's policy changed, in milliseconds. */
-  certificateSpreadMs: 2000,
-  /** Shortest time between two renewals for any other reason, in milliseconds: the session's manager may lag behind the one that signs. */
-  certificateRepeatMs: 1000,
-  /** How long a node is without a session before it asks whether the root was rotated in its absence, in milliseconds. */
-  certificateProbeMs: 3000,
-  /** How long a root rotation waits for nodes that are down, in milliseconds. */
-  rootRotationGraceMs: 30_000,
-  /** Completed root rotations that a node may miss and still find the current root. */
-  rootHistory: 32,
-  /** How long the removal of a node waits until it has left the group of managers, in milliseconds. */
-  demotionMs: 5000,
-  /** How long a manager that ends waits for another to lead, in milliseconds. */
-  leaderHandOverMs: 2000,
-  /** Bytes buffered for one RPC stream. */
-  rpcStreamBytes: 2_097_152,
-  /** Depth of nesting that a decoder follows. */
-  decodeDepth: 32,
-  /** Elements of one repeated field that a decoder accepts. */
-  decodeElements: 100_000,
-  /** Connections that the proxy carries at one time; beyond it a new one is reset. */
+
+  // ---- Registry lookups ----
+
+  /** Timeout of a registry lookup through the engine. */
+  apiDistributionMs: 2000,
+  /**
+   * Timeout of a registry lookup if the image is known to come from that registry, or the registry
+   * is known to be slow.
+   */
+  apiDistributionSlowMs: 15_000,
+  /** How long a registry is skipped after it failed to respond. */
+  registrySilentMs: 10_000,
+  /** Registries whose responsiveness the daemon tracks. */
+  registriesKnown: 64,
+  /** Pending lookups for one registry, and concurrent lookups on a responsive registry. */
+  registryLookups: 256,
+  registryLookupsAtOnce: 4,
+
+  // ---- Docker Engine client and executor ----
+
+  /** Engine connections for short requests. */
+  engineCallConnections: 64,
+  /** Engine connections for long requests: container stops and image pulls. */
+  engineWaitConnections: 256,
+  /** Engine connections for event streams and pings, which must not queue behind other requests. */
+  engineStreamConnections: 16,
+  /** Timeout for an engine ping and for opening the engine's event stream. */
+  enginePingMs: 5000,
+  /** Timeout of a read-only engine request. */
+  engineAnswerMs: 60_000,
+  /** Timeout of an engine request that creates, starts or removes. A stop adds its grace period. */
+  engineWorkMs: 180_000,
+  /** Size of one engine response. */
+  engineAnswerBytes: 67_108_864,
+  /** Characters of one line in the engine's event or pull stream. */
+  engineLineLength: 1_048_576,
+  /** Idle time on the engine's event stream after which the engine is pinged. */
+  engineQuietMs: 10_000,
+  /** Initial and maximum backoff before reconnecting to the engine. */
+  engineBackoffMs: 100,
+  engineBackoffMsMax: 10_000,
+  /** Containers inspected concurrently while listing. */
+  engineInspectFanOut: 16,
+  /**
+   * How long the executor waits for a container to exit after it left a network, the usual cause.
+   */
+  engineSettleMs: 1000,
+  /** Executor events queued for the agent. On overflow they are replaced by one `resync` event. */
+  executorQueueEvents: 4096,
+  /** Containers that a node creates and starts concurrently. */
+  launchTurns: 8,
+  /** Containers that a node removes concurrently. */
+  removalTurns: 16,
+  /**
+   * How long a start or removal counts against its concurrency limit, so that one hung container
+   * does not block others.
+   */
+  engineTurnMs: 15_000,
+
+  // ---- Image pulls ----
+
+  /** How long an image pull may make no progress. */
+  enginePullSilenceMs: 300_000,
+  /**
+   * Initial and maximum interval of pull progress reports. Each report is a write per waiting task.
+   */
+  pullProgressMs: 1000,
+  pullProgressMsMax: 30_000,
+  /** Image layers whose bytes are counted in a pull's progress. */
+  pullProgressLayers: 256,
+  /** How long the executor caches that an image is present, and the size of that cache. */
+  engineImageSeenMs: 5000,
+  engineImagesSeen: 1024,
+  /**
+   * How long a registry may take to start the pull of a tag that the node already has, and how long
+   * it is skipped after a timeout.
+   */
+  tagRefreshMs: 30_000,
+  tagRefreshPauseMs: 60_000,
+
+  // ---- Node networking ----
+
+  /** Timeout and output size of an external command such as `ip` or `nft`. */
+  commandMs: 20_000,
+  commandOutputBytes: 268_435_456,
+  /** Interval at which a node reconciles the kernel's network state with the desired state. */
+  networkReconcileMs: 30_000,
+  /** Interval of the much cheaper check that the node's nftables rules still exist. */
+  networkRulesCheckMs: 2000,
+  /** Shortest pause between two network reconcile passes. */
+  networkPassGapMs: 100,
+  /** Interval at which a node checks whether the proxy has bound or lost a published port. */
+  boundPortsPollMs: 1000,
+  /** Interval at which a node with encrypted networks checks that its WireGuard device exists. */
+  wireGuardPollMs: 2000,
+  /**
+   * How long a bridge is kept after a container requested it. Also the pause after a failed
+   * reconcile pass.
+   */
+  bridgeSpareMs: 3000,
+  /** Interval at which the connections of a draining task are counted. */
+  connectionPollMs: 250,
+  /**
+   * Interval at which a node repeats its report of dead containers. Below conntrack's 30 s UDP
+   * timeout.
+   */
+  peerReportMs: 10_000,
+  /** Dead containers in one report to other nodes (about 7 KB). The managers propagate the rest. */
+  peerReportIds: 256,
+
+  // ---- Proxy ----
+
+  /** Concurrent connections through the proxy. Further connections are reset. */
   proxyConnections: 50_000,
-  /** How long the proxy waits for one endpoint to accept a connection, in milliseconds. The last one to try gets twice that. */
+  /** Timeout for connecting to one endpoint. The last attempt gets twice as long. */
   proxyDialMs: 1_000,
-  /** UDP flows that the proxy relays at one time; beyond it a new one replaces the one idle longest. */
-  proxyUdpFlows: 8_192,
-  /** How long a UDP flow lasts without a datagram in either direction, in milliseconds. */
-  proxyUdpIdleMs: 60_000,
-  /** Datagrams that may wait to be sent on one UDP socket of the proxy; more are dropped. */
-  proxyUdpQueue: 64,
   /** Endpoints that the proxy tries for one connection. */
   proxyDialAttempts: 8,
-  /** Endpoints that one pick looks at. */
+  /** Endpoints that the load balancer examines for one pick. */
   proxyPickScan: 64,
-  /** Bytes that the proxy carries before it frees the buffers they came in. */
+  /** Concurrent UDP flows through the proxy. A further flow evicts the one idle longest. */
+  proxyUdpFlows: 8_192,
+  /** Idle timeout of a UDP flow. */
+  proxyUdpIdleMs: 60_000,
+  /** Datagrams queued on one UDP socket of the proxy. Further datagrams are dropped. */
+  proxyUdpQueue: 64,
+  /** Bytes that the proxy relays between two garbage collections of its read buffers. */
   proxyCollectBytes: 4_194_304,
-  /** Bytes of one frame between daemon and proxy process. */
+  /** Size of one frame between the daemon and the proxy process. */
   proxyFrameBytes: 16_777_216,
-  /** Requests of the daemon that wait for an answer of the proxy process. */
+  /** Daemon requests in flight to the proxy process. */
   proxyRequests: 256,
-  /** Tasks for the end of whose connections a daemon waits at one time. */
+  /** Tasks whose connections a daemon drains concurrently. */
   proxyDrains: 10_000,
-  /** Bytes of endpoint sets after which an update of the DNS records continues in another frame. */
+  /** Size of the endpoint sets after which an update of DNS records continues in another frame. */
   proxyNamesPartBytes: 1_048_576,
-  /** Bytes of one DNS query, and of one UDP response from the cluster's records. */
+  /** Size at which the proxy process rotates its log file. One old file is kept. */
+  proxyLogBytes: 262_144,
+
+  // ---- DNS server ----
+
+  /** Size of one DNS query, and of one UDP response from the cluster's records. */
   dnsMessageBytes: 1_232,
-  /** Responses from the cluster's records that the DNS server keeps encoded. */
+  /** Encoded responses from the cluster's records that the DNS server caches. */
   dnsCachedResponses: 4_096,
-  /** DNS queries that wait for an upstream server. */
+  /** DNS queries in flight to upstream servers, in total and per container. */
   dnsForwards: 512,
-  /** The share of `dnsForwards` that one container may take. */
   dnsForwardsPerClient: 128,
   /** Upstream servers that one DNS query is sent to. */
   dnsUpstreams: 3,
-  /** Open TCP connections to the DNS server. */
+  /** TCP connections to the DNS server, in total and per container. */
   dnsConnections: 512,
-  /** The share of `dnsConnections` that one container may take. */
   dnsConnectionsPerClient: 64,
-  /** Bytes of the log of the proxy process before it begins a new one (one old one is kept). */
-  proxyLogBytes: 262_144,
-  /** Connections to the local engine for calls that it answers by itself. */
-  engineCallConnections: 64,
-  /** Connections for calls that wait on something else: stops and pulls. */
-  engineWaitConnections: 256,
-  /** Connections for event streams and pings, which must not queue behind work. */
-  engineStreamConnections: 16,
-  /** How long the engine may take to answer a ping or to begin an event stream. */
-  enginePingMs: 5000,
-  /** How long the engine may take to answer a question. */
-  engineAnswerMs: 60_000,
-  /** How long the engine may take to create, start or remove something; a stop may take its grace beyond it. */
-  engineWorkMs: 180_000,
-  /** How long a pull may show no progress. */
-  enginePullSilenceMs: 300_000,
-  /** First and longest pause between two words about the progress of a pull: each is a write for each task that waits. */
-  pullProgressMs: 1000,
-  pullProgressMsMax: 30_000,
-  /** Layers whose bytes are counted for it. */
-  pullProgressLayers: 256,
-  /** Tasks whose containers are created and started at one time on a node: others wait for their turn. */
-  launchTurns: 8,
-  /** Containers that are removed at one time. */
-  removalTurns: 16,
-  /** How long a turn may take before the next one begins beside it: an engine that hangs over one container may do others. */
-  engineTurnMs: 15_000,
-  /** Bytes of one answer of the engine. */
-  engineAnswerBytes: 67_108_864,
-  /** Characters of one line of an event or pull stream. */
-  engineLineLength: 1_048_576,
-  /** How long an image that was seen on the engine is taken to be there. */
-  engineImageSeenMs: 5000,
-  /** How long a registry may take to begin the pull of a tag that the node already has, and how long it is left alone after it did not. */
-  tagRefreshMs: 30_000,
-  tagRefreshPauseMs: 60_000,
-  /** Images remembered that way. */
-  engineImagesSeen: 1024,
-  /** Silence of the event stream after which the engine is pinged. */
-  engineQuietMs: 10_000,
-  /** How long a container that left a network has time to end, which is why most leave. */
-  engineSettleMs: 1000,
-  /** How long `ip`, `nft` and their like may run, and how much they may print. */
-  commandMs: 20_000,
-  commandOutputBytes: 268_435_456,
-  /** How often a node compares the kernel's network state with the desired one. */
-  networkReconcileMs: 30_000,
-  /** How often it checks, far more cheaply, that its rules are still there. */
-  networkRulesCheckMs: 2000,
-  /** How often it looks whether the proxy has bound or lost a published port. */
-  boundPortsPollMs: 1000,
-  /** The shortest pause between two comparisons with the kernel. */
-  networkPassGapMs: 100,
-  /** How often a node with encrypted networks checks that its WireGuard device exists. */
-  wireGuardPollMs: 2000,
-  /** How long a bridge is not removed after a container has asked for it. Also the pause after a failed pass. */
-  bridgeSpareMs: 3000,
-  /** How often the connections of a draining task are counted. */
-  connectionPollMs: 250,
-  /** How often a node repeats its report of dead containers. Below the 30 s after which conntrack forgets a UDP flow. */
-  peerReportMs: 10_000,
-  /** Containers in one such report: about 7 KB. Further ones leave the other nodes' rotation through the managers. */
-  peerReportIds: 256,
-  /** First and longest pause between attempts to reach an engine that is gone. */
-  engineBackoffMs: 100,
-  engineBackoffMsMax: 10_000,
-  /** Containers inspected at once while listing. */
-  engineInspectFanOut: 16,
-  /** Events of the executor that wait for their reader; beyond it they become one `resync`. */
-  executorQueueEvents: 4096,
-  /** Connections for logs of containers that the cluster reads; beyond it a log is refused. */
+
+  // ---- Service logs ----
+
+  /** Engine connections for container logs. Further log requests are rejected. */
   engineLogConnections: 512,
-  /** How long the engine may take to begin giving a log. */
+  /** How long the engine may take to start sending a container's log. */
   engineLogMs: 10_000,
-  /** How long it may be silent while it gives one that it does not follow. */
+  /** Idle timeout of a container log that is read without `follow`. */
   engineLogSilenceMs: 60_000,
-  /** Bytes of one piece of a log; engines cut lines at 16 KiB, their drivers at 1 MB at most. */
+  /** Size of one log frame. Engines split lines at 16 KiB, log drivers at 1 MB at most. */
   engineLogPieceBytes: 524_288,
-  /** Bytes of a log after which they are sent to the manager; as much again waits meanwhile. */
+  /** Size at which a worker sends a batch of log lines. It buffers one more batch meanwhile. */
   logBatchBytes: 32_768,
-  /** Bytes of logs that wait for one slow reader, before one batch more. */
+  /** Log bytes queued for one slow client; one more batch may exceed it. */
   logQueueBytes: 262_144,
-  /** Calls from one manager to one node that await their result. */
-  nodeCalls: 32,
-  /** Bytes of the request or the response of such a call. */
-  nodeCallBytes: 524_288,
-  /** How long a node records the probes of one `shoal doctor` run at most, in milliseconds. */
-  doctorRecordingMs: 10_000,
-  /** Such recordings on one node at a time. */
-  doctorRecordings: 8,
-  /** Readers of logs on one manager. */
+  /** Clients that read logs from one manager. */
   logReaders: 128,
-  /** Readers of other managers for which one manager brings the logs of its nodes. */
+  /** Log subscriptions that one manager relays for other managers. */
   logRelays: 256,
-  /** Logs read at once for one of them: other tasks wait for their turn. */
+  /** Task logs read concurrently for one subscription. Other tasks wait. */
   logReads: 256,
-  /** What one of them is told at once about missing logs. */
+  /** Notices about missing logs that are queued for one client. */
   logNotices: 256,
-  /** How long a node may be away before those who read its logs are told. */
+  /** How long a node may be unavailable before clients that read its logs are notified. */
   logNodeMs: 5000,
-  /** How long a worker waits for room at the reader before it asks again. */
+  /** How long a worker's call waits for space in a client's log queue before the worker retries. */
   logRoomMs: 10_000,
-  /** First and longest pause before a log that broke off is followed further. */
+  /** Initial and maximum backoff before resuming an interrupted log stream. */
   logRetryMs: 250,
   logRetryMsMax: 4000,
-  /** Bytes of one answer that the command line reads. */
+
+  // ---- shoal doctor ----
+
+  /** How long a node records the probes of one `shoal doctor` run. */
+  doctorRecordingMs: 10_000,
+  /** Concurrent `shoal doctor` recordings on one node. */
+  doctorRecordings: 8,
+
+  // ---- CLI ----
+
+  /** Size of one API response that the CLI reads. */
   clientAnswerBytes: 268_435_456,
-  /** How long the command line waits for a silent daemon, in milliseconds. */
+  /** How long the CLI waits for an unresponsive daemon. */
   clientAnswerMs: 60_000,
-  /** Bytes of one line of logs that the command line puts together. */
+  /** Size of one log line that the CLI reassembles. */
   clientLogFrameBytes: 4_194_304,
-  /** Bytes of one `--env-file`. */
+  /** Size of one `--env-file`. */
   clientEnvFileBytes: 1_048_576,
-  /** How long completion on the command line waits for names, in milliseconds. */
+  /** How long shell completion waits for object names. */
   clientCompletionMs: 300,
-  /** Sets of the control loop that wait for their outcome; beyond it nothing is decided. */
-  loopSetsInFlight: 256,
-  /** How long one slice of decisions may take before others get a turn, in milliseconds. */
-  loopSliceMs: 2,
-  /** Fewest and most rows that the budget of one decision grants. */
-  loopBudgetRowsMin: 256,
-  loopBudgetRowsMax: 65_536,
-  /** How often the control loop looks at every scope, changed or not, in milliseconds. */
-  loopResyncMs: 60_000,
-  /** How long such a look at a large store rests now and then, in milliseconds. */
-  loopResyncRestMs: 100,
-  /** First and longest pause before a scope whose set was refused is decided again, in milliseconds. */
-  loopRetryMs: 20,
-  loopRetryMsMax: 5000,
 } as const;
 
 invariant(limits.setBytes < limits.entryBytes, 'an entry must hold the largest ordinary set');
 invariant(
   2 * limits.walSegmentBytes <= limits.diskFreeBytesMin,
-  'the log goes on when users may change nothing more',
+  'the WAL must have space to grow while user writes are rejected',
 );
-invariant(limits.diskFreeBytesMin < limits.diskFreeBytesAmple, 'what was full needs some air');
+invariant(
+  limits.diskFreeBytesMin < limits.diskFreeBytesAmple,
+  'the disk space thresholds need hysteresis',
+);
 invariant(limits.blobSetBytes < limits.entryBytes, 'an entry must hold the largest set');
 invariant(
   limits.configBytes + limits.secretSpecBytes + 4096 < limits.rpcMessageBytes,
@@ -507,25 +646,34 @@ invariant(
     limits.rpcMessageBytes,
   'a message must hold an assignment with all its networks',
 );
-invariant(limits.entryOps < limits.watchQueueEvents, 'one entry must not leave a watcher behind');
-invariant(limits.watchQueueEvents < limits.watchHistoryEvents, 'the history holds every queue');
+invariant(
+  limits.entryOps < limits.watchQueueEvents,
+  'one entry must not overflow the queue of a watcher',
+);
+invariant(
+  limits.watchQueueEvents < limits.watchHistoryEvents,
+  'the history must cover a full watcher queue',
+);
 invariant(limits.entryBytes <= limits.consensusCreditBytes, 'credit must cover one entry');
 invariant(
   limits.rpcBacklog < limits.rpcGreetingsPerAddress,
-  'nodes behind one address that come all at once are all heard',
+  'a full backlog of nodes behind one address must be accepted',
 );
-invariant(limits.joinAttemptMs < limits.rpcJoiningMs, 'a node is not cut off while it is taken in');
-invariant(limits.joinLeaderMs < limits.joinAttemptMs, 'a node that joins hears why it cannot');
+invariant(limits.joinAttemptMs < limits.rpcJoiningMs, 'a connection must outlast a join attempt');
+invariant(
+  limits.joinLeaderMs < limits.joinAttemptMs,
+  'a joining node must receive the no-leader error before it times out',
+);
 invariant(
   2 * limits.snapshotLogBytes <= limits.raftWaitingBytes,
-  'a follower that starts takes entries while it replays its log',
+  'a starting follower must accept entries while it replays its log',
 );
 invariant(limits.enginePingMs < limits.engineQuietMs, 'a ping must end before the next one is due');
 invariant(
   limits.launchTurns + limits.removalTurns < limits.engineCallConnections,
-  'questions to the engine must not queue behind work',
+  'engine reads must not queue behind starts and removals',
 );
-invariant(limits.engineTurnMs < limits.engineWorkMs, 'a turn must not outlast the call it is for');
+invariant(limits.engineTurnMs < limits.engineWorkMs, 'a permit must not outlast its engine call');
 invariant(
   limits.proposerAgeMs < limits.rpcUnaryMs,
   'an RPC must outlast the commit that it waits for',
@@ -541,6 +689,9 @@ invariant(
 invariant(limits.blobSetBytes < limits.rpcMessageBytes, 'a set must fit a message to the leader');
 invariant(limits.blobSetBytes < limits.snapshotRecordBytes, 'a snapshot must hold the largest row');
 invariant(limits.nodeCallBytes < limits.rpcMessageBytes, 'a message must hold a call to a node');
-invariant(limits.logRoomMs < limits.rpcUnaryMs, 'a wait for room must end before its call does');
+invariant(
+  limits.logRoomMs < limits.rpcUnaryMs,
+  'a wait for queue space must end before its call does',
+);
 invariant(limits.deciderChunkOps < limits.setOps, 'a chunk of decisions must fit one set');
 invariant(limits.nodeAttachments < limits.setOps, 'the attachments of a node must fit one set');
