@@ -22,10 +22,10 @@ import { GlobalServices, isGlobal } from '../slot/global-services.ts';
 import { planNode, type NodeStep } from './plan-node.ts';
 
 /**
- * Keeps one task of each global service on every node that may run it.
+ * Decider that keeps one task of each global service on every eligible node.
  *
- * Tasks are made for their node; the scheduler confirms that they fit. Failures are the restart decider's, new specs the
- * updater's.
+ * Each task is created for a specific node, and the scheduler only confirms that it fits. The
+ * restart decider handles failures and the update decider handles spec changes.
  */
 export class GlobalDecider implements Decider {
   readonly name = 'global';
@@ -72,12 +72,12 @@ export class GlobalDecider implements Decider {
   }
 }
 
-/** A task that is gone, or not wanted any more. */
+/** True when the event deletes a task or changes its desired state. */
 function isEnd(event: StoreEvent): boolean {
   return event.kind === 'delete' || event.facets.includes(Facet.desired);
 }
 
-/** A slot for each node, and those whose node is gone. */
+/** Returns one slot per node, plus the slots whose node has left the cluster. */
 function slotsOfNodes(view: StoreView, service: ServiceRow): readonly Slot[] {
   const tasks = view.tasksOfService(service.id);
   const slots = new Map<string, Slot>(slotsOf(tasks).map((slot) => [slot.nodeId, slot]));
@@ -91,7 +91,10 @@ interface Scope {
   readonly view: StoreView;
   readonly service: ServiceRow;
   readonly slots: readonly Slot[];
-  /** Tells the ids of new tasks apart within one decision: the first slot's, from which the others count on. */
+  /**
+   * Placeholder number of the first slot's new task. Later slots count up from it, so ids are
+   * unique within a decision.
+   */
   readonly firstId: number;
 }
 
@@ -122,7 +125,10 @@ interface SlotScope {
   readonly id: string;
 }
 
-/** Relies on the node being what it was. */
+/**
+ * Builds the operations for one node. The change set is refused if the node's spec or status
+ * changes first.
+ */
 function stepOf(
   scope: SlotScope,
   step: Exclude<NodeStep, { kind: 'none' }>,

@@ -10,16 +10,19 @@ import { isDescribed } from '../slot/described.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
 
-/** What to do with one service on one node. */
+/** The action to take for one global service on one node. */
 export type NodeStep =
   | { readonly kind: 'none' }
-  /** The node may not run the service: its tasks are given up. Those of a node that is gone are removed, history included. */
+  /**
+   * The node may not run the service, so its tasks are shut down. If the node has left the cluster,
+   * they are removed along with their history.
+   */
   | {
       readonly kind: 'stop';
       readonly tasks: readonly TaskRow[];
       readonly to: typeof TaskState.shutdown | typeof TaskState.remove;
     }
-  /** The node lacks a task. `isWaiting` while an earlier one still stops. */
+  /** The node needs a new task. `isWaiting` is true while an earlier task is still stopping. */
   | { readonly kind: 'create'; readonly isWaiting: boolean };
 
 type StopStep = Extract<NodeStep, { readonly kind: 'stop' }>;
@@ -34,10 +37,11 @@ export interface NodeInput {
 }
 
 /**
- * Decides whether a node is to have a task of a global service.
+ * Decides whether a node should have a task of a global service.
  *
- * A node that is gone, down, drained, or fails the constraints gives its task up; one that is paused or silent, or may fail them only because
- * its engine is away, keeps what it has and gets nothing new.
+ * A node that is removed, down, drained or fails the constraints loses its task. A node that is
+ * paused or not ready keeps its task but gets no new one. So does a node that may fail the
+ * constraints only because its engine is unavailable.
  */
 export function planNode(input: NodeInput): NodeStep {
   const { view, node, slot, matches } = input;
@@ -66,7 +70,10 @@ function mayTake(node: NodeRow): boolean {
   );
 }
 
-/** The last task ended by itself, the policy asked for no other, and the service asks for nothing else since. */
+/**
+ * True when the slot's last task exited on its own, the restart policy does not replace it, and the
+ * task spec has not changed since.
+ */
 function hasEndedForGood({ slot, freshness }: NodeInput): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest.desiredState !== TaskState.shutdown) return false;

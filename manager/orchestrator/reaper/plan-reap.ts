@@ -5,13 +5,14 @@ import type { StoreView } from '../../store/view.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 
-/** Tasks kept for each slot when the cluster's spec is not there to say it. */
+/** Task history limit per slot, used when the store has no cluster spec. */
 const defaultHistoryLimit = 5;
 
 /**
- * True when the row of a task that is to be removed may go: nothing of it runs, or its node has left the cluster.
+ * True when a task can be deleted: its desired state is REMOVE, and it is not running or its node
+ * has left the cluster.
  *
- * A task of a service that is gone counts as to be removed once it was given up as orphaned.
+ * An ORPHANED task of a deleted service can be deleted too.
  */
 export function isReapable(view: StoreView, task: TaskRow): boolean {
   if (task.desiredState === TaskState.remove) {
@@ -20,23 +21,29 @@ export function isReapable(view: StoreView, task: TaskRow): boolean {
   return task.reportedState === TaskState.orphaned && view.service(task.serviceId) === undefined;
 }
 
-/** True when nobody wants the task any more, and nobody will say how it ended. */
+/**
+ * True for a task that was told to shut down but whose node left the cluster before reporting a
+ * final state.
+ */
 export function isOrphan(view: StoreView, task: TaskRow): boolean {
   const isGivenUp = task.desiredState === TaskState.shutdown;
   const isGone = isPlaced(task) && view.node(task.nodeId) === undefined;
   return isGivenUp && isGone && !isTerminal(task);
 }
 
-/** Ended, never given to a node, or given to one that has left the cluster and will not report its end. */
+/**
+ * True when the task has ended, was never assigned, or is assigned to a node that has left the
+ * cluster.
+ */
 function isAtRest(view: StoreView, task: TaskRow): boolean {
   return isTerminal(task) || !isPlaced(task) || view.node(task.nodeId) === undefined;
 }
 
 /**
- * Rows of one slot that are beyond the history to keep, oldest first.
+ * Returns the slot's tasks that exceed the history limit, oldest first.
  *
- * Only what is not wanted any more and does not run may go; never the newest row, which shows that the slot is
- * occupied when its replica has ended for good.
+ * Only tasks that are neither desired nor running are returned. The newest task is always kept,
+ * because it marks the slot as occupied after the replica has ended permanently.
  */
 export function planHistory(view: StoreView, slot: Slot, limit: number): readonly TaskRow[] {
   const surplus = slot.tasks.length - limit;
@@ -48,7 +55,10 @@ export function planHistory(view: StoreView, slot: Slot, limit: number): readonl
     .slice(0, surplus);
 }
 
-/** Rows by which attempts of the newest spec are counted: a row of another spec that cannot go yet must not push them out. */
+/**
+ * Returns the tasks used to count restart attempts of the newest spec. They are kept even if an
+ * undeletable task of another spec fills the history.
+ */
 function countedRows({ tasks }: Slot): ReadonlySet<TaskRow> {
   const newest = tasks.at(-1);
   const attemptsMax = newest?.revision.spec.task?.restart?.maxAttempts ?? 0;
@@ -60,8 +70,8 @@ function countedRows({ tasks }: Slot): ReadonlySet<TaskRow> {
 }
 
 /**
- * How many rows to keep in a slot, those that live included; negative = all. Counting attempts needs their history, and a
- * running update that of its failures.
+ * Returns how many tasks to keep per slot, including live ones; negative means unlimited. The limit
+ * is raised when restart attempts or an update's failures are counted from the history.
  */
 export function historyLimit(view: StoreView, slot: Slot): number {
   const newest = slot.tasks.at(-1);

@@ -22,14 +22,15 @@ import { slotIn } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { historyLimit, isOrphan, isReapable, planHistory } from './plan-reap.ts';
 
-/** As swarm mode says it. */
+/** Swarm mode's exact status message for an orphaned task. */
 const orphanedText = 'Task belonged to a node that has been deleted';
 
 /**
- * Deletes task rows: those that were to be removed, by service, and those beyond the history to keep, by slot.
+ * Decider that garbage-collects tasks: those with desired state REMOVE (per service) and those
+ * beyond the history limit (per slot).
  *
- * With a row go the keys that it claimed, in the same set. Before that it says of a task whose node has left the cluster, and which nobody wants any
- * more, that it is orphaned: nobody else will say how it ended.
+ * The change set that deletes a task also releases its claims. The reaper also marks a shut-down
+ * task as ORPHANED when its node has left the cluster, because no agent will report a final state.
  */
 export class ReaperDecider implements Decider {
   readonly name = 'reaper';
@@ -72,7 +73,7 @@ export class ReaperDecider implements Decider {
   }
 }
 
-/** What is wanted and has not ended stays. */
+/** Returns the reaper's work keys for a task. A live task has none. */
 function keysOfTask(task: TaskRow, view: StoreView): readonly string[] {
   if (isLive(task)) return [];
   if (task.desiredState === TaskState.remove) return [serviceKey(task.serviceId)];
@@ -81,12 +82,12 @@ function keysOfTask(task: TaskRow, view: StoreView): readonly string[] {
   return keys;
 }
 
-/** A running update keeps history that is too long once it has ended. */
+/** True when an update has just ended, so the extra task history kept for it can be trimmed. */
 function endsUpdate({ before: old, after: now }: ServiceEvent): boolean {
   return isInProgress(old?.lifecycle) && now !== undefined && !isInProgress(now.lifecycle);
 }
 
-/** Keys of the slots that hold more than the task that runs. */
+/** Returns the keys of the service's slots that hold more than one task. */
 function longSlots(view: StoreView, service: ServiceRow): readonly string[] {
   const seen = new Set<string>();
   const long = new Set<string>();
@@ -109,7 +110,7 @@ function orphaning(view: StoreView, tasks: readonly TaskRow[], now: DecideTime):
   return {
     reason: 'node is gone',
     reads: tasks.flatMap((task) => [
-      // The last report of its node may still be on its way.
+      // The node's last status report may still be in flight.
       readStatus(task),
       readDesired(task),
       readPlacement(task),
@@ -131,7 +132,7 @@ function removeReapable(view: StoreView, tasks: readonly TaskRow[], budget: Budg
   return inChunks(reapable, budget, (chunk) => deletion(view, chunk, 'task removed'));
 }
 
-/** Some of `tasks` in each set, until the budget ends. */
+/** Splits `tasks` into change sets until the budget runs out. */
 function inChunks(
   tasks: readonly TaskRow[],
   budget: Budget,
@@ -159,8 +160,9 @@ function deletion(view: StoreView, tasks: readonly TaskRow[], reason: string): D
 }
 
 /**
- * Relies on the task being as unwanted as it is, on what it holds being what is given back with it, and on nothing of it running: it was
- * not placed since, or its node is still gone. That it ended cannot change.
+ * Preconditions for deleting a task: its desired state and its addresses are unchanged. A task that
+ * has not ended must also still be unassigned, or its node must still be absent. A terminal state
+ * cannot change and needs no check.
  */
 function readsOf(view: StoreView, task: TaskRow): readonly Read[] {
   const network = { table: Table.tasks, key: task.id, facet: Facet.network };

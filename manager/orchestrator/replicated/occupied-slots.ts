@@ -6,17 +6,20 @@ import type { StoreView } from '../../store/view.ts';
 import { noNode, slotIn } from '../slot/slot.ts';
 import { ServiceSlots } from './service-slots.ts';
 
-/** The slots of each service that count as replicas, once it was asked about. Follows slot by slot. */
+/**
+ * Derived index of each service's occupied slots. It loads a service on first use and then updates
+ * one slot per task event.
+ */
 export class OccupiedSlots implements DerivedIndex {
   #view: StoreView | undefined;
   readonly #services = new Map<string, ServiceSlots>();
 
-  /** True when the index follows this very view. */
+  /** True when the index was built from `view` and tracks its changes. */
   covers(view: StoreView): boolean {
     return this.#view === view;
   }
 
-  /** Services are read when they are asked about. */
+  /** Clears the index. Services are loaded lazily by `of`. */
   *restart(view: StoreView): Generator<undefined, undefined> {
     this.#view = view;
     this.#services.clear();
@@ -34,13 +37,13 @@ export class OccupiedSlots implements DerivedIndex {
     slots?.note(slotIn(view, task.serviceId, { number: task.slot, nodeId: noNode }));
   }
 
-  /** Those of one service. Holds until the view changes. */
+  /** Returns the occupied slots of a service. The result is valid until the view changes. */
   of(view: StoreView, serviceId: ServiceId): ServiceSlots {
     const known = this.covers(view) ? this.#services.get(serviceId) : undefined;
     if (known !== undefined) return known;
     const tasks = view.tasksOfService(serviceId);
     const slots = ServiceSlots.of(tasks);
-    // Most of what is asked about without any tasks is never asked about again.
+    // Services without tasks are not cached: most are never queried again.
     if (this.covers(view) && tasks.length > 0) this.#services.set(serviceId, slots);
     return slots;
   }

@@ -18,9 +18,10 @@ import { noNode, slotIn, type Slot } from '../slot/slot.ts';
 import { OccupiedSlots } from './occupied-slots.ts';
 
 /**
- * Keeps as many slots as a replicated service wants, and removes the tasks of a service that is gone.
+ * Decider that scales a replicated service to its replica count and removes the tasks of deleted
+ * services.
  *
- * Writes task rows and their desired facet. It does not look at failures: those are the restart decider's.
+ * It creates tasks and writes their desired state. The restart decider handles failed tasks.
  */
 export class ReplicatedDecider implements Decider {
   readonly name = 'replicated';
@@ -33,7 +34,7 @@ export class ReplicatedDecider implements Decider {
     return task === undefined ? [] : [serviceKey(task.serviceId)];
   }
 
-  /** Services whose replicas are wanted or there, and those of which only tasks are left. */
+  /** Yields the services that have replicas or tasks, and deleted services whose tasks remain. */
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     yield* keyPages(view.eachService(), (service) =>
       wantedReplicas(service) === 0 && view.tasksOfService(service.id).length === 0
@@ -73,13 +74,16 @@ export class ReplicatedDecider implements Decider {
   }
 }
 
-/** A service that begins without replicas lacks nothing, and one of another mode has none. */
+/**
+ * True when a service event may require scaling. Creating a service with zero replicas or in
+ * another mode does not.
+ */
 function isSpecChange({ kind, facets, after }: ServiceEvent): boolean {
   if (kind === 'update') return facets.includes(Facet.spec);
   return after === undefined || wantedReplicas(after) > 0;
 }
 
-/** None when it is of another mode. */
+/** Returns the service's replica count, or 0 if it is not a replicated service. */
 function wantedReplicas(service: ServiceRow): number {
   const mode = service.current.spec.mode?.mode;
   return mode?.kind === 'replicated' ? mode.value.replicas : 0;
@@ -89,7 +93,10 @@ function concernsSlots(event: StoreEvent): boolean {
   return event.kind !== 'update' || event.facets.includes(Facet.desired);
 }
 
-/** A task in a slot that nobody wants any more, which is relied on: the removal may itself still be in flight. */
+/**
+ * Creates a task in a free slot. The step depends on the desired state of the slot's old tasks,
+ * because their removal may still be in flight.
+ */
 function createIn(service: ServiceRow, slot: Slot, index: number, now: DecideTime): Step {
   const op = createTask({
     id: placeholderId(index),
@@ -101,7 +108,10 @@ function createIn(service: ServiceRow, slot: Slot, index: number, now: DecideTim
   return { ops: [op], reads: slot.tasks.map(readDesired) };
 }
 
-/** A service that is gone takes its tasks with it; a service of the same name has another id. */
+/**
+ * Marks all tasks of a deleted service for removal. A new service with the same name has a
+ * different id and is unaffected.
+ */
 function removeAll(tasks: readonly TaskRow[], budget: Budget): Decision {
   budget.spend(scanCost(tasks.length));
   const kept = tasks.filter(isKept);

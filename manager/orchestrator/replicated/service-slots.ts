@@ -5,18 +5,20 @@ import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, noNode, slotsOf, type Slot } from '../slot/slot.ts';
 
 /**
- * The slots of one service that count as replicas, kept slot by slot: to say which come or go next costs what comes or goes, however many
- * there are.
+ * The occupied slots of one replicated service, maintained incrementally. Choosing slots to add or
+ * remove costs time proportional to the change, not to the size of the service.
  */
 export class ServiceSlots {
-  /** Where the task of each slot runs; `noNode` while none does. */
+  /**
+   * Maps each occupied slot to the node of its running task, or to `noNode` if no task is running.
+   */
   readonly #nodes = new Map<number, NodeId>();
-  /** Every number before this one is taken. */
+  /** All slot numbers below this one are occupied. */
   #firstFree = 1;
-  /** Numbers by node, ascending; made when slots are to go for the first time. */
+  /** Slot numbers per node, ascending. Built on the first scale-down. */
   #onNode: Map<NodeId, OrderedRows<number>> | undefined;
 
-  /** Those of a service that has these tasks. */
+  /** Builds the occupied slots from all tasks of a service. */
   static of(tasks: readonly TaskRow[]): ServiceSlots {
     const slots = new ServiceSlots();
     if (tasks.length === 0) return slots;
@@ -33,12 +35,12 @@ export class ServiceSlots {
     return slots;
   }
 
-  /** Number of slots that count. */
+  /** Number of occupied slots. */
   get size(): number {
     return this.#nodes.size;
   }
 
-  /** The slot is like this now. */
+  /** Records the current state of a slot. */
   note(slot: Slot): void {
     const { number } = slot;
     const before = this.#nodes.get(number);
@@ -54,7 +56,7 @@ export class ServiceSlots {
     if (this.#onNode !== undefined) groupOf(this.#onNode, after).put(number);
   }
 
-  /** The lowest `count` numbers that are free, ascending. */
+  /** Returns the lowest `count` free slot numbers, ascending. */
   lowestFree(count: number): readonly number[] {
     while (this.#nodes.has(this.#firstFree)) this.#firstFree += 1;
     const free: number[] = [];
@@ -65,8 +67,9 @@ export class ServiceSlots {
   }
 
   /**
-   * The `count` slots that go first when there are too many, ascending: those without a running task, then those on the fullest nodes, one
-   * after the other, then higher numbers.
+   * Picks `count` slots to remove on scale-down and returns them in ascending order. Slots without
+   * a running task go first, then slots on the nodes with the most replicas. Ties go to the higher
+   * slot number.
    */
   surplus(count: number): readonly number[] {
     const onNode = this.#grouped();
@@ -86,7 +89,7 @@ export class ServiceSlots {
   }
 }
 
-/** Where the slot's running task is. */
+/** Returns the node of the slot's running task, or `noNode`. */
 function runningNode(slot: Slot): NodeId {
   const task = slot.tasks.find(
     (one) => isWanted(one) && one.reportedState === TaskState.running && one.nodeId !== '',
@@ -103,8 +106,8 @@ function groupOf(groups: Map<NodeId, OrderedRows<number>>, nodeId: NodeId): Orde
 }
 
 /**
- * Takes `count` numbers, each the highest of the group that is the largest by then. So all groups are cut to one level, and of those that
- * reach it the higher numbers go.
+ * Picks `count` slot numbers, as if repeatedly taking the highest number from the largest group.
+ * This trims all groups to the same size; among groups of equal size, higher numbers go first.
  */
 function fromFullest(groups: readonly OrderedRows<number>[], count: number): readonly number[] {
   if (count <= 0) return [];
@@ -123,7 +126,10 @@ function fromFullest(groups: readonly OrderedRows<number>[], count: number): rea
     .map(({ number }) => number);
 }
 
-/** The highest level above which groups of these sizes have `count` members, or 0. */
+/**
+ * Returns the largest size to which the groups can be trimmed so that at least `count` members are
+ * removed, or 0.
+ */
 function levelFor(sizes: readonly number[], count: number): number {
   let low = 0;
   let high = sizes.reduce((most, size) => Math.max(most, size), 0);

@@ -5,10 +5,11 @@ import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from '../slot/described.ts';
 
 /**
- * True when the node has changed so that the task may not stay: it meets neither the constraints that brought the task there nor those of now
- * (swarmkit manager/orchestrator/constraintenforcer).
+ * True when a task must leave its node because the node meets neither the task's own constraints
+ * nor the service's current ones (see swarmkit manager/orchestrator/constraintenforcer).
  *
- * A task that only the constraints of now keep away is the updater's, which moves one slot after the other.
+ * If only the current constraints exclude the node, the update decider moves the task as part of a
+ * rolling update.
  */
 export function isUnfit(view: StoreView, task: TaskRow, node: NodeRow): boolean {
   if (!isExcludedBy(task.revision, node)) return false;
@@ -17,7 +18,8 @@ export function isUnfit(view: StoreView, task: TaskRow, node: NodeRow): boolean 
 }
 
 /**
- * True when tasks of this spec have to leave the node for its constraints. A paused node keeps what it has, and so does one whose engine is away.
+ * True when the spec's constraints evict its tasks from the node. Tasks are never evicted from a
+ * paused node or one whose engine is unavailable.
  */
 export function isExcludedBy({ spec }: SpecRevisionRow, node: NodeRow): boolean {
   const constraints = spec.task?.placement?.constraints ?? [];

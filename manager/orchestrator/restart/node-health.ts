@@ -7,10 +7,13 @@ import type { StoreView } from '../../store/view.ts';
 import { readNode } from '../slot/drafts.ts';
 import { isUnfit } from './fitness.ts';
 
-/** Why a task cannot stay where it is: its node is gone from the cluster, down, being drained, or fails its constraints now. */
+/**
+ * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
+ * meets the constraints.
+ */
 export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit';
 
-/** What became of the task's node; undefined while it may stay, also while it is not placed. */
+/** Returns why the task must leave its node, or undefined if it may stay or is unassigned. */
 export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   if (task.nodeId === '') return undefined;
   const node = view.node(task.nodeId);
@@ -20,14 +23,18 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   return isUnfit(view, task, node) ? 'unfit' : undefined;
 }
 
-/** True when nothing that runs there can be asked to stop, nor will say that it did. */
+/**
+ * True when the node is down or removed, so its tasks can neither be stopped nor report their
+ * state.
+ */
 export function isSilent(node: NodeRow | undefined): boolean {
   return node === undefined || node.status.state === NodeState.nodeDown;
 }
 
 /**
- * Relies on nodes being as silent as they were, for a task that starts without waiting for what `others` still run there. One that comes back
- * at this moment can be asked to stop it.
+ * Preconditions for starting a task without waiting for `others` to stop: their nodes are still
+ * down or removed. If such a node reconnects first, the change set is refused and the new task
+ * waits for the old one.
  */
 export function readSilence(view: StoreView, others: readonly TaskRow[]): readonly Read[] {
   const running = others.filter((task) => !isTerminal(task) && isPlaced(task));

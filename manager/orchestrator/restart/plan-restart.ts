@@ -10,54 +10,61 @@ import { isWanted, type Slot } from '../slot/slot.ts';
 import { isSilent, nodeLoss, type NodeLoss } from './node-health.ts';
 import { restartDelayMs, shouldRestart } from './policy.ts';
 
-/** How long a replacement at least waits for the task before it to stop, from the beginning of its delay. */
+/**
+ * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
+ * start of the restart delay.
+ */
 const oldTaskStopMs = 60_000;
-/** What a stop may take beyond its grace periods. */
+/** Extra time allowed for stopping a task, on top of its grace periods. */
 const stopSlackMs = 30_000;
 
-/** How the task that takes a slot over begins. */
+/** Initial settings of the task that replaces another in its slot. */
 export interface Replacement {
   readonly delayMs: number;
-  /** True when there is nothing to wait for: it is to run from the beginning. */
+  /** True when there is nothing to wait for, so the task is created with desired state RUNNING. */
   readonly startsAtOnce: boolean;
-  /** True when it belongs to the update that runs: it takes another spec to the slot, or is there for one that did. */
+  /**
+   * True when the task is part of the running update: it brings a new spec to the slot, or replaces
+   * a task that did.
+   */
   readonly byUpdate: boolean;
 }
 
-/** What to do about one task of a slot. */
+/** The restart decider's action for one task. */
 export type RestartStep =
-  /** Give `task` up: it ended, or its node was lost; `replacement` takes its slot, or nothing does. */
+  /** Shut down `task`, which ended or lost its node, and create `replacement` if there is one. */
   | {
       readonly kind: 'restart';
       readonly task: TaskRow;
       readonly loss: NodeLoss | undefined;
       readonly replacement: Replacement | undefined;
     }
-  /** The delay of `task` is over and what it replaces has stopped: let it run. */
+  /** Set `task` to RUNNING: its restart delay has passed and its predecessor has stopped. */
   | { readonly kind: 'start'; readonly task: TaskRow };
 
-/** A slot with what decides about its tasks. */
+/** One slot and the context that `planRestart` needs for it. */
 export interface RestartInput {
   readonly view: StoreView;
   readonly slot: Slot;
-  /** Tells which tasks of the slot's service run what it asks for now. */
+  /** Detects tasks that do not match the service's current spec. */
   readonly freshness: Freshness;
-  /** True while the service's tasks are being replaced by those of another spec. */
+  /** True while a rolling update or rollback of the service is in progress. */
   readonly isUpdating: boolean;
 }
 
 export interface RestartPlan {
   readonly steps: readonly RestartStep[];
-  /** When to look again though nothing changed, on `nowMs`. */
+  /** When to reconcile the slot again even without a change, on the `nowMs` clock. */
   readonly wakeAtMs: number | undefined;
 }
 
 /**
- * Decides which tasks of one slot have to be replaced, and which replacements may start.
+ * Decides which tasks of a slot must be replaced and which replacements may start.
  *
- * A replacement is created with desired state READY, so that pulling and preparing overlap the delay, and RUNNING
- * when the delay is over and the old task has stopped, or had its time to, or the old task's node is silent. A task
- * that ends while its own delay lasts is replaced only after it: no failure loops faster than the policy's delay.
+ * A replacement is created with desired state READY, so that the image pull overlaps the restart
+ * delay. It becomes RUNNING once the delay has passed and the old task has stopped, has timed out,
+ * or is on a node that is down. A task that fails during its own delay is replaced only after that
+ * delay, so a crash loop never runs faster than the restart policy allows.
  */
 export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
   const { view, slot } = input;
@@ -67,7 +74,8 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
   const turns = wanted.map((task) => ({ task, waitMs: msUntilActed(view, slot, task, now) }));
   const isReplacing = turns.some(({ task, waitMs }) => waitMs === 0 && isOver(view, task));
   for (const { task, waitMs } of turns) {
-    // Two that are over go together, though the delay of one is not: else each would have a successor.
+    // Handle all finished tasks of the slot together, even if one is still in its delay. Otherwise
+    // each would get its own replacement.
     if (waitMs === 0 || (isReplacing && isOver(view, task))) {
       steps.push(...stepsOf(input, task, now));
     } else wakeAtMs = earlier(wakeAtMs, now.nowMs + waitMs);
@@ -75,7 +83,7 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
   return { steps, wakeAtMs };
 }
 
-/** 0 when the task is to be looked at now; otherwise when, at the latest, it is. */
+/** Returns the longest time to wait before acting on the task; 0 means act now. */
 function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTime): number {
   if (task.desiredState !== TaskState.ready) return 0;
   if (!isTerminal(task) && nodeLoss(view, task) !== undefined) return 0;
@@ -92,7 +100,10 @@ function restOfDelayMs(task: TaskRow, now: DecideTime): number {
   return Math.ceil(remainingMs({ sinceMs: task.delaySinceMs, delayMs: task.delayMs }, now));
 }
 
-/** A node gives open connections one grace period, and the program another one after the signal. */
+/**
+ * Returns the timeout for stopping a task. The node allows one grace period for draining
+ * connections and another after the stop signal.
+ */
 function stopMsMax({ revision }: TaskRow): number {
   const graceNs = revision.spec.task?.container?.stopGracePeriodNs ?? 0;
   return Math.max(oldTaskStopMs, Math.ceil((2 * graceNs) / 1e6) + stopSlackMs);
@@ -103,12 +114,15 @@ export function isOver(view: StoreView, task: TaskRow): boolean {
   return isTerminal(task) || nodeLoss(view, task) !== undefined;
 }
 
-/** True when nobody wants the task any more but something of it may run, and can be heard to stop. */
+/**
+ * True when the task was told to stop, may still be running, and its node can report when it has
+ * stopped.
+ */
 export function isStillStopping(view: StoreView, task: TaskRow): boolean {
   return !isWanted(task) && mustStop(view, task);
 }
 
-/** True when something of the task may run that can be heard to stop. */
+/** True when the task may still be running on a node that can report when it has stopped. */
 export function mustStop(view: StoreView, task: TaskRow): boolean {
   return !isTerminal(task) && isPlaced(task) && !isSilent(view.node(task.nodeId));
 }
@@ -116,7 +130,8 @@ export function mustStop(view: StoreView, task: TaskRow): boolean {
 function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartStep[] {
   const { view, slot } = input;
   const loss = isTerminal(task) ? undefined : nodeLoss(view, task);
-  // A slot of a node goes nowhere else: whether its task may stay is for the one who put it there.
+  // A global service's task cannot move to another node. The global decider decides whether it
+  // stays.
   if (loss !== undefined && slot.nodeId !== '') return [];
   if (loss === undefined && !isTerminal(task)) {
     return task.desiredState === TaskState.ready ? [{ kind: 'start', task }] : [];
@@ -129,8 +144,8 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
 }
 
 /**
- * True when another task has the slot: a younger one, as in an update that starts the new one first, or one that goes on
- * and runs what is asked for, as when such an update is rolled back.
+ * True when another desired task holds the slot: a newer one, as in a start-first update, or a live
+ * one with the current spec, as when that update is rolled back.
  */
 function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): boolean {
   const at = slot.tasks.indexOf(task);
@@ -140,7 +155,7 @@ function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): bo
   });
 }
 
-/** False when the slot is that of a node which may run nothing now. */
+/** False for a global service's slot whose node is down, removed or draining. */
 function canHold(view: StoreView, slot: Slot): boolean {
   if (slot.nodeId === '') return true;
   const node = view.node(slot.nodeId);
@@ -148,8 +163,10 @@ function canHold(view: StoreView, slot: Slot): boolean {
 }
 
 /**
- * The policy's delay is for what fails by itself and may do so again: what a lost or drained node ended starts elsewhere at
- * once, and so does another spec, as when a failed update is rolled back. A task that loses its node during its delay hands on the rest.
+ * Plans the replacement of a task. The restart delay applies only to a task that failed on its own
+ * and may fail again. The replacement has no delay if the node was lost or drained, or if the spec
+ * has changed, as in a rollback. A task that loses its node during its delay passes the remaining
+ * delay on.
  */
 function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Replacement {
   const { view, slot, freshness, isUpdating } = input;

@@ -3,12 +3,12 @@ import { RestartCondition } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { Slot } from '../slot/slot.ts';
 
-/** Delay of a restart when the policy names none. */
+/** Restart delay used when the restart policy sets none. */
 const defaultRestartDelayMs = 5000;
 
 const nanosecondsPerMillisecond = 1_000_000;
 
-/** How long the policy of the task's spec asks to wait before a replacement starts. */
+/** Returns the restart delay from the task's restart policy. */
 export function restartDelayMs(task: TaskRow): number {
   const delayNs = task.revision.spec.task?.restart?.delayNs;
   if (delayNs === undefined) return defaultRestartDelayMs;
@@ -16,10 +16,11 @@ export function restartDelayMs(task: TaskRow): number {
 }
 
 /**
- * Whether the policy of the task's spec wants a replacement for `task`, which ended at `endedAtMs` of cluster time.
+ * True when the restart policy replaces `task`, which ended at `endedAtMs` (cluster time).
  *
- * Attempts are counted from the slot's history: every row of the same spec revision but the first stands for one.
- * With a window only those count that were created within it before the end.
+ * Attempts are counted from the slot's history: each task of the same spec revision after the first
+ * is one attempt. If the policy has a window, only tasks created within that window before
+ * `endedAtMs` count.
  */
 export function shouldRestart(slot: Slot, task: TaskRow, endedAtMs: number): boolean {
   const policy = task.revision.spec.task?.restart;

@@ -31,7 +31,10 @@ import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss, readSilence } from './node-health.ts';
 import { isOver, planRestart, type RestartStep } from './plan-restart.ts';
 
-/** Replaces tasks that ended, or whose node was lost or fails their constraints, by the restart policy of their spec. Looks at one slot a call. */
+/**
+ * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
+ * no longer meets their constraints. Each call handles one slot.
+ */
 export class RestartDecider implements Decider {
   readonly name = 'restart';
   readonly derivedIndex = undefined;
@@ -43,7 +46,10 @@ export class RestartDecider implements Decider {
     return task !== undefined && concernsRestart(event, task) ? [slotKeyOf(task)] : [];
   }
 
-  /** What runs where it may, or waits to be placed, is passed over: that is nearly all there is. */
+  /**
+   * Yields the slots that may need a restart. Skips tasks that are running normally or waiting for
+   * a node, which is nearly all of them.
+   */
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const mayChange = (task: TaskRow): boolean =>
       isWanted(task) && (task.desiredState === TaskState.ready || isOver(view, task));
@@ -67,13 +73,15 @@ export class RestartDecider implements Decider {
   }
 }
 
-/** Jobs are not restarted but run again. */
+/** The restart decider handles replicated and global services only; jobs retry their own tasks. */
 function isRestarted(service: ServiceRow): boolean {
   const kind = service.current.spec.mode?.mode?.kind;
   return kind === 'replicated' || kind === 'global';
 }
 
-/** Availability or liveness changed, not merely a label or a description. */
+/**
+ * True when the node's availability or state changed, rather than only a label or its description.
+ */
 function isHealthChange({ before, after }: NodeEvent): boolean {
   return (
     before?.status.state !== after?.status.state ||
@@ -81,7 +89,10 @@ function isHealthChange({ before, after }: NodeEvent): boolean {
   );
 }
 
-/** A label, a role or a description decides something only where a task may not stay because of it. */
+/**
+ * Returns the slots affected by a node change. A change of label, role or description affects only
+ * tasks whose constraints it breaks.
+ */
 function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
   const tasks = view.tasksOfNode(event.key as NodeRow['id']).filter((task) => !isTerminal(task));
   if (isHealthChange(event)) return slotKeysOf(tasks);
@@ -89,8 +100,9 @@ function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
 }
 
 /**
- * A replacement that waits, and the end of a task, decide something; its steps on the node do not, nor does its removal:
- * what is removed has ended, or its node is gone, and both were news before.
+ * True for events of a waiting replacement or of a task that ended. Intermediate states do not
+ * matter. Deletion does not either, because an earlier event already reported that the task ended
+ * or its node left.
  */
 function concernsRestart(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind === 'delete' || task.desiredState === TaskState.remove) return false;
@@ -129,8 +141,9 @@ function draftOf(input: DraftInput): Draft {
 }
 
 /**
- * Relies on what takes the task away from its node, if anything does. And on the task being where it is: that it was given to this node may still
- * be in flight, and come to nothing. And on how it stands: it may have completed in that moment, and be done for good.
+ * Preconditions for moving a task off its node: the node, the task's assignment and the task's
+ * status are unchanged. The assignment may still be in flight and fail, and the task may have just
+ * completed and need no replacement.
  */
 function readPlace(view: StoreView, task: TaskRow): readonly Read[] {
   const loss = nodeLoss(view, task);

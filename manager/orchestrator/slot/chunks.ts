@@ -2,18 +2,21 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import type { Budget, Draft } from '../../store/decider.ts';
 
-/** Operations that belong together, with what they alone rely on. */
+/** Operations that must be in the same change set, with their own preconditions. */
 export interface Step {
   readonly ops: readonly Op[];
   readonly reads: readonly Read[];
 }
 
-/** Rows that a pass over `count` of them is worth: it is far cheaper than a decision about each. */
+/** Budget cost of scanning `count` rows. A scan is much cheaper than a decision per row. */
 export function scanCost(count: number): number {
   return count >> 6;
 }
 
-/** Takes up to `count` rows from the budget; at least one chunk is always granted, so that each call makes progress. */
+/**
+ * Takes up to `count` rows from the budget and returns how many were granted. At least one chunk is
+ * granted, so every call makes progress.
+ */
 export function spendUpTo(budget: Budget, count: number): number {
   let granted = 0;
   while (granted < count) {
@@ -25,7 +28,10 @@ export function spendUpTo(budget: Budget, count: number): number {
   return granted;
 }
 
-/** Several sets, each within the limits and right on its own. A step is never divided. */
+/**
+ * Packs steps into change sets that each respect the size limit and are valid on their own. A step
+ * is never split.
+ */
 export function inChunks(
   steps: readonly Step[],
   draft: Pick<Draft, 'reason' | 'reads'>,

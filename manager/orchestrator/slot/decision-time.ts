@@ -6,7 +6,10 @@ export interface StoredDelay {
   readonly delayMs: number;
 }
 
-/** Milliseconds until the delay is over, 0 when it is. At most the whole delay, whatever the clocks of two leaders say. */
+/**
+ * Returns the milliseconds left of a stored delay, or 0. The result never exceeds the full delay,
+ * even if the clocks of two leaders disagree.
+ */
 export function remainingMs(delay: StoredDelay, now: DecideTime): number {
   return Math.min(delay.delayMs, Math.max(0, delay.sinceMs + delay.delayMs - now.clusterMs));
 }

@@ -1,6 +1,9 @@
 import type { NodeRow } from '../../store/rows.ts';
 
-/** False while the node's engine is away, or has said too little: what constraints ask for may not be known of it. */
+/**
+ * True when the node's description is complete enough to evaluate constraints. False while its
+ * engine is unavailable or has not reported its resources.
+ */
 export function isDescribed({ status: { description } }: NodeRow): boolean {
   return description?.engineAvailable === true && description.nanoCpus > 0;
 }

@@ -12,11 +12,14 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Slot } from './slot.ts';
 
-/** What a new task of a service is made of. */
+/** Parameters for creating a task. */
 export interface NewTask {
   readonly id: string;
   readonly service: ServiceRow;
-  /** The new task is younger than those that are there, so that the order of a slot's history is certain. */
+  /**
+   * The task's slot. The new task gets a later creation time than the slot's other tasks, so the
+   * history has a definite order.
+   */
   readonly slot: Slot;
   readonly clusterMs: number;
   readonly desired: Partial<TaskDesired>;
@@ -39,7 +42,7 @@ export function createTask({ id, service, slot, clusterMs, desired }: NewTask): 
   });
 }
 
-/** Replaces what is wanted of `task`; who made it stays known. */
+/** Operation that overwrites the task's desired state, preserving its `byUpdate` flag. */
 export function putDesired(task: TaskRow, desired: Partial<TaskDesired>): Op {
   const value = newTaskDesired({ byUpdate: task.byUpdate, ...desired });
   return putOp(
@@ -48,12 +51,12 @@ export function putDesired(task: TaskRow, desired: Partial<TaskDesired>): Op {
   );
 }
 
-/** Relies on what is wanted of `task` being as it was. */
+/** Precondition: the task's desired state is unchanged. */
 export function readDesired(task: TaskRow): Read {
   return readOf({ table: Table.tasks, key: task.id, facet: Facet.desired }, task.desiredVersion);
 }
 
-/** Relies on the task being where it is, or on no node having got it. */
+/** Precondition: the task is still on the same node, or still unassigned. */
 export function readPlacement(task: TaskRow): Read {
   return readOf(
     { table: Table.tasks, key: task.id, facet: Facet.placement },
@@ -61,12 +64,12 @@ export function readPlacement(task: TaskRow): Read {
   );
 }
 
-/** Relies on the node having said nothing new of `task`. */
+/** Precondition: the task's reported status is unchanged. */
 export function readStatus(task: TaskRow): Read {
   return readOf({ table: Table.tasks, key: task.id, facet: Facet.status }, task.statusVersion);
 }
 
-/** Relies on the service's spec being the one that was looked at, or on the service being gone. */
+/** Precondition: the service's spec is unchanged, or the service is still absent. */
 export function readServiceSpec(serviceId: string, service: ServiceRow | undefined): Read {
   return readOf(
     { table: Table.services, key: serviceId, facet: Facet.spec },
@@ -74,7 +77,7 @@ export function readServiceSpec(serviceId: string, service: ServiceRow | undefin
   );
 }
 
-/** Relies on the node having the role that it had. */
+/** Precondition: the node's role is unchanged. */
 export function readNodeRole(nodeId: string, node: NodeRow | undefined): Read {
   return readOf(
     { table: Table.nodes, key: nodeId, facet: Facet.lifecycle },
@@ -82,7 +85,7 @@ export function readNodeRole(nodeId: string, node: NodeRow | undefined): Read {
   );
 }
 
-/** Relies on the node's availability and liveness being as they were, or on the node being gone. */
+/** Preconditions: the node's spec and status are unchanged, or the node is still absent. */
 export function readNode(nodeId: string, node: NodeRow | undefined): readonly Read[] {
   return [
     readOf({ table: Table.nodes, key: nodeId, facet: Facet.spec }, node?.specVersion ?? 0),
@@ -90,7 +93,10 @@ export function readNode(nodeId: string, node: NodeRow | undefined): readonly Re
   ];
 }
 
-/** Relies on the node of a slot that belongs to one being what it was, for a task that is made for it. */
+/**
+ * Preconditions for creating a global service's task: the slot's node is unchanged. Empty for a
+ * replica's slot.
+ */
 export function readSlotNode(view: StoreView, { nodeId }: Slot): readonly Read[] {
   return nodeId === '' ? [] : readNode(nodeId, view.node(nodeId));
 }

@@ -17,20 +17,21 @@ import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from './described.ts';
 
-/** How a revision of a service differs from what the service asks for now. */
+/** How an older spec revision differs from the service's current spec. */
 interface Difference {
-  /** In something that only another container can have. */
+  /** The difference requires a new container. */
   readonly isDirty: boolean;
-  /** In where tasks may run: those stay that run where they still may. */
+  /** The placement differs. Tasks on nodes that meet the new constraints are kept. */
   readonly isElsewhere: boolean;
-  /** In the login that pulls the image: those stay that have it. */
+  /** The registry credentials differ. Tasks that already have the image are kept. */
   readonly isLogin: boolean;
 }
 
 /**
- * Tells which tasks of one service do not run what it asks for now, as swarm mode does (swarmkit orchestrator IsTaskDirty).
+ * Detects tasks that do not match their service's current spec, like swarmkit's `IsTaskDirty`.
  *
- * Scale, labels and the settings of updates do not matter to a task. Holds for one call.
+ * Changes to the replica count, service labels and update settings do not make a task stale. An
+ * instance is valid for one `decide` call.
  */
 export class Freshness {
   readonly #view: StoreView;
@@ -95,7 +96,10 @@ function placementBytes(task: TaskSpec): Uint8Array {
   return encodePlacement(task.placement ?? newPlacement());
 }
 
-/** What a container is made of: all but where it runs and who pulls its image. */
+/**
+ * Encodes the parts of a task spec that define its container: everything except placement and
+ * registry credentials.
+ */
 function workBytes(task: TaskSpec): Uint8Array {
   const container = task.container && {
     ...task.container,
@@ -106,7 +110,10 @@ function workBytes(task: TaskSpec): Uint8Array {
   return encodeTaskSpec({ ...task, container, placement: undefined });
 }
 
-/** `docker stack deploy` sends the targets of one secret or config in another order each time. */
+/**
+ * Sorts secret or config references, because `docker stack deploy` sends them in a different order
+ * each time.
+ */
 function byTarget(references: readonly FileReference[]): readonly FileReference[] {
   return references.toSorted((one, two) => compareText(one.target, two.target));
 }

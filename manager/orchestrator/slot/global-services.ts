@@ -11,7 +11,9 @@ export function isGlobal(service: ServiceRow | undefined): service is ServiceRow
   return service?.current.spec.mode?.mode?.kind === 'global';
 }
 
-/** The global services: a change of a node concerns all of them, and none of the many others that there may be. */
+/**
+ * Derived index of the global services, so that a node change does not need a scan of all services.
+ */
 export class GlobalServices implements DerivedIndex {
   #view: StoreView | undefined;
   readonly #ids = new Set<string>();
@@ -32,7 +34,7 @@ export class GlobalServices implements DerivedIndex {
       this.#read(event.key, this.#view);
   }
 
-  /** Those of `view`, in order of id. */
+  /** Returns the global services of `view`, sorted by id. */
   in(view: StoreView): readonly ServiceRow[] {
     if (view !== this.#view) return view.services().filter(isGlobal);
     const ids = [...this.#ids].toSorted(compareText);

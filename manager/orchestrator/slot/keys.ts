@@ -2,17 +2,20 @@ import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { slotIdOf, type SlotId } from './slot.ts';
 
-/** A scope of the orchestrators: a service, or one slot of it. */
+/** A parsed work-queue key of the orchestrators: a service or one of its slots. */
 export type ScopeKey =
   | { readonly kind: 'service'; readonly serviceId: ServiceId }
   | { readonly kind: 'slot'; readonly serviceId: ServiceId; readonly slot: SlotId };
 
-/** The key of a whole service. */
+/** Returns the work-queue key for a whole service. */
 export function serviceKey(serviceId: string): string {
   return `service/${serviceId}`;
 }
 
-/** The key of the slot that `task` stands in: its work costs the same however large the service is. */
+/**
+ * Returns the work-queue key for the task's slot. The cost of reconciling a slot does not depend on
+ * the size of the service.
+ */
 export function slotKeyOf(task: TaskRow): string {
   const { number, nodeId } = slotIdOf(task);
   const key = `slot/${task.serviceId}/${number}`;
@@ -29,7 +32,7 @@ export function parseKey(key: string): ScopeKey | undefined {
   return { kind, serviceId: asId<'service'>(id), slot };
 }
 
-/** Keys of the slots that `tasks` stand in, each once. */
+/** Returns the distinct work-queue keys of the tasks' slots. */
 export function slotKeysOf(tasks: readonly TaskRow[]): readonly string[] {
   return [...new Set(tasks.map(slotKeyOf))];
 }

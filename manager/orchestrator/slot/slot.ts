@@ -3,14 +3,14 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 
-/** Stands where a slot belongs to no node. */
+/** The empty node id, used for slots that are not tied to a node. */
 export const noNode: NodeId = asId<'node'>('');
 
-/** What tells a slot of a service from its others. */
+/** Identifies a slot within its service. */
 export interface SlotId {
-  /** From 1; 0 when the slot is that of a node. */
+  /** Replica number, starting at 1; 0 for a global service's slot. */
   readonly number: number;
-  /** The node whose slot of a global service this is; empty for a replica, which may be anywhere. */
+  /** The node of a global service's slot; empty for a replica. */
   readonly nodeId: NodeId;
 }
 
@@ -19,17 +19,20 @@ export interface Slot extends SlotId {
   readonly tasks: readonly TaskRow[];
 }
 
-/** The slot that `task` stands in. */
+/** Returns the id of the task's slot. */
 export function slotIdOf(task: TaskRow): SlotId {
   return { number: task.slot, nodeId: task.slot === 0 ? task.nodeId : noNode };
 }
 
-/** The slot as text, unlike those of the others of its service: its number, or the id of its node. */
+/**
+ * Returns a name that is unique within the service: the slot number, or the node id for a global
+ * service.
+ */
 export function slotName({ number, nodeId }: SlotId): string {
   return number === 0 ? nodeId : String(number);
 }
 
-/** The rows of one service by slot, in ascending order of number, then of node. */
+/** Groups the tasks of one service by slot, sorted by slot number and then node id. */
 export function slotsOf(tasks: readonly TaskRow[]): Slot[] {
   const rows = new Map<string, TaskRow[]>();
   for (const task of tasks) {
@@ -52,7 +55,7 @@ function compareSlots(left: SlotId, right: SlotId): number {
   return left.nodeId < right.nodeId ? -1 : 1;
 }
 
-/** One slot of a service as the view has it. */
+/** Reads one slot of a service from the view. */
 export function slotIn(view: StoreView, serviceId: ServiceId, id: SlotId): Slot {
   const tasks =
     id.number > 0
@@ -63,7 +66,7 @@ export function slotIn(view: StoreView, serviceId: ServiceId, id: SlotId): Slot 
   return { number: id.number, nodeId: id.nodeId, tasks: oldestFirst(tasks) };
 }
 
-/** `tasks` by creation, then by id. */
+/** Sorts tasks by creation time, then id. */
 function oldestFirst(tasks: readonly TaskRow[]): readonly TaskRow[] {
   return tasks.length < 2 ? tasks : tasks.toSorted(compareAge);
 }
@@ -75,15 +78,16 @@ function compareAge(left: TaskRow, right: TaskRow): number {
 }
 
 /**
- * True when the slot counts as a replica: a task of it is meant to run, or its last one ended and the restart policy
- * asked for no other, so that a completed replica still occupies its slot and is not created again.
+ * True when the slot counts as a replica: it has a desired task, or its last task ended and the
+ * restart policy did not replace it. A completed replica therefore keeps its slot and is not
+ * recreated.
  */
 export function isOccupied(slot: Slot): boolean {
   if (slot.tasks.some(isWanted)) return true;
   return slot.tasks.at(-1)?.desiredState === TaskState.shutdown;
 }
 
-/** True while the task is meant to run, or to be ready for it. Whether it does is another matter. */
+/** True when the task's desired state is RUNNING or earlier, regardless of its reported state. */
 export function isWanted(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
 }

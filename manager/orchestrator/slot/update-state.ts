@@ -1,6 +1,6 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 
-/** True while tasks are being replaced: by an update, or by a rollback. */
+/** True while a rolling update or a rollback is in progress. */
 export function isInProgress(status: ServiceLifecycle | undefined): boolean {
   return (
     status?.updateState === UpdateState.updating ||

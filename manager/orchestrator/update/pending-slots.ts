@@ -8,7 +8,10 @@ import { isStillStopping } from '../restart/plan-restart.ts';
 import { remainingMs } from '../slot/decision-time.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
-/** How long the scheduler has to use the room that a stopped task left, before a task that is still pending counts as stuck. */
+/**
+ * Time the scheduler gets to use the resources freed by a stopped task before a pending task counts
+ * as stuck.
+ */
 const placingMs = 2000;
 
 /** Asks the scheduler's filters whether a node would take a task of the service's current spec once the tasks `without` have ended. */
@@ -25,7 +28,10 @@ export interface PendingInput {
   readonly hasRoom: RoomCheck;
 }
 
-/** True when no node has an old task of the slot, so replacing it costs nothing. */
+/**
+ * True when none of the slot's outdated tasks is assigned to a node, so replacing them causes no
+ * downtime.
+ */
 export function isIdle({ stale }: SlotProgress): boolean {
   return stale.length > 0 && !stale.some(isPlaced);
 }
@@ -37,7 +43,10 @@ export function isPending(view: StoreView, { fresh }: SlotProgress): boolean {
   );
 }
 
-/** Time until the pending tasks count as stuck. Infinite while a task of the service is stopping, since that will make room. */
+/**
+ * Returns the time until the service's pending tasks count as stuck. Infinite while one of its
+ * tasks is stopping, since that frees resources.
+ */
 export function msUntilStuck({ view, slots }: PendingInput, now: DecideTime): number {
   let sinceMs = 0;
   for (const { slot } of slots) {
@@ -51,8 +60,8 @@ export function msUntilStuck({ view, slots }: PendingInput, now: DecideTime): nu
 }
 
 /**
- * The due slots that may go ahead of stuck ones, because the service loses no replica by them: all idle slots, and up to `count` whose node
- * has room for the new task.
+ * Returns the due slots that may overtake stuck ones without costing the service a replica: all
+ * idle slots, and up to `count` slots whose node has capacity for the new task.
  */
 export function passingSlots(
   { view, service, hasRoom }: PendingInput,

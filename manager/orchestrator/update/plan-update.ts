@@ -25,40 +25,48 @@ import {
   startedStatus,
 } from './update-status.ts';
 
-/** How long an engine is away, or a node paused, before what was to start there holds up no other node: longer than an engine takes to restart. */
+/**
+ * How long an update waits for a node that is paused or whose engine is unavailable before moving
+ * on to other nodes. Longer than an engine restart.
+ */
 const engineAwayMs = 60_000;
 
 export interface UpdateInput {
   readonly view: StoreView;
   readonly service: ServiceRow;
-  /** How far each slot has come, in ascending order, if the update has this status. */
+  /** Returns each slot's progress under the given update status, in ascending slot order. */
   readonly look: (status: ServiceLifecycle | undefined) => readonly SlotProgress[];
-  /** Grants up to so many replacements in this call. */
+  /** Requests budget for `count` replacements and returns how many are allowed in this call. */
   readonly grant: (count: number) => number;
   readonly hasRoom: RoomCheck;
 }
 
 export interface UpdatePlan {
-  /** The status as it is to be; undefined = as it is. */
+  /** The new update status, or undefined if it is unchanged. */
   readonly status: ServiceLifecycle | undefined;
-  /** The revision to go back to, together with the status. */
+  /** The spec revision to roll back to, written in the same change set as the status. */
   readonly rollbackTo: SpecRevisionRow | undefined;
   readonly steps: readonly UpdateStep[];
-  /** When to look again though nothing changed, on `nowMs`. */
+  /** When to reconcile the service again even without a change, on the `nowMs` clock. */
   readonly wakeAtMs: number | undefined;
-  /** True when there is more to do than this call was granted. */
+  /** True when the budget ran out before the work was done. */
   readonly more: boolean;
 }
 
 /**
- * Decides what a rolling update does next (after swarmkit manager/orchestrator/update, without what that forgets).
+ * Plans the next steps of a rolling update (modelled on swarmkit manager/orchestrator/update, but
+ * without in-memory state).
  *
- * All it knows stands in rows: a slot's tasks say how far it has come, the status of the service which slots failed. So a
- * new leader goes on where the last one was. A slot is busy from the moment its old task is given up (or, start-first, its
- * new one made) until the new one ran for the delay; at most `parallelism` slots are. Slots that cannot start their new
- * task stay busy, so that no more than these lose their old one; only slots whose new task is sure to find room may
- * pass them. Slots without a placed task come first. Nodes whose engine is away come last: the update waits for them,
- * but no other node does.
+ * All progress is in the store: a slot's tasks show how far it is, and the service's update status
+ * lists the failed slots. A new leader therefore resumes where the previous one stopped.
+ *
+ * A slot is busy from the shutdown of its old task (with start-first, from the creation of its new
+ * one) until the new task has run for the update delay. At most `parallelism` slots are busy. A
+ * slot whose new task cannot start stays busy, which limits how many replicas are lost; only slots
+ * whose new task is certain to fit may overtake it.
+ *
+ * Slots without an assigned task go first. Nodes whose engine is unavailable go last, so they delay
+ * the update's completion but no other node.
  */
 export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const before = input.service.lifecycle;
@@ -78,7 +86,10 @@ const nothing: UpdatePlan = {
   more: false,
 };
 
-/** The status with which work goes on: as it is, or of an update that begins, or with the slots of a rollback counted. */
+/**
+ * Returns the update status to continue with: the existing one, that of a new update, or that of a
+ * rollback with its slot count filled in.
+ */
 function begin(
   service: ServiceRow,
   slots: readonly SlotProgress[],
@@ -87,7 +98,7 @@ function begin(
   const status = service.lifecycle;
   const due = slots.filter((slot) => slot.isDue || isHalf(slot));
   if (status !== undefined && isInProgress(status)) {
-    // A restart may have been faster.
+    // Also count slots that the restart decider has already moved to the new spec.
     const dueNow = new Set(due);
     const count = slots.filter((slot) => dueNow.has(slot) || slot.updated.length > 0).length;
     if (status.slots > 0 || count === 0) return status;
@@ -98,7 +109,10 @@ function begin(
   return startedStatus(service, scope, now.clusterMs);
 }
 
-/** The spec before this one; where that has the same task, as after a paused update, what the old tasks run. */
+/**
+ * Returns the spec version that a rollback restores. This is the previous spec, unless it has the
+ * same task spec (as after a paused update); then it is the version that the old tasks run.
+ */
 function rollbackVersionOf(service: ServiceRow, due: readonly SlotProgress[]): number {
   const { current, previous } = service;
   const before = previous?.version ?? 0;
@@ -109,7 +123,7 @@ function rollbackVersionOf(service: ServiceRow, due: readonly SlotProgress[]): n
   return versions.reduce<number>((newest, version) => Math.max(newest, version ?? 0), 0) || before;
 }
 
-/** True when the slot has its new task and still the old one. */
+/** True when the slot has both its new and its old task. */
 function isHalf({ fresh, stale }: SlotProgress): boolean {
   return fresh.length > 0 && stale.length > 0;
 }
@@ -135,13 +149,16 @@ function proceed(work: Work, now: DecideTime): UpdatePlan {
   };
 }
 
-/** The status with all failed slots, and the task because of which the update cannot go on, if it cannot. */
+/**
+ * Adds newly failed slots to the update status. `culprit` is the failed task that stops the update,
+ * if there are too many failures.
+ */
 function noteFailures(
   { status, slots }: Work,
   settings: UpdateSettings,
 ): { readonly status: ServiceLifecycle; readonly culprit: TaskRow | undefined } {
   const known = new Set(status.failedSlots);
-  // What failed before the update was complete was borne then.
+  // Failures from before the update completed were already tolerated, so they are ignored.
   const span = { monitorMs: settings.monitorMs, sinceMs: status.completedAtMs };
   const added: string[] = [];
   let last: TaskRow | undefined;
@@ -167,7 +184,10 @@ function noteFailures(
   };
 }
 
-/** Pauses, or goes back where that is asked for and there is something to go back to. */
+/**
+ * Stops a failed update: rolls back if the failure action asks for it and an earlier spec exists,
+ * otherwise pauses.
+ */
 function giveUp(
   { view, service, status, slots }: Work,
   { settings, culprit }: { readonly settings: UpdateSettings; readonly culprit: TaskRow },
@@ -184,9 +204,12 @@ function giveUp(
   return { ...nothing, status: rollback, rollbackTo: target, more: true };
 }
 
-/** Finishes slots whose new task is there, and takes as many others as workers are free. */
+/**
+ * Finishes the slots that have their new task and starts as many others as `parallelism` allows.
+ */
 function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan {
-  // Giving up a premature task makes its slot due, so the turns are decided in the next call.
+  // Shutting down a premature task makes its slot due again, so the next call picks the slots to
+  // replace.
   if (work.slots.some((slot) => prematureTasks(slot, settings.order).length > 0))
     return { ...nothing, steps: finishSteps(work.slots, settings.order), more: true };
   const due = inTurn(work.slots.filter((slot) => slot.isDue));
@@ -211,7 +234,7 @@ function inTurn(due: readonly SlotProgress[]): readonly SlotProgress[] {
   return [...there.filter(isIdle), ...there.filter((slot) => !isIdle(slot)), ...away];
 }
 
-/** The due slots to replace now, and when more may follow though nothing changes. */
+/** Returns the due slots to replace now, and when to check again for more. */
 function nextSlots(
   work: Work,
   { due, settings }: { readonly due: readonly SlotProgress[]; readonly settings: UpdateSettings },
@@ -228,7 +251,10 @@ function nextSlots(
   return { slots: passingSlots(work, due, { count, order: settings.order }), wakeAtMs };
 }
 
-/** The slots that have a worker, and when the first of them gives it back by itself. */
+/**
+ * Returns the slots that count against `parallelism`, and the earliest time at which one stops
+ * counting.
+ */
 function busySlots(
   { view, slots, status }: Work,
   settings: UpdateSettings,
@@ -246,15 +272,19 @@ function busySlots(
   return { busy, wakeAtMs };
 }
 
-/** How long a slot is waited for whose node can start nothing: others have their turn after that. */
+/**
+ * Returns how much longer the update waits for a slot whose node cannot start tasks before it moves
+ * on to other slots.
+ */
 function engineMs({ awaySinceMs }: SlotProgress, now: DecideTime): number {
   if (awaySinceMs === undefined) return Number.POSITIVE_INFINITY;
   return remainingMs({ sinceMs: awaySinceMs, delayMs: engineAwayMs }, now);
 }
 
 /**
- * How long the slot keeps its worker: until its new task ran for the delay. 0 = no more, or never; infinite = unknown, as while it is not certain
- * that its new task was given up.
+ * Returns how much longer the slot counts against `parallelism`: until its new task has run for the
+ * update delay. 0 means it is not busy. Infinity means unknown, for example while the new task's
+ * shutdown is still in flight.
  */
 function busyMs(
   view: StoreView,
@@ -270,7 +300,10 @@ function busyMs(
     : remainingMs({ sinceMs, delayMs: settings.delayMs }, now);
 }
 
-/** True when after `steps` every slot has its new task alone, and that ran or ended. That the old one was given up must be certain. */
+/**
+ * True when, after `steps`, every slot has only its new task and that task has run or ended. The
+ * shutdown of the old tasks must be committed, not just in flight.
+ */
 function isDone({ view, slots, status }: Work, steps: readonly UpdateStep[]): boolean {
   const failed = new Set(status.failedSlots);
   const finished = new Set(steps.map(({ slot }) => slot));
@@ -287,8 +320,9 @@ function isDesireInFlight(view: StoreView, { id }: TaskRow): boolean {
 }
 
 /**
- * The end: once the slot that came last was watched long enough. Who goes on in spite of failures need not watch, nor is a slot watched that
- * has failed: its failure counts already, and its tasks may come and go for ever.
+ * Completes the update once the last slot has been monitored for `monitorMs`. Failure action
+ * `continue` skips monitoring. Failed slots are not monitored either: their failure already counts,
+ * and their tasks may restart forever.
  */
 function complete(
   { status, slots }: Work,

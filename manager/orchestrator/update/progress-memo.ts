@@ -12,33 +12,37 @@ import { slotIdOf, slotIn, slotName, slotsOf, type Slot, type SlotId } from '../
 import { isInProgress } from '../slot/update-state.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
 
-/** What is known of one service: right for this spec and this beginning of its update. */
+/**
+ * Cached progress of one service, valid for the spec revision `current` and the update that began
+ * at version `since`.
+ */
 interface Known {
   readonly current: SpecRevisionRow;
   readonly since: number | undefined;
   readonly slots: SlotProgress[];
-  /** Place of each slot in `slots`. */
+  /** Maps a slot name to its index in `slots`. */
   readonly places: ReadonlyMap<string, number>;
-  /** Slots of which a task changed since. */
+  /** Slots whose tasks have changed since they were cached. */
   readonly changed: Map<string, SlotId>;
 }
 
 /**
- * How far each slot of the services that are being updated has come: after a change of one task only its slot is looked at again.
+ * Cache of per-slot progress for services that are being updated. A task change recomputes only
+ * that task's slot.
  *
- * Services that are not being updated are looked at whole and not remembered.
+ * Other services are computed in full and not cached.
  */
 export class ProgressMemo implements DerivedIndex {
   readonly globals: GlobalServices = new GlobalServices();
   #view: StoreView | undefined;
   readonly #services = new Map<ServiceId, Known>();
 
-  /** True when the memo follows this very view. */
+  /** True when the cache was built from `view` and tracks its changes. */
   covers(view: StoreView): boolean {
     return this.#view === view;
   }
 
-  /** Slots are not read here, but when their service is looked at. */
+  /** Clears the cache. Slots are loaded lazily by `look`. */
   *restart(view: StoreView): Generator<undefined, undefined> {
     this.#view = view;
     this.#services.clear();
@@ -48,7 +52,7 @@ export class ProgressMemo implements DerivedIndex {
 
   follow(event: StoreEvent): void {
     this.globals.follow(event);
-    // What a task may stay on, and whether its slot is open, depends on nodes.
+    // A node change can affect whether any task is stale and whether its slot can be updated.
     if (event.table === Table.nodes) this.#services.clear();
     if (event.table === Table.services && event.kind === 'delete') this.forget(event.key);
     if (event.table !== Table.tasks) return;
@@ -63,7 +67,10 @@ export class ProgressMemo implements DerivedIndex {
     this.#services.delete(asId<'service'>(serviceId));
   }
 
-  /** The slots of `service` in ascending order, as its update stands if it has `status`. Holds for one call. */
+  /**
+   * Returns the progress of the service's slots under `status`, in ascending slot order. The result
+   * is valid for one `decide` call.
+   */
   look(
     view: StoreView,
     service: ServiceRow,
@@ -84,7 +91,7 @@ export class ProgressMemo implements DerivedIndex {
   }
 }
 
-/** Looks at slots of one service within one call. */
+/** Computes the progress of one service's slots during one `decide` call. */
 class Looker {
   readonly #view: StoreView;
   readonly #service: ServiceRow;
@@ -107,7 +114,10 @@ class Looker {
     });
   }
 
-  /** Looks at the slots that changed; false when one came or went, so that all must be looked at. */
+  /**
+   * Recomputes the changed slots. Returns false if a slot was added or removed, which requires a
+   * full recomputation.
+   */
   refresh({ slots, places, changed }: Known): boolean {
     for (const [name, id] of changed) {
       const slot = slotIn(this.#view, this.#service.id, id);
@@ -120,7 +130,10 @@ class Looker {
   }
 }
 
-/** A replica can be anywhere; the slot of a node takes a new task only while the node does. */
+/**
+ * True when the slot can get a new task: always for a replica, and for a global service only while
+ * the node is ready and active.
+ */
 function isOpen(view: StoreView, { nodeId }: Slot): boolean {
   if (nodeId === '') return true;
   const node = view.node(nodeId);
@@ -129,7 +142,10 @@ function isOpen(view: StoreView, { nodeId }: Slot): boolean {
   );
 }
 
-/** See `SlotProgress.awaySinceMs`. The row of the node has not changed since, or in something else. */
+/**
+ * Computes `SlotProgress.awaySinceMs` from the node's last update time, which a later unrelated
+ * change may have advanced.
+ */
 function awaySinceMs(view: StoreView, { nodeId, tasks }: Slot): number | undefined {
   const node = nodeId === '' ? undefined : view.node(nodeId);
   const isAway = node?.status.description?.engineAvailable === false;

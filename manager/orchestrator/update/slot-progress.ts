@@ -3,26 +3,30 @@ import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
 
-/** How far a slot has come. */
+/** The progress of a rolling update in one slot. */
 export interface SlotProgress {
   readonly slot: Slot;
   readonly name: string;
-  /** Wanted tasks that run what the service asks for. */
+  /** Desired tasks that match the service's current spec. */
   readonly fresh: readonly TaskRow[];
-  /** Wanted tasks of an older spec. */
+  /** Desired tasks that have an outdated spec. */
   readonly stale: readonly TaskRow[];
-  /** True when the slot has no fresh task and is to get one, for the first time in this update. */
+  /** True when the slot has no up-to-date task and is waiting for its first one in this update. */
   readonly isDue: boolean;
-  /** Tasks that the running update put there, oldest first. */
+  /** Tasks that the current update created in the slot, oldest first. */
   readonly updated: readonly TaskRow[];
   /**
-   * Since when at least, in cluster time, its node can start nothing there: the engine is away, or the node was paused before the new task was
-   * placed. Undefined while it can, and for replicas.
+   * Cluster time since which (at least) the slot's node has been unable to start the task: its
+   * engine is unavailable, or it was paused before the task was assigned. Undefined otherwise, and
+   * for replicas.
    */
   readonly awaySinceMs: number | undefined;
 }
 
-/** Looks at one slot. `isOpen` is false when it has no turn in the update as its node is now. */
+/**
+ * Computes the update progress of one slot. `isOpen` is false when the state of the slot's node
+ * excludes it from the update.
+ */
 export function progressOf(
   slot: Slot,
   options: {
@@ -45,21 +49,30 @@ export function progressOf(
   return { slot, name: slotName(slot), fresh, stale, isDue, updated, awaySinceMs };
 }
 
-/** The running update had its turn: its task ended by itself, and the restart policy asked for no other. What was there goes on. */
+/**
+ * True when the update already tried this slot: its new task exited and the restart policy did not
+ * replace it. Any old task keeps running.
+ */
 function isSpent(slot: Slot, updated: readonly TaskRow[]): boolean {
   const newest = updated.at(-1);
   if (newest === undefined || newest !== slot.tasks.at(-1)) return false;
   return !isWanted(newest) && endedByItself(newest);
 }
 
-/** A replica that ended for good still has its slot, and gets the new spec in its turn. That of a node is created anew by who keeps nodes. */
+/**
+ * True for a replica that ended permanently with an outdated spec: it still holds its slot and is
+ * updated like any other. The global decider recreates the tasks of global services.
+ */
 function hasEndedStale(slot: Slot, freshness: Freshness): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || slot.nodeId !== '' || slot.tasks.some(isWanted)) return false;
   return isOccupied(slot) && freshness.isStale(newest);
 }
 
-/** When the slot's first updated task began to run or ended by itself; undefined while neither is so, as where its node was drained. */
+/**
+ * Returns when the slot's first updated task started running or exited on its own. Undefined if
+ * neither has happened, for example because its node was drained.
+ */
 export function settledAtMs({ updated }: SlotProgress): number | undefined {
   let firstMs: number | undefined;
   for (const task of updated) {
@@ -69,7 +82,10 @@ export function settledAtMs({ updated }: SlotProgress): number | undefined {
   return firstMs;
 }
 
-/** The first updated task since `sinceMs` that failed before it ran, or within `monitorMs` of it; those that restarts put there included. */
+/**
+ * Returns the first updated task created since `sinceMs` that failed before running or within
+ * `monitorMs` of starting. Restarted tasks count too.
+ */
 export function failureIn(
   { updated }: SlotProgress,
   { monitorMs, sinceMs }: { readonly monitorMs: number; readonly sinceMs: number },
@@ -82,7 +98,10 @@ export function failureIn(
   );
 }
 
-/** True while a task that is unhealthy is being stopped by its node: it has failed, and is over only then. */
+/**
+ * True while the node is stopping an unhealthy task. The task counts as failed although its state
+ * is still RUNNING.
+ */
 function isUnfit({ reportedState, error, desiredState }: TaskRow): boolean {
   return reportedState === TaskState.running && error !== '' && desiredState <= TaskState.running;
 }

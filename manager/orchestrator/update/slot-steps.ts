@@ -7,16 +7,21 @@ import { isStillStopping, mustStop } from '../restart/plan-restart.ts';
 import type { Slot } from '../slot/slot.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
-/** What to do in one slot, as one change. */
+/** An update's action in one slot, applied atomically. */
 export interface UpdateStep {
   readonly slot: Slot;
-  /** Tasks that are given up. */
+  /** Tasks to shut down. */
   readonly stop: readonly TaskRow[];
-  /** How the new task begins, if there is one: to run at once, or to be ready when what it waits for has stopped. */
+  /**
+   * Desired state of the new task, if any: `running` starts it at once, `ready` makes it wait for
+   * the old task to stop.
+   */
   readonly create: 'running' | 'ready' | undefined;
 }
 
-/** Gives a slot its new task, and takes the old one away at once unless the new one is to run first. */
+/**
+ * Creates the slot's new task, and shuts down the old one at once unless the order is start-first.
+ */
 export function replaceStep(
   view: StoreView,
   progress: SlotProgress,
@@ -33,14 +38,20 @@ export function replaceStep(
   return { slot, stop: stale, create: isStopping ? 'ready' : 'running' };
 }
 
-/** The one that serves, or will, while the new one starts: a slot never has more than two, and a dead one does neither. */
+/**
+ * Picks the one old task that keeps serving while the new one starts: a running one if possible,
+ * otherwise a live one. A slot never runs more than two tasks.
+ */
 function keptDuringStart(stale: readonly TaskRow[]): TaskRow | undefined {
   return stale.find(isRunning) ?? stale.find(isLive);
 }
 
 /**
- * Tasks that a start-first update made beside an old one and that have not started, now that the order is stop-first. They would start without
- * waiting, and a desired state never moves back. So they are given up, and the slot gets another turn.
+ * Returns the tasks that a start-first update created next to an old task but that have not
+ * started, after the order changed to stop-first.
+ *
+ * These tasks would start without waiting, and a desired state cannot move backwards. They are
+ * therefore shut down and the slot is updated again.
  */
 export function prematureTasks(
   { fresh, stale }: SlotProgress,
@@ -52,7 +63,10 @@ export function prematureTasks(
   return [...stale, ...fresh].filter((task) => task !== kept && !hasStarted(task));
 }
 
-/** Takes the old task away where the new one runs, or need not run first; or the new one where it is premature. */
+/**
+ * Shuts down the old task in each slot whose new task is running, or whose order is stop-first.
+ * Premature tasks are shut down instead, where there are any.
+ */
 export function finishSteps(
   slots: readonly SlotProgress[],
   order: UpdateOrder,
@@ -68,8 +82,8 @@ export function finishSteps(
 }
 
 /**
- * Leaves one task where an update that stands still has more: the new one if it runs, else the old one. Where an update
- * replaced another that was under way, both may be old.
+ * Reduces each slot of a paused update to one task: the new one if it is running, otherwise the old
+ * one. Both tasks may be old if this update interrupted another.
  */
 export function settleSteps(slots: readonly SlotProgress[]): readonly UpdateStep[] {
   return slots

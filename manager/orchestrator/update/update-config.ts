@@ -7,14 +7,14 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { isRollback } from './update-status.ts';
 
-/** How slots are replaced, with what is in force where the spec says nothing. */
+/** The effective update or rollback settings, with defaults filled in. */
 export interface UpdateSettings {
-  /** Slots at the same time; infinite = all. */
+  /** Number of slots updated at once; Infinity means all. */
   readonly parallelism: number;
-  /** Pause of a worker between two slots. */
+  /** Delay between finishing one slot and starting the next. */
   readonly delayMs: number;
   readonly failureAction: UpdateFailureAction;
-  /** How long a task is watched after it began to run. */
+  /** How long a new task is monitored for failure after it starts running. */
   readonly monitorMs: number;
   readonly maxFailureRatio: number;
   readonly order: UpdateOrder;
@@ -23,14 +23,18 @@ export interface UpdateSettings {
 const nanosecondsPerMillisecond = 1_000_000;
 const monitorMsDefault = 5000;
 
-/** What `spec` asks for: of an update, or of a rollback while `status` says that one runs. Defaults are swarm mode's. */
+/**
+ * Returns the spec's update settings, or its rollback settings if `status` is a rollback. The
+ * defaults are swarm mode's.
+ */
 export function settingsOf(
   spec: ServiceSpec,
   status: ServiceLifecycle | undefined,
 ): UpdateSettings {
   const isBack = isRollback(status);
   const config = isBack ? spec.rollback : spec.update;
-  // What runs everywhere else is not taken back for the sake of a node that was away.
+  // An update that completed on all other nodes is not rolled back because it fails on a node that
+  // returns later.
   const wasComplete = status !== undefined && status.completedAtMs > 0;
   return { ...timing(config), failureAction: failureActionOf(config, !isBack && !wasComplete) };
 }
@@ -46,7 +50,10 @@ function timing(config: UpdateConfig | undefined): Omit<UpdateSettings, 'failure
   };
 }
 
-/** What is not to go back, as a rollback that fails, pauses instead. */
+/**
+ * Returns the effective failure action. Where a rollback is not allowed, as during a rollback,
+ * `rollback` becomes `pause`.
+ */
 function failureActionOf(
   config: UpdateConfig | undefined,
   mayGoBack: boolean,

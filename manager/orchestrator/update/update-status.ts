@@ -5,7 +5,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 
-/** True while the service goes, or went, back to an earlier spec. */
+/** True when the status is that of a rollback: started, paused or completed. */
 export function isRollback(status: ServiceLifecycle | undefined): boolean {
   return (
     status?.updateState === UpdateState.rollbackStarted ||
@@ -14,23 +14,23 @@ export function isRollback(status: ServiceLifecycle | undefined): boolean {
   );
 }
 
-/** True when nothing is replaced until the user asks for something else. */
+/** True when the update or rollback is paused until the user updates the service again. */
 export function isPaused(status: ServiceLifecycle | undefined): boolean {
   return (
     status?.updateState === UpdateState.paused || status?.updateState === UpdateState.rollbackPaused
   );
 }
 
-/** What an update finds when it begins. */
+/** The extent of an update, recorded when it starts. */
 export interface UpdateScope {
-  /** How many slots it is about. */
+  /** Number of slots to update. */
   readonly slots: number;
   readonly rollbackVersion: number;
 }
 
 /**
- * An update that begins now. What is left to do after a rollback goes on as one. One that was complete, and goes on where a node is back, still
- * says when it was.
+ * Returns the status of an update that starts now. Work left over after a rollback continues as a
+ * rollback. A completed update that resumes because a node returned keeps its completion time.
  */
 export function startedStatus(
   { lifecycle, current }: ServiceRow,
@@ -59,7 +59,10 @@ export function startedStatus(
   });
 }
 
-/** The rollback that a user asked for; the spec that the same set writes is the first one that it is about. It begins when the updater sees it. */
+/**
+ * Returns the status of a user-requested rollback to the spec written in the same change set. The
+ * update decider fills in the start time.
+ */
 export function requestedRollback(service: ServiceRow): ServiceLifecycle {
   return newServiceLifecycle({
     updateState: UpdateState.rollbackStarted,
@@ -68,7 +71,10 @@ export function requestedRollback(service: ServiceRow): ServiceLifecycle {
   });
 }
 
-/** Shows nothing of the last update, but that it was complete; the spec that the same set writes asks for the same tasks. */
+/**
+ * Returns a status that hides the last update but keeps its completion time. Used when the same
+ * change set writes a spec that needs no new tasks.
+ */
 export function silentStatus({ current, lifecycle }: ServiceRow): ServiceLifecycle {
   return newServiceLifecycle({
     completedAtMs: lifecycle?.completedAtMs ?? 0,
@@ -76,7 +82,10 @@ export function silentStatus({ current, lifecycle }: ServiceRow): ServiceLifecyc
   });
 }
 
-/** The rollback that a failed task brought about; the set that writes this puts the spec back too. */
+/**
+ * Returns the status of a rollback triggered by a failed task. The same change set must restore the
+ * earlier spec.
+ */
 export function automaticRollback(
   service: ServiceRow,
   taskId: string,
@@ -91,7 +100,7 @@ export function automaticRollback(
   });
 }
 
-/** `status` as it stands still after a failed task. */
+/** Returns `status` paused because of a failed task. */
 export function pausedStatus(status: ServiceLifecycle, taskId: string): ServiceLifecycle {
   const word = isRollback(status) ? 'rollback' : 'update';
   return {
@@ -101,7 +110,7 @@ export function pausedStatus(status: ServiceLifecycle, taskId: string): ServiceL
   };
 }
 
-/** `status` at the end of all work. Who failed does not matter any more. */
+/** Returns `status` marked as completed, with the list of failed slots cleared. */
 export function completedStatus(status: ServiceLifecycle, clusterMs: number): ServiceLifecycle {
   return {
     ...status,

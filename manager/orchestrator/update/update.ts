@@ -38,11 +38,11 @@ import type { SlotProgress } from './slot-progress.ts';
 import type { UpdateStep } from './slot-steps.ts';
 
 /**
- * Replaces the tasks of a service, slot by slot, when their spec is no longer what the service asks for; pauses or rolls
- * back when new ones fail.
+ * Decider for rolling updates. It replaces outdated tasks slot by slot, and pauses or rolls back
+ * when new tasks fail.
  *
- * Writes task rows, their desired facet and the life cycle of services; the spec of a service only to go back to an
- * earlier revision.
+ * It creates tasks and writes their desired state and the service's update status. It writes a
+ * service's spec only to roll back.
  */
 export class UpdateDecider implements Decider {
   readonly name = 'update';
@@ -56,7 +56,7 @@ export class UpdateDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return concernsUpdate(event) ? [serviceKey(event.key)] : [];
     if (event.table === Table.nodes) {
-      // A node that is there again may have a task of an older spec.
+      // A node that reconnects may still run a global service's task with an outdated spec.
       const globals = this.derivedIndex.globals.in(view).map(({ id }) => serviceKey(id));
       return [...globals, ...misplacedOn(asId<'node'>(event.key), view)];
     }
@@ -66,7 +66,7 @@ export class UpdateDecider implements Decider {
     return isUpdating ? [serviceKey(task.serviceId)] : [];
   }
 
-  /** Nothing of a service runs an older spec if it never had one. */
+  /** Yields the services that have a previous spec; the others cannot have outdated tasks. */
   allKeys(view: StoreView): Iterable<readonly string[]> {
     return keyPages(view.eachService(), ({ id, previous }) =>
       previous === undefined ? undefined : serviceKey(id),
@@ -105,8 +105,9 @@ function concernsUpdate({ kind, facets, after }: ServiceEvent): boolean {
 }
 
 /**
- * Replicated services with a task of an older spec there, where the constraints of now do not want it: one that was let stay when they came, since
- * the node met them then.
+ * Returns the keys of replicated services whose current constraints exclude the node but that still
+ * have an older task on it. Such a task was kept because the node met the new constraints when they
+ * were set.
  */
 function misplacedOn(nodeId: NodeId, view: StoreView): readonly string[] {
   const node = view.node(nodeId);
@@ -119,13 +120,16 @@ function misplacedOn(nodeId: NodeId, view: StoreView): readonly string[] {
   return [...new Set(keys)];
 }
 
-/** A task that came, went, began to run, ended, fits nowhere, or is wanted otherwise; its steps before that decide nothing. */
+/**
+ * True when a task event can advance an update: the task was created, was deleted, started running,
+ * ended, cannot be scheduled, or has a new desired state.
+ */
 function isProgress(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind !== 'update' || event.facets.includes(Facet.desired)) return true;
   return task.reportedState === TaskState.running || isTerminal(task) || task.explanation !== '';
 }
 
-/** True when a task runs something older: else there is nothing to update, seen without building the slots. */
+/** True when any task has an outdated spec. A cheap check that avoids building the slots. */
 function hasStale(view: StoreView, service: ServiceRow, tasks: readonly TaskRow[]): boolean {
   const freshness = new Freshness(view, service);
   return tasks.some((task) => freshness.isStale(task));
@@ -136,7 +140,10 @@ interface Scope {
   readonly service: ServiceRow;
 }
 
-/** An update begins before its first step; it is over, or stands still, in one change with its last one. */
+/**
+ * Turns the plan into change sets. The start of an update is written before its first step;
+ * completion or pause is written atomically with the last step.
+ */
 function draftsOf(scope: Scope, plan: UpdatePlan, now: DecideTime): readonly Draft[] {
   const { service } = scope;
   const steps = plan.steps.map((step, index) => stepOf(scope, step, { index, now }));
@@ -146,13 +153,17 @@ function draftsOf(scope: Scope, plan: UpdatePlan, now: DecideTime): readonly Dra
   if (status === undefined) return work;
   if (isInProgress(plan.status)) return [status, ...work];
   const [last, ...more] = work;
-  // Of so many steps the end waits until all have taken effect.
+  // If the steps need several change sets, write the final status only after all of them are
+  // applied.
   if (more.length > 0) return work;
   const { reads, ops } = last ?? { reads: [], ops: [] };
   return [{ ...status, reads: [...status.reads, ...reads], ops: [...ops, ...status.ops] }];
 }
 
-/** Relies on spec and status being what was looked at: a user may have asked for something else, or gone back. */
+/**
+ * Builds the change set that writes the update status. It requires the service's spec and status to
+ * be unchanged, because a user may have updated or rolled back the service.
+ */
 function statusDraft(service: ServiceRow, { status, rollbackTo }: UpdatePlan): Draft | undefined {
   if (status === undefined) return undefined;
   const lifecycle = { table: Table.services, key: service.id, facet: Facet.lifecycle };
@@ -171,9 +182,10 @@ function statusDraft(service: ServiceRow, { status, rollbackTo }: UpdatePlan): D
 }
 
 /**
- * Relies on what is wanted of the slot's tasks: the replica may have been scaled away meanwhile. And on what decided who goes on: that the
- * one which serves still does, for one that fails at this moment must not leave the slot empty; or that of none that is given up it is known
- * that it serves.
+ * Builds the operations and preconditions for one slot. The desired state of its tasks must be
+ * unchanged, because the replica may have been scaled away. The status that decided which task
+ * stays must be unchanged too: a serving task that fails now must not leave the slot empty, and a
+ * task being shut down must not have just started serving.
  */
 function stepOf(
   { view, service }: Scope,
