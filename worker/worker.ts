@@ -30,7 +30,7 @@ import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, ServiceNames } from './proxy/port.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 
-/** What every worker of this release implements, whatever its host has. */
+/** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
   Capability.secrets,
   Capability.networks,
@@ -45,13 +45,16 @@ export interface WorkerParts {
   readonly hostname: string;
   readonly engine: EngineApi;
   readonly commands: Commands;
-  /** Without them the node neither probes its peers nor exchanges reports with them. */
+  /**
+   * Sockets for peer probing. Without them the node neither probes other nodes nor exchanges
+   * liveness reports with them.
+   */
   readonly peerSockets?: PeerSockets | undefined;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
   readonly disk: Disk;
   readonly files: TaskFiles;
-  /** The worker's folder of the data root. */
+  /** The worker's directory under the data root. */
   readonly directory: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -60,17 +63,23 @@ export interface WorkerParts {
   readonly hostNetworks: HostNetworks;
   /** The port on which the node listens while it is a manager. */
   readonly managerPort?: () => number;
-  /** What managers may call on this node. */
+  /** The RPC methods that managers may call on this node. */
   readonly callHandlers?: readonly RpcHandler[] | undefined;
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
   readonly describe: (description: NodeDescription) => NodeDescription;
-  /** As the agent's. */
+  /**
+   * Called with the node's record and the manager list at the start of each session and whenever
+   * they change.
+   */
   readonly heard?: (message: SessionMessage) => void;
-  /** As the agent's. */
+  /** Called with the error that ended a session or prevented one from opening. */
   readonly sessionEnded?: (error: ShoalError) => void;
 }
 
-/** Opens the worker role of a node and begins: what the journal remembers is adopted before any manager is asked. */
+/**
+ * Starts the node's worker role. The tasks recorded in the journal are adopted before any manager
+ * is contacted.
+ */
 export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { nodeId, hostname, engine, clock, log } = parts;
   const random = parts.random.fork('worker');
@@ -166,7 +175,9 @@ function newDataPlane(
   return { guard, networks, ports };
 }
 
-/** @param later gives the parts that are created after the result */
+/**
+ * @param later returns the agent and the networks, which are constructed after the returned object
+ */
 function newDeadBackends(
   parts: WorkerParts,
   journal: Journal,

@@ -32,21 +32,30 @@ import type { SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 
-/** Wait after a session that ended, or after no manager would have one: up to twice the one before, from the first to the second, milliseconds. */
+/**
+ * Backoff before the agent retries a session with a manager, in milliseconds. It doubles from
+ * `first` up to `max`.
+ */
 const sessionBackoffMs = { first: 100, max: 6_000 } as const;
 
-/** A session that was open for so long shows that there are managers: the next one is looked for at once, milliseconds. */
+/** A session that lasted this many milliseconds resets the reconnect backoff. */
 const goodSessionMs = 1_000;
 
-/** How long the engine may take to describe itself, milliseconds: an engine that hangs must not keep the node from its manager. */
+/**
+ * Timeout for reading the node description from the engine, in milliseconds. A hung engine must not
+ * stop the agent from connecting to a manager.
+ */
 const describeDeadlineMs = 2_000;
 invariant(
   sessionBackoffMs.max + 2 * limits.rpcConnectMs + describeDeadlineMs < limits.sessionReturnMs,
-  'a node must be back before it is taken for gone',
+  'a node must reconnect before the manager marks it down',
 );
-/** Wait before an engine that did not describe itself is asked again, milliseconds. */
+/** Delay before the agent retries a failed or incomplete node description, in milliseconds. */
 const describeRetryMs = 1_000;
-/** How often the engine is asked whether its labels, plugins or resources have changed, milliseconds. Not every such change has an event. */
+/**
+ * Interval at which the agent polls the engine for changed labels, plugins or resources, in
+ * milliseconds. Not every such change emits an event.
+ */
 const describePollMs = 20_000;
 
 export interface AgentParts {
@@ -64,32 +73,39 @@ export interface AgentParts {
   /** Reports on the data plane for `shoal doctor`. */
   readonly audit?: (signal: AbortSignal) => Promise<DataPlaneFacts>;
   readonly ingressPorts?: Pick<IngressPorts, 'failures' | 'warnings' | 'run'>;
-  /** Takes dead containers and the tasks of silent peers out of the rotation. */
+  /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
   readonly journal: Journal;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Gives managers the logs of this node's tasks. */
+  /** Streams the logs of this node's tasks to the managers. */
   readonly logs?: SessionServer;
   /** Serves the managers' calls to this node. */
   readonly calls?: SessionServer | undefined;
-  /** Keeps containers that are not tasks on attachable networks. */
+  /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
-  /** Opens a channel to some manager. @throws ShoalError `unavailable` when there is none to try. */
+  /**
+   * Opens a channel to a manager. @throws ShoalError `unavailable` when there is no manager to try
+   */
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
-  /** Adds what the executor cannot know: certificates, levels, warnings. */
+  /** Completes the executor's node description with certificates, levels and warnings. */
   readonly describe: (description: NodeDescription) => NodeDescription;
-  /** Takes what a manager says of the node and of all managers: at the start of each session, and whenever that changes. Must not fail. */
+  /**
+   * Called with the node's record and the manager list at the start of each session and whenever
+   * they change. Must not throw.
+   */
   readonly heard?: (message: SessionMessage) => void;
-  /** Takes why a session ended, or could not begin. Must not fail. */
+  /** Called with the error that ended a session or prevented one from opening. Must not throw. */
   readonly sessionEnded?: (error: ShoalError) => void;
 }
 
 /**
- * The worker's part of one node: adopts what runs, keeps a session with a manager, drives the tasks, serves the endpoints.
+ * The worker agent of one node. It adopts running containers, holds a session with a manager, runs
+ * the assigned tasks and applies endpoint updates.
  *
- * Without a manager everything goes on as it was: tasks run, ports answer. Disposing leaves containers and endpoints as they are.
+ * Without a manager, tasks keep running and published ports keep serving. Disposing of the agent
+ * leaves containers and endpoints untouched.
  */
 export class Agent implements AsyncDisposable {
   readonly #parts: AgentParts;
@@ -99,7 +115,9 @@ export class Agent implements AsyncDisposable {
   readonly #applier: EndpointApplier;
   readonly #incarnation: string;
   readonly #engineChanged = new Wakeup();
-  /** Version of the endpoints that all that serves traffic follows. */
+  /**
+   * The newest endpoints version that the proxy, the kernel data plane and DNS have all applied.
+   */
   #followedVersion = 0;
   #session: Session | undefined;
   #description: NodeDescription | undefined;
@@ -140,7 +158,10 @@ export class Agent implements AsyncDisposable {
     });
   }
 
-  /** Adopts what the journal remembers and begins. Returns at once. */
+  /**
+   * Adopts the tasks recorded in the journal and starts the agent's background jobs. Returns
+   * immediately.
+   */
   start(): void {
     this.#adopt();
     this.#group.spawn('engine events', (signal) => this.#followEngine(signal));
@@ -169,7 +190,7 @@ export class Agent implements AsyncDisposable {
     this.#applier.refeed(setIds);
   }
 
-  /** How the other nodes answer this node's probes, by node id. */
+  /** The probe state of every other node as seen from this node, by node id. */
   get peerStates(): ReadonlyMap<string, PeerState> {
     return this.#parts.deadBackends?.peers ?? new Map();
   }
@@ -179,7 +200,10 @@ export class Agent implements AsyncDisposable {
     return this.#parts.secrets.heldIds;
   }
 
-  /** The cluster's networks that this node knows of, each once: those of the topology and of its tasks. */
+  /**
+   * The cluster networks that this node knows from the topology and from its tasks, without
+   * duplicates.
+   */
   get networks(): readonly NodeNetwork[] {
     const { topology, assignments } = this.#parts.journal.content;
     const ofTasks = [...assignments.values()].flatMap(({ networks }) => networks);
@@ -187,7 +211,7 @@ export class Agent implements AsyncDisposable {
     return [...new Map(all.map((network) => [network.id, network])).values()];
   }
 
-  /** For `docker info`. */
+  /** Data plane and published port warnings, shown by `docker info`. */
   get warnings(): readonly string[] {
     const { dataPlane, ingressPorts } = this.#parts;
     return [...(dataPlane?.warnings ?? []), ...(ingressPorts?.warnings ?? [])];
@@ -207,24 +231,27 @@ export class Agent implements AsyncDisposable {
     this.#engineChanged.notify();
   }
 
-  /** True while a manager knows this node as ready. */
+  /** True while the agent has an open session with a manager. */
   get hasSession(): boolean {
     return this.#session !== undefined;
   }
 
-  /** Before the daemon ends in order: the node is then waited for as if it were only silent, and what runs here is left to it. */
+  /**
+   * Notifies the manager before a graceful daemon shutdown. The manager then leaves the node's
+   * tasks in place and waits for it as for a node that misses heartbeats.
+   */
   async announceReturn(): Promise<void> {
     try {
       await this.#session?.announceReturn();
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      this.#parts.log.at('info', 'the manager could not be told that this node comes back', {
+      this.#parts.log.at('info', 'cannot notify the manager that this node is restarting', {
         error,
       });
     }
   }
 
-  /** Resolves when the agent failed by a bug, or was disposed. @throws the failure */
+  /** Resolves when the agent is disposed of. @throws the unexpected error that stopped the agent */
   async settled(): Promise<void> {
     await this.#group.settle();
   }
@@ -251,8 +278,9 @@ export class Agent implements AsyncDisposable {
   }
 
   /**
-   * The engine came, went, or may be another one now: the manager should know at once. One that was only too slow to say so says nothing
-   * when it is quick again, so while it is taken for gone it is asked again and again.
+   * Sends the manager a new node description whenever the engine connects, disconnects or may have
+   * been replaced. An engine that was only slow emits no event when it recovers, so the agent polls
+   * it while it counts as unavailable.
    */
   async #followDescription(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
@@ -272,7 +300,10 @@ export class Agent implements AsyncDisposable {
     }
   }
 
-  /** What this node said to a manager that was cut off then may get through late, over what is true now. */
+  /**
+   * Schedules a new description if `known` differs from the agent's current one. A stale
+   * description sent to a partitioned manager can commit late and overwrite a newer one.
+   */
   #checkDescription(known: NodeDescription | undefined): void {
     if (known === undefined || this.#description === undefined) return;
     const description = encodeNodeDescription(this.#description);
@@ -411,7 +442,10 @@ export class Agent implements AsyncDisposable {
   }
 }
 
-/** False while the engine is away, or has said too little of the node for reservations to be placed. */
+/**
+ * False while the engine is unavailable or has not reported the CPUs that the scheduler needs for
+ * reservations.
+ */
 function isComplete(description: NodeDescription | undefined): boolean {
   return description === undefined || (description.engineAvailable && description.nanoCpus > 0);
 }

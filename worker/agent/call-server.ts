@@ -16,7 +16,10 @@ import {
 } from '../../proto/gen/calls.ts';
 import { nodeCallsClient, type NodeCallsClient } from '../../proto/rpc/calls.ts';
 
-/** Wait before a manager of a release without calls is asked again, milliseconds. */
+/**
+ * Delay before the agent reopens the call stream to an older manager that does not implement it, in
+ * milliseconds.
+ */
 const olderManagerMs = 60_000;
 
 export interface CallServerParts {
@@ -34,7 +37,10 @@ export class CallServer {
     this.#parts = parts;
   }
 
-  /** Serves one stream of calls. Calls in progress are cancelled when it ends. @throws ShoalError why it ended */
+  /**
+   * Serves one stream of calls from a manager. Calls in progress are cancelled when the stream
+   * ends. @throws ShoalError the reason why the stream ended
+   */
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     try {
       await this.#listen(nodeCallsClient(channel), sessionId, signal);
@@ -62,7 +68,10 @@ export class CallServer {
     await group.settle();
   }
 
-  /** A bug in a handler fails its call, not the node. */
+  /**
+   * Runs one call and encodes its result. An unexpected error in a handler fails only that call,
+   * not the node.
+   */
   async #resultOf(call: NodeCall, signal: AbortSignal): Promise<CallResult> {
     const { clock, log } = this.#parts;
     try {

@@ -5,15 +5,18 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
 
 export interface ConnectionDrainParts {
-  /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
+  /**
+   * Resolves when the task has no open inbound connections. @throws ShoalError when the connections
+   * cannot be counted
+   */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly log: Log;
-  /** Something about the task may have changed. */
+  /** Notified when the task's assignment or container may have changed. */
   readonly kicked: Wakeup;
 }
 
-/** Gives the connections of one task that is to stop the time to end. */
+/** Lets the open connections of one task finish before the task is stopped. */
 export class ConnectionDrain {
   readonly #parts: ConnectionDrainParts;
   readonly #taskId: string;
@@ -26,9 +29,11 @@ export class ConnectionDrain {
   }
 
   /**
-   * Waits until no connection is open, but not longer than `graceMs` from the first call on.
+   * Waits until the task has no open connections, for at most `graceMs` counted from the first
+   * call.
    *
-   * @returns true when the task may be stopped; false when something changed first, or `signal` aborted: look again.
+   * @returns true when the task may be stopped; false when the task changed or `signal` aborted
+   *   first, and the caller must re-evaluate
    */
   async wait(graceMs: number, signal: AbortSignal): Promise<boolean> {
     if (this.#isOver) return true;
@@ -49,23 +54,30 @@ export class ConnectionDrain {
     return this.#isOver;
   }
 
-  /** Where nobody knows of connections there is nothing to wait for. */
+  /**
+   * Waits for the task's connections to close. If they cannot be counted, the task counts as
+   * drained.
+   */
   async #untilDrained(signal: AbortSignal): Promise<void> {
     try {
       await this.#parts.drained(this.#taskId, signal);
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'open connections of a task cannot be known', {
-        taskId: this.#taskId,
-        error,
-      });
+      this.#parts.log.at(
+        'warn',
+        'cannot count the open connections of a task; stopping it without draining',
+        {
+          taskId: this.#taskId,
+          error,
+        },
+      );
     }
     this.#isOver = true;
   }
 
   async #untilGraceEnds(remainingMs: number, signal: AbortSignal): Promise<void> {
     await this.#parts.clock.sleep(remainingMs, signal);
-    this.#parts.log.at('info', 'connections of a task outlast its grace period', {
+    this.#parts.log.at('info', 'task still has open connections after its grace period', {
       taskId: this.#taskId,
     });
     this.#isOver = true;

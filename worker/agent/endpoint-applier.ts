@@ -20,13 +20,16 @@ export interface EndpointApplierParts {
   readonly nodeId: string;
   readonly server: EndpointServer;
   readonly sinks: readonly NetworkSink[];
-  /** Holds the state. */
+  /** The agent's journal, which persists the endpoint sets and the topology. */
   readonly journal: Journal;
-  /** Takes dead backends out of a set before the sinks get it. The journal keeps the managers' state. */
+  /**
+   * Removes dead backends from an endpoint set before the sinks receive it. The journal stores the
+   * unfiltered set.
+   */
   readonly filter: (set: EndpointSet) => EndpointSet;
   readonly clock: Clock;
   readonly log: Log;
-  /** Called when the published ports and all sinks follow a newer version. */
+  /** Called when the published ports and all sinks have applied a newer endpoints version. */
   readonly applied: (version: number) => void;
 }
 
@@ -61,7 +64,7 @@ export class EndpointApplier {
     for (const feeder of this.#feeders) group.spawn('endpoints', (signal) => feeder.run(signal));
   }
 
-  /** Takes an update from the manager. */
+  /** Persists a network update from the manager and passes it to the sinks. */
   receive(update: NetworkUpdate, version: number): void {
     const { journal } = this.#parts;
     const kept = new Set(update.put.map(({ serviceId }) => serviceId));
@@ -78,7 +81,10 @@ export class EndpointApplier {
     this.#feedRound(update, version);
   }
 
-  /** Feeds the sets again, because `filter` has a new result for them. */
+  /**
+   * Sends the given endpoint sets to the sinks again, because `filter` now returns a different
+   * result for them.
+   */
   refeed(setIds: readonly string[]): void {
     const { endpoints } = this.#parts.journal.content;
     const put = setIds.flatMap((id) => endpoints.get(id) ?? []);
@@ -103,7 +109,9 @@ export class EndpointApplier {
     throw new ShoalError('timeout', `overlay networking is not ready on this node: ${cause}`);
   }
 
-  /** What the state lacks for the member; empty when nothing. */
+  /**
+   * Explains why the received network state cannot route to this container yet. Empty when it can.
+   */
   #missing({ setId, memberId }: MemberKey): string {
     const { endpoints, topology } = this.#parts.journal.content;
     if (topology?.peers.some(({ nodeId }) => nodeId === this.#parts.nodeId) !== true)
@@ -112,7 +120,7 @@ export class EndpointApplier {
     return isListed ? '' : 'no manager has sent the addresses of the container';
   }
 
-  /** @returns false when `signal` aborted first */
+  /** Waits until `holds` returns true. @returns false when `signal` aborted first */
   async #until(holds: () => boolean, signal: AbortSignal): Promise<boolean> {
     const changed = new Wakeup();
     this.#waiters.add(changed);

@@ -23,8 +23,9 @@ export interface IngressPortsParts {
 }
 
 /**
- * Joins the two paths of published ports. The proxy gets the endpoints to which the kernel has routes, and the kernel gets the ports that the
- * proxy has bound. The kernel's backends do not pass through here, so they change while no proxy runs.
+ * Coordinates the two data paths of published ports: the proxy and the kernel. The proxy receives
+ * the endpoints that the kernel has routes to, and the kernel receives the ports that the proxy has
+ * bound. The kernel's backends are updated elsewhere, so they stay current while no proxy runs.
  */
 export class IngressPorts implements EndpointServer {
   readonly #parts: IngressPortsParts;
@@ -32,7 +33,10 @@ export class IngressPorts implements EndpointServer {
   readonly #changed = new Wakeup();
   #version = 0;
   #sets: readonly EndpointSet[] = [];
-  /** What the proxy last acknowledged: the ids of the tasks that it did not get, and its failures. */
+  /**
+   * The proxy's last acknowledged state: the ids of the tasks omitted as unreachable, and the ports
+   * that it failed to bind.
+   */
   #sent = { unreachable: '', failures: '' };
   #haveRoutesChanged = false;
   #failures: readonly PortFailure[] = [];
@@ -46,7 +50,7 @@ export class IngressPorts implements EndpointServer {
     return this.#failures;
   }
 
-  /** For `docker info`. */
+  /** One warning for each published port that this node does not serve, shown by `docker info`. */
   get warnings(): readonly string[] {
     return this.#failures.map(
       ({ port, protocol, error }) =>
@@ -72,7 +76,10 @@ export class IngressPorts implements EndpointServer {
     this.#changed.notify();
   }
 
-  /** Follows the kernel's routes and the proxy's listeners between updates, until `signal` aborts. */
+  /**
+   * Reconciles changes to the kernel's routes and the proxy's listeners between manager updates,
+   * until `signal` aborts.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const deadline = { clock: this.#parts.clock, durationMs: limits.boundPortsPollMs, signal };
     while (!signal.aborted) {

@@ -3,26 +3,32 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 
-/** Wait before a value is told again that was not taken, milliseconds. */
+/** Delay before a failed send is retried, in milliseconds. */
 const retryMs = 250;
 
 export interface LatestValueSenderParts<Value> {
   readonly clock: Clock;
   readonly log: Log;
-  /** Tells one value. @throws ShoalError `notFound` when nobody will ever take it: that ends the run */
+  /**
+   * Sends one value to the manager. @throws ShoalError `notFound` when the session no longer
+   * exists, which ends `run`
+   */
   readonly send: (value: Value, signal: AbortSignal) => Promise<void>;
 }
 
-/** A value of which only the newest counts: it is told until it was taken, and what it replaced never is. */
+/**
+ * Sends the newest value to the manager and retries until it is accepted. A value that is replaced
+ * before it is sent is dropped.
+ */
 export class LatestValueSender<Value> {
   readonly #changed = new Wakeup();
   #value: Value | undefined;
-  #told: Value | undefined;
+  #sent: Value | undefined;
 
-  /** @param told what the other side has already. */
-  constructor(told?: Value) {
-    this.#value = told;
-    this.#told = told;
+  /** @param sent the value that the manager already has */
+  constructor(sent?: Value) {
+    this.#value = sent;
+    this.#sent = sent;
   }
 
   put(value: Value): void {
@@ -30,27 +36,30 @@ export class LatestValueSender<Value> {
     this.#changed.notify();
   }
 
-  /** Tells each newest value until `signal` aborts. @throws ShoalError `notFound` */
+  /**
+   * Sends each new value until `signal` aborts. @throws ShoalError `notFound` when the session no
+   * longer exists
+   */
   async run(parts: LatestValueSenderParts<Value>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const value = this.#value;
-      if (value === undefined || value === this.#told) await this.#changed.wait(signal);
-      else await this.#tell(parts, value, signal);
+      if (value === undefined || value === this.#sent) await this.#changed.wait(signal);
+      else await this.#trySend(parts, value, signal);
     }
   }
 
-  async #tell(
+  async #trySend(
     { clock, log, send }: LatestValueSenderParts<Value>,
     value: Value,
     signal: AbortSignal,
   ): Promise<void> {
     try {
       await send(value, signal);
-      this.#told = value;
+      this.#sent = value;
     } catch (error) {
       if (signal.aborted) return;
       if (!isShoalError(error) || error.code === 'notFound') throw error;
-      log.at('debug', 'manager did not take what it was told', { error });
+      log.at('debug', 'cannot send an update to the manager; retrying', { error });
       await clock.sleep(retryMs, signal).catch(() => undefined);
     }
   }

@@ -2,13 +2,19 @@ import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 
 /** Serves the published ports. */
 export interface EndpointServer {
-  /** Replaces all sets. Resolves once the listeners and new connections follow `version`. */
+  /** Replaces all endpoint sets. Resolves once the listeners and new connections use `version`. */
   apply(version: number, sets: readonly EndpointSet[], signal: AbortSignal): Promise<unknown>;
-  /** Resolves when no connection to the task is open any more. @throws ShoalError when that cannot be known */
+  /**
+   * Resolves when the task has no open connections. @throws ShoalError when the connections cannot
+   * be counted
+   */
   drained(taskId: string, signal: AbortSignal): Promise<void>;
 }
 
-/** Turns network updates into the whole list of services with published ports, and skips the updates that concern none of them. */
+/**
+ * Turns incremental network updates into the full list of services with published ports. Skips
+ * updates that affect none of those services.
+ */
 export class PortSink {
   readonly #server: EndpointServer;
   readonly #published = new Map<string, EndpointSet>();
@@ -22,7 +28,10 @@ export class PortSink {
       await this.#server.apply(version, [...this.#published.values()], signal);
   }
 
-  /** @returns true when the list may have changed */
+  /**
+   * Merges an update into the list of published services. @returns true when the list may have
+   * changed
+   */
   #merge({ complete, put, remove }: NetworkUpdate): boolean {
     let isChanged = complete;
     if (complete) this.#published.clear();

@@ -11,42 +11,49 @@ import {
 import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
 
-/** Statuses in one report. */
+/** Maximum number of task statuses in one report to the manager. */
 const reportTasksMax = 256;
-/** How long one report may take, milliseconds: longer than the manager waits for a commit. */
+/**
+ * Timeout of one status report, in milliseconds. It is longer than the manager's commit timeout.
+ */
 const reportDeadlineMs = 25_000;
-/** Wait after a report that failed, milliseconds. */
+/** Delay before a failed status report is retried, in milliseconds. */
 const reportRetryMs = 250;
 
 export interface ReporterRun {
   readonly client: DispatcherClient;
   readonly sessionId: string;
   readonly clock: Clock;
-  /** Gets the tasks that the manager does not know. */
+  /** Called for each reported task that the manager does not know. */
   readonly unknown: (taskId: string) => void;
 }
 
 /**
- * Carries statuses to the manager: the latest of each task, again until it was acknowledged after commit.
+ * Sends the latest status of each task to the manager, and retries until the manager acknowledges
+ * that it is committed.
  *
- * One report is in flight at a time; what changes meanwhile makes up the next, so a busy node sends few and full ones.
+ * Only one report is in flight at a time. Changes in the meantime are batched into the next one, so
+ * a busy node sends few, large reports.
  */
 export class Reporter {
   readonly #waiting = new Map<string, TaskStatus>();
   readonly #pushed = new Wakeup();
 
-  /** Queues a status in place of an older one of the same task. */
+  /** Queues a task status, replacing any older queued status of the same task. */
   push(taskId: string, status: TaskStatus): void {
     this.#waiting.set(taskId, status);
     this.#pushed.notify();
   }
 
-  /** Forgets what was not yet told of a task that is gone. */
+  /** Drops the unsent status of a task that was removed. */
   drop(taskId: string): void {
     this.#waiting.delete(taskId);
   }
 
-  /** Sends until `signal` aborts. @throws ShoalError `notFound` when the manager does not know the session */
+  /**
+   * Sends queued statuses until `signal` aborts. @throws ShoalError `notFound` when the manager
+   * does not know the session
+   */
   async run(parts: ReporterRun, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       if (this.#waiting.size === 0) await this.#pushed.wait(signal);
@@ -69,7 +76,7 @@ export class Reporter {
     }
   }
 
-  /** The longest-waiting statuses that fit one message. */
+  /** Returns the oldest queued statuses that fit in one message. */
   #nextBatch(): TaskReport[] {
     const batch: TaskReport[] = [];
     let bytes = 0;
@@ -83,7 +90,7 @@ export class Reporter {
     return batch;
   }
 
-  /** Drops what was told, unless something newer took its place meanwhile. */
+  /** Removes acknowledged statuses from the queue, unless a newer status has replaced them. */
   #acknowledge(reports: readonly TaskReport[]): void {
     for (const { taskId, status } of reports) {
       if (this.#waiting.get(taskId) === status) this.#waiting.delete(taskId);

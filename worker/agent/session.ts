@@ -29,13 +29,16 @@ import type { TaskSecrets } from './task-secrets.ts';
 /** Version of the worker protocol that this build speaks. */
 const workerProtocol = 1;
 
-/** Deadline of one short call, milliseconds. */
+/** Deadline of a short RPC to the manager, in milliseconds. */
 const callDeadlineMs = 5_000;
-/** The same for the last one, for which the end of the daemon waits. */
+/** Deadline of the final heartbeat, which delays the daemon's shutdown, in milliseconds. */
 const farewellMs = 500;
-/** Deadline of a call that is answered after a commit, milliseconds: longer than the manager waits for one. */
+/**
+ * Deadline of an RPC that the manager answers after a Raft commit, in milliseconds. It is longer
+ * than the manager's commit timeout.
+ */
 const commitDeadlineMs = 25_000;
-/** Wait before a data stream that ended is opened again within the same session, milliseconds. */
+/** Delay before a stream that ended is reopened within the same session, in milliseconds. */
 const streamRetryMs = 100;
 
 export interface Hello {
@@ -46,20 +49,29 @@ export interface Hello {
   readonly clusterIncarnation: number;
 }
 
-/** Where a session puts what it hears. All calls are synchronous and in order. */
+/** Receives the manager's messages from a session. All calls are synchronous and in order. */
 export interface SessionSink {
   readonly secrets: Pick<TaskSecrets, 'receive'>;
   assign(assignments: readonly Assignment[], remove: readonly string[]): void;
-  /** Everything was said: what is not in `keep` is not this node's any more. */
+  /**
+   * Called after a complete assignment list. Tasks that are not in `keep` are no longer assigned to
+   * this node.
+   */
   assignedAll(keep: ReadonlySet<string>, version: number, clusterIncarnation: number): void;
   assignedVersion(version: number): void;
   endpoints(update: NetworkUpdate, version: number): void;
-  /** What the manager says of the node and of all managers: when it takes the session, and whenever that changes. */
+  /**
+   * Called with the node's record and the manager list when the session opens and whenever they
+   * change.
+   */
   heard(message: SessionMessage): void;
   unknownTask(taskId: string): void;
 }
 
-/** Serves one stream of a manager's requests, for logs or calls, until it ends. @throws ShoalError why it did */
+/**
+ * Serves one stream of a manager's requests, for logs or calls, until it ends. @throws ShoalError
+ * the reason why the stream ended
+ */
 export interface SessionServer {
   serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void>;
 }
@@ -71,18 +83,20 @@ export interface SessionParts {
   readonly reporter: Reporter;
   readonly hello: Hello;
   readonly sink: SessionSink;
-  /** Gives the manager the logs that it asks for; without it there are none. */
+  /** Streams task logs that the manager subscribes to. When absent, the node serves no logs. */
   readonly logs?: SessionServer;
   /** Serves the manager's calls to this node. */
   readonly calls?: SessionServer | undefined;
-  /** The manager has taken the session. `signal` aborts with the session. */
+  /** Called when the manager has accepted the session. `signal` aborts when the session ends. */
   readonly opened: (signal: AbortSignal) => void;
 }
 
 /**
- * One session with one manager: liveness, assignments, endpoints and reports, each a call of its own.
+ * The agent's session with one manager. Heartbeats, assignments, endpoints and status reports each
+ * use their own RPC.
  *
- * A data stream that fails is opened again alone; a session is over when its own stream ends, or when the manager does not know it any more.
+ * A failed data stream is reopened on its own. The session ends when the session stream ends or the
+ * manager no longer knows the session.
  */
 export class Session {
   readonly #parts: SessionParts;
@@ -100,7 +114,7 @@ export class Session {
     this.#description = new LatestValueSender(parts.hello.description);
   }
 
-  /** Runs until it is over. @throws ShoalError why it did */
+  /** Runs the session until it ends. @throws ShoalError the reason why it ended */
   async run(signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
     const { hello } = this.#parts;
@@ -123,18 +137,21 @@ export class Session {
     await group.settle();
   }
 
-  /** Tells the manager that everything which serves traffic follows `version`. */
+  /** Notifies the manager that the node's data plane has applied endpoints `version`. */
   acknowledgeEndpoints(version: number): void {
     this.#endpointsVersion.put(version);
   }
 
-  /** Tells the manager that the daemon ends in order and comes back. @throws ShoalError when it cannot be told in time */
+  /**
+   * Notifies the manager that the daemon is shutting down gracefully and will return. @throws
+   * ShoalError when the manager does not respond in time
+   */
   async announceReturn(): Promise<void> {
     this.#isReturning = true;
     await this.#sendHeartbeat(new AbortController().signal, farewellMs);
   }
 
-  /** Tells the manager another description of the node. */
+  /** Sends the manager an updated node description. */
   describe(description: NodeDescription): void {
     this.#description.put(description);
   }
@@ -168,7 +185,8 @@ export class Session {
   async #beat(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#parts.clock.sleep(this.#heartbeatPeriodMs, signal);
-      // A node is given up after three periods: it needs the last one to turn to another manager.
+      // The manager marks a node down after three heartbeat periods. Time out within one, so that
+      // the last period is left for switching to another manager.
       await this.#sendHeartbeat(signal, Math.min(callDeadlineMs, this.#heartbeatPeriodMs));
     }
   }
@@ -182,7 +200,10 @@ export class Session {
     if (periodMs > 0) this.#heartbeatPeriodMs = periodMs;
   }
 
-  /** Runs a data stream again whenever it ends, until the session does. An unknown session ends everything. */
+  /**
+   * Reopens a data stream whenever it ends, until the session ends. A `notFound` error (unknown
+   * session) ends the whole session.
+   */
   async #keepStream(signal: AbortSignal, follow: () => Promise<void>): Promise<void> {
     while (!signal.aborted) {
       try {
@@ -190,7 +211,7 @@ export class Session {
       } catch (error) {
         if (signal.aborted) return;
         if (!isShoalError(error) || error.code === 'notFound') throw error;
-        this.#parts.log.at('debug', 'stream of the session ended', { error });
+        this.#parts.log.at('debug', 'session stream ended; reopening it', { error });
       }
       await this.#parts.clock.sleep(streamRetryMs, signal).catch(() => undefined);
     }

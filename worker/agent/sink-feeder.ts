@@ -5,7 +5,10 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkUpdate, Topology } from '../../proto/gen/dispatcher.ts';
 
-/** Wait before a sink that failed gets the state again: doubled after each failure in a row, milliseconds. */
+/**
+ * Backoff before a failed sink receives the network state again, in milliseconds. It doubles after
+ * each consecutive failure.
+ */
 const retryMs = { first: 500, max: 4000 } as const;
 
 /** The network state that the node has received so far. */
@@ -14,26 +17,34 @@ export interface NetworkState {
   readonly topology: Topology | undefined;
 }
 
-/** Identifies one state. `sequence` counts this daemon's updates; the manager's `version` can go back when the cluster is restored. */
+/**
+ * Identifies one revision of the network state. `sequence` counts this daemon's updates and only
+ * grows; the manager's `version` can go back when the cluster is restored.
+ */
 export interface Position {
   readonly sequence: number;
   readonly version: number;
-  /** Counts the manager's updates only. */
+  /**
+   * Number of updates received from the manager. Unlike `sequence`, it excludes local re-filtering.
+   */
   readonly round: number;
 }
 
 export interface SinkFeederParts {
   readonly apply: (update: NetworkUpdate, version: number, signal: AbortSignal) => Promise<void>;
   readonly state: () => NetworkState;
-  /** Turns a set of the state into the set that the sink gets. */
+  /** Transforms a stored endpoint set into the set that the sink receives. */
   readonly filter: (set: EndpointSet) => EndpointSet;
-  /** Called when `applied` has moved. */
+  /** Called when the sink has applied a newer state. */
   readonly progressed: () => void;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** Keeps one sink up to date. Updates that arrive while the sink is busy are merged into one. */
+/**
+ * Keeps one consumer of network state (published ports, kernel or DNS) up to date. Updates that
+ * arrive while it is busy are merged into one.
+ */
 export class SinkFeeder {
   readonly #parts: SinkFeederParts;
   readonly #changed = new Wakeup();
@@ -49,7 +60,7 @@ export class SinkFeeder {
     this.#parts = parts;
   }
 
-  /** The newest state that the sink follows. */
+  /** The newest revision of the network state that the sink has applied. */
   get applied(): Position {
     return this.#applied;
   }
@@ -59,7 +70,7 @@ export class SinkFeeder {
     return this.#error;
   }
 
-  /** @param update is already part of the state */
+  /** Queues an update for the sink. The caller must already have merged `update` into `state()`. */
   note(update: NetworkUpdate, position: Position): void {
     this.#needsAll ||= update.complete;
     this.#isTopologyChanged ||= update.topology !== undefined;

@@ -2,13 +2,19 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
 
-/** Pause after the first stop that failed, and the longest: each further failure doubles it. Milliseconds. */
+/**
+ * Backoff between failed attempts to stop a container, in milliseconds. It doubles from `first` up
+ * to `max`.
+ */
 const pauseMs = { first: 1_000, max: 30_000 } as const;
 
-/** What stops may take beyond the grace period before who waits for the task's end is told not to, milliseconds. */
+/**
+ * How long stopping a container may take beyond its grace period before the task is reported as
+ * FAILED, in milliseconds.
+ */
 export const stopPatienceMs = 60_000;
 
-/** Spaces the stops of one container whose engine does not stop it. */
+/** Retry backoff for one container that the engine fails to stop. */
 export class StopRetry {
   readonly #clock: Clock;
   #pauseMs: number = pauseMs.first;
@@ -19,12 +25,15 @@ export class StopRetry {
     this.#clock = clock;
   }
 
-  /** A stop is sent. */
+  /** Records the time of the first stop attempt. */
   begin(): void {
     this.#beganAtMs ??= this.#clock.nowMs();
   }
 
-  /** A stop that gave `graceMs` has failed. @returns true when that has gone on for so long that the task is to be given up */
+  /**
+   * Records a failed stop attempt with grace period `graceMs`. @returns true when stops have failed
+   * for so long that the task should be reported as FAILED
+   */
   failed(graceMs: number): boolean {
     const nowMs = this.#clock.nowMs();
     this.#nextAtMs = nowMs + this.#pauseMs;
@@ -32,7 +41,10 @@ export class StopRetry {
     return nowMs - (this.#beganAtMs ?? nowMs) >= graceMs + stopPatienceMs;
   }
 
-  /** Waits for the next attempt, or until `kicked` tells of a change. @returns true when a stop may be tried now; false: look again first */
+  /**
+   * Waits until the next attempt is due or `kicked` signals a change. @returns true when a stop may
+   * be tried now; false when the caller must re-evaluate the task first
+   */
   async wait(kicked: Wakeup, signal: AbortSignal): Promise<boolean> {
     const durationMs = this.#nextAtMs - this.#clock.nowMs();
     if (durationMs <= 0) return true;

@@ -15,41 +15,48 @@ import type { ActionFailure, StateChange } from '../task/step.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
-/** How long a stop may take without a grace period of the spec, milliseconds (swarm mode's default). */
+/** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
 
-/** Wait before a look is repeated when the engine did not answer or a container's health is unknown, milliseconds. An engine event comes sooner as a rule. */
+/**
+ * Delay before the runner inspects a container again after an engine error or while its health is
+ * unknown, in milliseconds. An engine event usually arrives sooner.
+ */
 const engineRetryMs = 1_000;
 
 export interface TaskRunnerParts {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
-  /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
+  /**
+   * Resolves when the task has no open inbound connections. @throws ShoalError when the connections
+   * cannot be counted
+   */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
-  /** For creating and starting a container, one after the other. */
+  /** Limits how many containers are being created and started at once. */
   readonly launches: Turns;
-  /** For removing one. */
+  /** Limits how many containers are being removed at once. */
   readonly removals: Turns;
   readonly clock: Clock;
   readonly log: Log;
-  /** Takes a new status: journal, report, endpoint view. */
+  /** Called with each new task status, to journal it, report it and update the local endpoints. */
   readonly report: (taskId: string, status: TaskStatus) => void;
 }
 
-/** What is being done to the container. */
+/** The engine operation (prepare, start or stop) in progress on the task's container. */
 interface Action {
   readonly abort: AbortController;
-  /** Grace period that a stop gives; undefined for all else. */
+  /** The grace period if the action is a stop; otherwise undefined. */
   readonly stopGraceMs: number | undefined;
 }
 
 /**
- * Drives one task to what is wanted, one step at a time.
+ * Reconciles one task towards its desired state, one step at a time.
  *
- * Level-triggered: `kick` says only that something may have changed; the runner looks, decides (`stepTask`), acts, and looks again. An action that
- * was begun for an older wish is ended when the wish turns to stopping.
+ * The runner is level-triggered: `kick` only signals a possible change. The runner then inspects
+ * the container, decides with `stepTask`, acts, and inspects again. An action in progress is
+ * cancelled when the desired state changes to stopping.
  */
 export class TaskRunner {
   readonly #parts: TaskRunnerParts;
@@ -59,11 +66,14 @@ export class TaskRunner {
   #action: Action | undefined;
   readonly #kicked = new Wakeup();
   #isRemoved = false;
-  /** Held from before the container is made until it has started, or waits for something else. */
+  /**
+   * Launch permit, held from before the container is created until it has started or has to wait
+   * for something else.
+   */
   #launch: Turn | undefined;
   readonly #drain: ConnectionDrain;
   readonly #stopRetry: StopRetry;
-  /** What the engine said when it failed last: logged when it changes. */
+  /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
 
   constructor(parts: TaskRunnerParts, assignment: Assignment, status: TaskStatus | undefined) {
@@ -82,12 +92,15 @@ export class TaskRunner {
     return this.#status;
   }
 
-  /** Something about the task may have changed. */
+  /** Wakes the runner because the task's assignment or container may have changed. */
   kick(): void {
     this.#kicked.notify();
   }
 
-  /** Takes a newer assignment of the same task. What is to stop never starts again, whoever says it: a new leader may not know yet. */
+  /**
+   * Applies a newer assignment of the same task. Once the task is meant to stop, its desired state
+   * never moves back, because a new leader may send a stale one.
+   */
   update(assignment: Assignment): void {
     const before = this.#assignment.desiredState;
     const wasWanted = before <= TaskState.running;
@@ -100,7 +113,10 @@ export class TaskRunner {
     this.kick();
   }
 
-  /** The manager forgot the task: its container goes, without waiting for connections, and the runner ends. */
+  /**
+   * Handles a task that the manager has deleted: the runner removes the container without draining
+   * connections, then ends.
+   */
   remove(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
@@ -108,7 +124,10 @@ export class TaskRunner {
     this.kick();
   }
 
-  /** Runs until the task was removed, with its container, or `signal` aborts; the container is left as it is then. */
+  /**
+   * Runs until the task and its container are removed, or until `signal` aborts, which leaves the
+   * container untouched.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const onAbort = (): void => {
       this.#action?.abort.abort(signal.reason);
@@ -126,14 +145,18 @@ export class TaskRunner {
     }
   }
 
-  /** A stop goes on, unless less time is given now: another would send the signal again, which many programs take for "end at once". */
+  /**
+   * Cancels the action in progress. A running stop continues unless the new grace period is
+   * shorter: a second stop would resend the signal, which many programs treat as "exit
+   * immediately".
+   */
   #endAction(reason: string): void {
     const graceMs = this.#action?.stopGraceMs;
     if (graceMs !== undefined && graceMs <= stopGraceMs(this.#assignment)) return;
     this.#action?.abort.abort(new ShoalError('cancelled', reason));
   }
 
-  /** One look and one step. True when the runner is done. */
+  /** Runs one reconcile pass for the task. Returns true when the runner is finished. */
   async #turn(signal: AbortSignal): Promise<boolean> {
     try {
       if (this.#isRemoved) return await this.#removeContainer(signal);
@@ -174,7 +197,10 @@ export class TaskRunner {
     this.kick();
   }
 
-  /** The task's container. One that exits with 0 because the engine shuts down has not completed its task. */
+  /**
+   * Inspects the task's container. An exit code of 0 caused by an engine shutdown is reported as an
+   * error, not as completion.
+   */
   async #inspect(signal: AbortSignal): Promise<ContainerView | undefined> {
     const { executor } = this.#parts;
     const container = await executor.inspect(this.#assignment.taskId, signal);
@@ -188,8 +214,9 @@ export class TaskRunner {
   }
 
   /**
-   * A task that serves published ports is not stopped before its connections had their time, and none at once again after a stop that failed.
-   * False: look again.
+   * Waits until the task may be stopped: its connections have drained or run out of grace, and the
+   * backoff after a failed stop has passed. Returns false when the caller must re-evaluate the
+   * task.
    */
   async #mayStop(signal: AbortSignal): Promise<boolean> {
     const isReady = this.#isServing()
@@ -200,7 +227,10 @@ export class TaskRunner {
     return false;
   }
 
-  /** True while connections through published ports or VIPs may be open to a task that is well and to stop. */
+  /**
+   * True for a healthy task that is about to stop and may have open connections through published
+   * ports or VIPs.
+   */
   #isServing(): boolean {
     const { state, error } = this.#status;
     const isStopping = this.#assignment.desiredState > TaskState.running;
@@ -226,13 +256,17 @@ export class TaskRunner {
     }
   }
 
-  /** Whatever the reason is, an engine that does not answer included: the container may run on, so the stop is tried again. */
+  /**
+   * Records a failed stop and schedules a retry. After any error, including an unresponsive engine,
+   * the container may still be running.
+   */
   #noteStopFailed(error: ShoalError): void {
     const { taskId } = this.#assignment;
     if (this.#failure?.action !== 'stop')
-      this.#parts.log.at('warn', 'container cannot be stopped, tried again', { taskId, error });
+      this.#parts.log.at('warn', 'cannot stop the container; retrying', { taskId, error });
     const isLasting = this.#stopRetry.failed(stopGraceMs(this.#assignment));
-    const message = error.code === 'timeout' ? 'the engine does not end it' : error.message;
+    const message =
+      error.code === 'timeout' ? 'the engine did not stop the container in time' : error.message;
     this.#failure = { action: 'stop', message, isLasting };
   }
 
@@ -249,7 +283,10 @@ export class TaskRunner {
     }
   }
 
-  /** @throws ShoalError `timeout` when the engine neither stops the container nor says why, as where a process hangs on a dead disk */
+  /**
+   * Stops the container. @throws ShoalError `timeout` when the engine neither stops it nor returns
+   * an error, as when a process hangs on a dead disk
+   */
   async #stop(signal: AbortSignal): Promise<void> {
     const { clock, executor } = this.#parts;
     const graceMs = stopGraceMs(this.#assignment);
@@ -258,7 +295,10 @@ export class TaskRunner {
     await withDeadline(deadline, (inner) => executor.stop(this.#assignment.taskId, graceMs, inner));
   }
 
-  /** Only the pull, which may take long and waits for others, takes no turn. */
+  /**
+   * Pulls the image and creates the container. The pull can be slow, so it runs before the launch
+   * permit is taken.
+   */
   async #prepare(signal: AbortSignal): Promise<void> {
     const { executor, launches } = this.#parts;
     const tell = (message: string): void => {
@@ -273,7 +313,10 @@ export class TaskRunner {
     await executor.prepare(this.#assignment, tell, signal);
   }
 
-  /** A container that is made already goes before those that are not: so as many as can run soon. */
+  /**
+   * Starts the container. Starts get launch permits before creates do, so that as many tasks as
+   * possible run early.
+   */
   async #start(signal: AbortSignal): Promise<void> {
     const { executor, launches } = this.#parts;
     this.#launch ??= await launches.take(signal, true);
@@ -302,7 +345,7 @@ export class TaskRunner {
         await executor.stop(taskId, stopGraceMs(this.#assignment), signal);
       } catch (error) {
         if (signal.aborted || !isRefusal(error)) throw error;
-        log.at('warn', 'container of a removed task cannot be stopped, only killed', {
+        log.at('warn', 'cannot stop the container of a removed task; killing it', {
           taskId,
           error,
         });
@@ -322,7 +365,10 @@ export class TaskRunner {
     }
   }
 
-  /** The engine did not answer: the task's state is unknown, not failed. Look again later, or when something happens. */
+  /**
+   * Logs a failed step and waits for a retry or the next event. An engine error leaves the task's
+   * state unknown, not failed.
+   */
   async #rest(error: ShoalError, signal: AbortSignal): Promise<void> {
     const { log } = this.#parts;
     if (error.code !== 'engineUnavailable' && error.message !== this.#trouble) {
@@ -338,7 +384,10 @@ export class TaskRunner {
     this.kick();
   }
 
-  /** The state is as old as it was: only its words change. */
+  /**
+   * Updates the task's status message, such as pull progress, without changing its state or
+   * timestamp.
+   */
   #progress(text: string): void {
     const message = text.slice(0, limits.taskTextLength);
     if (this.#status.message === message || this.#status.state >= TaskState.ready) return;
@@ -387,7 +436,10 @@ function isRouted({ localDriver }: NodeNetwork): boolean {
   return localDriver === '';
 }
 
-/** Failures that say something of the task; all others say something of the engine or of us. */
+/**
+ * True for errors caused by the task itself. All other errors come from the engine or from Shoal
+ * and do not fail the task.
+ */
 function isRefusal(error: unknown): error is ShoalError {
   return (
     isShoalError(error) &&

@@ -27,8 +27,10 @@ export class TaskSecrets {
   }
 
   /**
-   * Takes the data that a message brings, and forgets what the message drops.
-   * @param named the ids that the complete messages of this stream have named; the last of them drops all others.
+   * Stores the secret and config data in an assignments message, and drops the data that it
+   * removes.
+   * @param named the ids listed so far by this stream's complete snapshot; the snapshot's last
+   *   message drops all other ids
    */
   receive(message: AssignmentsMessage, named: ReadonlySet<string>): void {
     for (const file of message.files) this.#data.set(file.id, file);
@@ -53,12 +55,15 @@ export class TaskSecrets {
     }
   }
 
-  /** Removes the files of a task whose container will not run again. A failure is logged: the next session removes what is left. */
+  /**
+   * Removes the secret and config files of a task whose container will not run again. A failure is
+   * logged, and the next session removes the leftovers.
+   */
   async release(assignment: Assignment): Promise<void> {
     if (hasFiles(assignment)) await this.#logFailure(this.#files.remove(assignment.taskId));
   }
 
-  /** Removes the files of every task that is not known. A failure is logged. */
+  /** Removes the secret and config files of every unknown task. A failure is logged. */
   async releaseOthers(isKnown: (taskId: string) => boolean): Promise<void> {
     const removeUnknown = async (): Promise<void> => {
       for (const taskId of await this.#files.list())

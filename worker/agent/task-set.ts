@@ -10,13 +10,19 @@ import type { Executor, ExecutorEvent } from '../executor/contract.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
-/** Wait before removing orphans is tried again after the engine failed, milliseconds. */
+/**
+ * Delay before the removal of orphaned containers is retried after an engine error, in
+ * milliseconds.
+ */
 const orphanRetryMs = 2_000;
 
 export interface TaskSetParts {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
-  /** Resolves when no connection from outside to the task is open. @throws ShoalError when that cannot be known */
+  /**
+   * Resolves when the task has no open inbound connections. @throws ShoalError when the connections
+   * cannot be counted
+   */
   readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
@@ -24,7 +30,7 @@ export interface TaskSetParts {
   readonly log: Log;
   readonly group: TaskGroup;
   readonly report: (taskId: string, status: TaskStatus) => void;
-  /** A task and its container are gone. */
+  /** Called when a task and its container have been removed. */
   readonly forget: (taskId: string) => void;
 }
 
@@ -35,9 +41,15 @@ export class TaskSet {
   readonly #removals: Turns;
   readonly #runners = new Map<string, TaskRunner>();
   #isRemovingOrphans = false;
-  /** There may be orphans that the look under way does not see. */
+  /**
+   * True when another scan for orphaned containers is needed, because the current scan may miss
+   * some.
+   */
   #looksAgain = false;
-  /** True once the manager has said everything: a container of no task here is nobody's. */
+  /**
+   * True once the manager has sent the complete assignment list. From then on, a container without
+   * a task is an orphan.
+   */
   #knowsAll = false;
 
   constructor(parts: TaskSetParts) {
@@ -47,7 +59,7 @@ export class TaskSet {
     this.#removals = new Turns({ ...turns, width: limits.removalTurns });
   }
 
-  /** Statuses of all tasks, as last reported. */
+  /** The last reported status of every task on this node. */
   *reports(): Iterable<TaskReport> {
     for (const [taskId, runner] of this.#runners) yield { taskId, status: runner.status };
   }
@@ -68,7 +80,7 @@ export class TaskSet {
     this.#runners.get(taskId)?.remove();
   }
 
-  /** Removes every task that `keep` does not hold. */
+  /** Removes every task that is not in `keep`. */
   removeOthers(keep: ReadonlySet<string>): void {
     for (const [taskId, runner] of this.#runners) if (!keep.has(taskId)) runner.remove();
   }
@@ -83,7 +95,10 @@ export class TaskSet {
     else if (this.#knowsAll) this.#removeStray(event.taskId);
   }
 
-  /** A container may come late, of a call that nobody waits for any more: when its task is gone, so is who would remove it. */
+  /**
+   * Handles an event for a container without a task. A cancelled create call can still produce a
+   * container after its task runner has ended, and no runner would remove it.
+   */
   #removeStray(taskId: string): void {
     const { executor } = this.#parts;
     this.#parts.group.spawn('stray container', async (signal) => {
@@ -97,7 +112,10 @@ export class TaskSet {
     });
   }
 
-  /** Removes containers of this node whose task nobody knows, in the background. Called once the manager has said everything. */
+  /**
+   * Removes this node's containers that belong to no assigned task, in the background. Call it only
+   * after the manager has sent the complete assignment list.
+   */
   removeOrphans(): void {
     this.#knowsAll = true;
     this.#looksAgain = true;
@@ -114,7 +132,10 @@ export class TaskSet {
     });
   }
 
-  /** False when some are left: look again later. */
+  /**
+   * Removes orphaned containers and their secret files. Returns false when some remain and the
+   * caller must retry.
+   */
   async #removedAllOrphans(signal: AbortSignal): Promise<boolean> {
     const { executor, log } = this.#parts;
     let areGone = true;
@@ -138,7 +159,10 @@ export class TaskSet {
       return true;
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      this.#parts.log.at('debug', 'container without a task stays', { taskId, error });
+      this.#parts.log.at('debug', 'cannot remove a container without a task; retrying', {
+        taskId,
+        error,
+      });
       return false;
     }
   }

@@ -1,69 +1,95 @@
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription, TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
 
-/** What the engine says of one task's container. */
+/** The state of one task's container, as reported by the engine. */
 export interface ContainerView {
   readonly taskId: string;
   readonly containerId: string;
-  /** created: made, never started. exited: it ran (or failed to start) and is over. */
+  /** `created`: never started. `exited`: the container ran, or failed to start, and has ended. */
   readonly state: 'created' | 'running' | 'exited';
-  /** none: the image and the spec have no health check. unknown: no verdict since a pause, and a bad one will come without an event. */
+  /**
+   * `none`: neither the image nor the spec has a health check. `unknown`: no result since the
+   * container was paused, and an unhealthy result will not emit an event.
+   */
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   readonly pid: number;
   readonly exitCode: number;
-  /** The engine's own words when it could not start or was killed for memory; empty otherwise. */
+  /**
+   * The engine's error message when the container failed to start or was OOM-killed; otherwise
+   * empty.
+   */
   readonly error: string;
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
-  /** IPv4 addresses on its networks, without prefix length; none while it does not run. */
+  /**
+   * The container's IPv4 addresses on its networks, without prefix length. Empty while it is not
+   * running.
+   */
   readonly addresses: readonly string[];
   /** Host-mode ports as the engine bound them. */
   readonly ports: TaskStatus['ports'];
 }
 
-/** Something may have changed. `resync`: events may have been lost, look at everything. */
+/**
+ * Signals that a container or the engine may have changed. `resync` means that events may have been
+ * lost and every task must be inspected.
+ */
 export type ExecutorEvent =
   | { readonly kind: 'container'; readonly taskId: string }
   | { readonly kind: 'resync' }
   | { readonly kind: 'engine'; readonly available: boolean };
 
 /**
- * Runs tasks as containers on one node. Each call does one thing, may be repeated, and finds the container by the task's labels.
+ * Runs tasks as containers on one node. Every call is idempotent and finds the container by the
+ * task's labels.
  *
- * Failures are `ShoalError`s: `engineUnavailable` (the engine does not answer: the task's state is unknown, not failed; try again later),
- * `engineRefused` (the engine says no, `message` is what people should read), `notFound` (no such image or container), `timeout`.
+ * Failures are `ShoalError`s: `engineUnavailable` (the engine does not respond; the task's state is
+ * unknown, not failed, so retry later), `engineRefused` (the engine rejected the request; `message`
+ * is for the user), `notFound` (no such image or container) and `timeout`.
  */
 export interface Executor {
-  /** What the node is; `engine_available` false when the engine does not answer (last known values otherwise). */
+  /**
+   * Returns the node description. When the engine does not respond, `engine_available` is false and
+   * the other fields keep their last known values.
+   */
   describe(signal: AbortSignal): Promise<NodeDescription>;
   /**
-   * Pulls the task's image when it is missing, or is a tag that came from a registry. May take long, and costs the engine little of what `prepare` needs. `progress` gets words for
-   * people, few of them. Idempotent.
+   * Pulls the task's image if it is missing or is a tag that came from a registry. A pull can be
+   * slow, but barely competes with `prepare` for the engine. `progress` receives occasional status
+   * messages for the user. Idempotent.
    */
   pull(
     assignment: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void>;
-  /** Makes networks and the container, after `pull`; an image that went meanwhile is pulled again. Idempotent. */
+  /**
+   * Creates the task's networks and container, after `pull`. An image that was removed in the
+   * meantime is pulled again. Idempotent.
+   */
   prepare(
     assignment: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void>;
-  /** Starts the container that `prepare` made. Idempotent. */
+  /** Starts the container that `prepare` created. Idempotent. */
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;
   /** The task's container, or undefined when there is none. */
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;
   /** True when the container, which has exited, was stopped by a shutdown of the engine. Its exit code then says nothing about its work. */
   endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean>;
-  /** Stop signal, grace, kill. Resolves when the container is over. No container is no error. */
+  /**
+   * Sends the stop signal, waits for the grace period, then kills the container. Resolves when it
+   * has exited. A missing container is not an error.
+   */
   stop(taskId: string, graceMs: number, signal: AbortSignal): Promise<void>;
-  /** Removes the container, with force. No container is no error. */
+  /** Force-removes the task's container. A missing container is not an error. */
   remove(taskId: string, signal: AbortSignal): Promise<void>;
-  /** Every container that carries this node's labels, for adoption and for orphans. */
+  /** Lists every container with this node's labels, to adopt tasks and to find orphans. */
   list(signal: AbortSignal): Promise<readonly ContainerView[]>;
-  /** Events for as long as `signal` lives; reconnects by itself with back-off, then says `resync`. */
+  /**
+   * Streams engine events until `signal` aborts. Reconnects with backoff and then emits `resync`.
+   */
   events(signal: AbortSignal): AsyncIterable<ExecutorEvent>;
   /** Addresses that the task's container has on cluster networks, for the local endpoint view. */
   addresses(taskId: string, signal: AbortSignal): Promise<readonly TaskAddress[]>;

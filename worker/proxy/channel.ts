@@ -9,13 +9,19 @@ import { encodeFrame, FrameReader } from './frames.ts';
 export const proxyProtocol = 3;
 
 interface ChannelHandlers {
-  /** One whole message. A `ShoalError` that it throws closes the channel with that error. */
+  /**
+   * Called with each complete message. If it throws a `ShoalError`, the channel closes with that
+   * error.
+   */
   message(payload: Uint8Array): void;
-  /** The channel is closed; comes last and once. */
+  /** Called exactly once when the channel has closed. No other call follows. */
   closed(error: Error | undefined): void;
 }
 
-/** Messages over a byte stream. */
+/**
+ * Sends and receives length-prefixed messages over the byte stream between the daemon and the
+ * proxy.
+ */
 export class Channel implements ByteSink {
   readonly #stream: ByteStream;
   readonly #frames = new FrameReader();
@@ -23,19 +29,19 @@ export class Channel implements ByteSink {
   #isClosed = false;
   #error: Error | undefined;
 
-  /** Takes over `stream`, which has not been started. */
+  /** Takes ownership of `stream`, which must not have been started. */
   constructor(stream: ByteStream, handlers: ChannelHandlers) {
     this.#stream = stream;
     this.#handlers = handlers;
     stream.start(this);
   }
 
-  /** Sends one message; says nothing when the channel is closed. */
+  /** Sends one message. Does nothing when the channel is closed. */
   send(payload: Uint8Array): void {
     if (!this.#isClosed) this.#stream.write(encodeFrame(payload));
   }
 
-  /** Closing twice is harmless. */
+  /** Closes the channel. Idempotent. */
   close(error?: Error): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -58,7 +64,8 @@ export class Channel implements ByteSink {
   }
 
   drained(): void {
-    // Both sides ask for little at a time: what may wait is bounded by the requests that they allow.
+    // No backpressure is needed: both sides limit their outstanding requests, which bounds the
+    // write buffer.
   }
 
   closed(error: Error | undefined): void {

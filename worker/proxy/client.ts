@@ -23,33 +23,36 @@ import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, ServiceNames } from './port.ts';
 import { encodeEndpoints, ProxySession } from './session.ts';
 
-/** How long a proxy may take from its start to its first word, on a slow machine too. */
+/** Timeout for a new proxy process to accept a connection, long enough for a slow machine. */
 const startMs = 20_000;
 const dialRetryMs = 25;
-/** A proxy that listens and says nothing for so long is taken for dead. */
+/** A proxy that accepts a connection but sends no hello within this time counts as dead. */
 const helloMs = 5_000;
 const backoffMsFirst = 100;
 const backoffMsMax = 10_000;
-/** For a message to leave before its connection is closed. */
+/** Time allowed for the stop message to be sent before the connection to the proxy is closed. */
 const lastWordMs = 100;
-/** A connection that lived this long clears the back-off. */
+/** A connection to the proxy that lasted this long resets the reconnect backoff. */
 const stableMs = 5_000;
-/** How often a proxy that does not tell of drains is asked. */
+/** Polling interval for an older proxy that does not send drain notifications. */
 const drainPollMs = 250;
-/** How long a proxy of another version may keep its connections. */
+/** How long a replaced proxy of another protocol version may keep serving its open connections. */
 const replaceGraceMs = 3_600_000;
 /** How long an update of the DNS records waits for the proxy before it fails. */
 const namesMs = 5_000;
 
 /**
- * unknown = whether a proxy runs has to be looked up; absent = none runs; starting = it was started and has said nothing
- * yet.
+ * The proxy process's state. `unknown`: not checked yet. `absent`: no proxy runs. `starting`:
+ * spawned, but no hello received yet.
  */
 type Phase = 'unknown' | 'absent' | 'starting' | 'connected';
 
 /** Starts the proxy process. */
 export interface ProxySpawner {
-  /** Returns once the process runs; when it listens shows on its socket. Failures are `ShoalError`s of code `unavailable`. */
+  /**
+   * Resolves once the process is spawned, which may be before it listens on its socket. @throws
+   * ShoalError `unavailable`
+   */
   spawn(): Promise<void>;
   /** Called before the proxy process `pid` of another version is asked to stop. Best effort: it never throws. */
   prepareReplacement?(pid: number): Promise<void>;
@@ -63,13 +66,13 @@ export interface ClientDependencies {
   readonly spawner: ProxySpawner;
   /** Control socket of the proxy process. */
   readonly socketPath: string;
-  /** This process, as the proxy is told. */
+  /** The daemon's process id, which is sent to the proxy in the hello message. */
   readonly pid: number;
   readonly build: string;
 }
 
 interface Waiter {
-  /** The apply that it belongs to. */
+  /** The sequence number of the `apply` call that is waiting. */
   readonly sequence: number;
   resolve(acknowledge: ProxyAcknowledge): void;
 }
@@ -77,7 +80,10 @@ interface Waiter {
 interface Wanted {
   readonly sequence: number;
   readonly version: number;
-  /** Encoded: what no message holds is never wanted, for it would fail each connection. */
+  /**
+   * The endpoints message, encoded up front so that an oversized one fails `apply` instead of every
+   * connection to the proxy.
+   */
   readonly endpoints: Uint8Array;
   /** There is a port to listen on, so a proxy has to run. */
   readonly needsProxy: boolean;
@@ -85,22 +91,26 @@ interface Wanted {
 }
 
 /**
- * The proxy process as the agent sees it: adopted when it runs, started when first needed, started again when it died.
+ * The agent's client for the proxy process. It adopts a running proxy, starts one when first
+ * needed, and restarts it when it dies.
  *
- * `run` has to run for anything to happen.
+ * The other methods make progress only while `run` is running.
  */
 export class ProxyClient implements PublishedPorts, ServiceNames {
   readonly #dependencies: ClientDependencies;
-  /** Rings whenever something below has changed. */
+  /** Notified whenever the client's state changes. */
   readonly #changed = new Bell();
   readonly #waiters = new Set<Waiter>();
   readonly #names = new NamesFeed();
   #phase: Phase = 'unknown';
   #session: ProxySession | undefined;
-  /** The one that was asked to end. */
+  /** The session of the proxy that was asked to stop. */
   #ending: ProxySession | undefined;
   #wanted: Wanted | undefined;
-  /** What was sent and not acknowledged yet: one at a time, the newest follows. */
+  /**
+   * The endpoints update that the proxy has not acknowledged yet. Only one is in flight; the newest
+   * is sent next.
+   */
   #inFlight: Wanted | undefined;
   #isReplacing = false;
   #sequence = 0;
@@ -114,7 +124,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   }
 
   /**
-   * Keeps the connection. The proxy goes on when this ends.
+   * Maintains the connection to the proxy process, which keeps running after this method ends.
    * @throws the signal's reason once `signal` aborts.
    */
   async run(signal: AbortSignal): Promise<void> {
@@ -135,7 +145,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   ): Promise<ProxyAcknowledge> {
     signal.throwIfAborted();
     if (this.#waiters.size >= limits.proxyRequests) {
-      throw new ShoalError('tooBusy', 'too many requests wait for the proxy');
+      throw new ShoalError('tooBusy', 'too many pending requests to the proxy');
     }
     const plan = planPorts(sets);
     const endpoints = encodeEndpoints(newProxyEndpoints({ version, sets }));
@@ -176,7 +186,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
       while (this.#phase === 'unknown' || this.#phase === 'starting')
         await this.#changed.wait(signal);
       const session = this.#session;
-      // Connections end with the process that carries them.
+      // Without a proxy process there are no proxied connections to wait for.
       if (session === undefined) return;
       const { tellsDrained } = await session.hello;
       const isDrained = tellsDrained
@@ -231,7 +241,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     }
   }
 
-  /** Asks a proxy of an older build, which does not tell by itself, over and over. False when its connection closes first. */
+  /**
+   * Polls an older proxy that sends no drain notifications until the task has no connections.
+   * Returns false if the control connection closes first.
+   */
   async #pollDrained(session: ProxySession, taskId: string, signal: AbortSignal): Promise<boolean> {
     try {
       for (;;) {
@@ -245,7 +258,9 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     }
   }
 
-  /** Connects, starting a proxy if that is needed, and serves until the connection ends. */
+  /**
+   * Connects to the proxy, starting one if needed, and runs the session until the connection ends.
+   */
   async #attempt(signal: AbortSignal): Promise<void> {
     try {
       const stream = (await this.#dial(signal)) ?? (await this.#start(signal));
@@ -253,12 +268,12 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       this.#error =
-        error.code === 'timeout' ? 'proxy process does not answer in time' : error.message;
-      this.#dependencies.log.at('error', 'proxy process does not serve', { error });
+        error.code === 'timeout' ? 'proxy process did not respond in time' : error.message;
+      this.#dependencies.log.at('error', 'cannot start or connect to the proxy process', { error });
     }
   }
 
-  /** Undefined when nobody listens. */
+  /** Connects to the proxy's control socket. Returns undefined when no proxy is listening. */
   async #dial(signal: AbortSignal): Promise<ByteStream | undefined> {
     const { net, socketPath } = this.#dependencies;
     try {
@@ -323,21 +338,25 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
       log.at('info', 'proxy process is connected', { pid: hello.pid, build: hello.build });
       this.#begin(session, hello.pid);
       await abortable(session.closed, signal);
-      if (this.#ending === session) log.at('info', 'proxy process has ended', { pid: hello.pid });
-      else log.at('warn', 'connection to the proxy process is lost', { pid: hello.pid });
+      if (this.#ending === session) log.at('info', 'proxy process stopped', { pid: hello.pid });
+      else log.at('warn', 'lost the connection to the proxy process', { pid: hello.pid });
     } finally {
       session.close();
       this.#end();
     }
   }
 
-  /** Asks a proxy of another version to end: it lets go of socket and ports at once, and of its connections later. */
+  /**
+   * Asks a proxy of another protocol version to stop. It releases the control socket and its ports
+   * immediately, and drains its connections afterwards.
+   */
   async #replace(session: ProxySession, hello: ProxyHello, signal: AbortSignal): Promise<void> {
     const { clock, log, spawner } = this.#dependencies;
     await spawner.prepareReplacement?.(hello.pid);
-    // Only a daemon that goes on to start the successor may stop this proxy.
+    // A daemon that is shutting down must not stop this proxy, because it would not start the
+    // successor.
     signal.throwIfAborted();
-    log.at('warn', 'proxy of another version is replaced', {
+    log.at('warn', 'replacing a proxy of another protocol version', {
       pid: hello.pid,
       protocol: hello.protocol,
     });
@@ -372,7 +391,8 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   }
 
   #hasPorts(): boolean {
-    // What was replaced served something: its successor serves the same until the agent says what is true.
+    // A replaced proxy needs a successor, which serves the persisted endpoints until the agent
+    // sends current ones.
     if (this.#wanted === undefined) return this.#isReplacing;
     return this.#wanted.needsProxy;
   }
@@ -395,7 +415,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     if (this.#wanted !== undefined && this.#wanted.sequence > followed.sequence) this.#sendWanted();
   }
 
-  /** Where no proxy runs and none is needed, whatever is wanted holds already. */
+  /** Acknowledges pending `apply` calls locally when no proxy runs and none is needed. */
   #answerWithoutProxy(): void {
     if (this.#phase !== 'absent' || this.#hasPorts()) return;
     const planFailures = this.#wanted?.planFailures ?? [];
@@ -417,7 +437,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   }
 }
 
-/** Waits for `promise`, but not after `signal` aborts; the promise itself goes on. */
+/** Waits for `promise`, or rejects when `signal` aborts. The underlying work is not cancelled. */
 async function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.throwIfAborted();
   const aborted = Promise.withResolvers<never>();

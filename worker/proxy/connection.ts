@@ -6,49 +6,57 @@ import type { DialDeadlines, TimedDial } from './dial-deadlines.ts';
 import type { PortListener } from './port-listener.ts';
 import { Splice, type SpliceObserver } from './splice.ts';
 
-/** What connections share, and whom they tell. */
+/**
+ * The resources that all proxied connections share, and the callbacks through which they report.
+ */
 export interface ConnectionOwner {
   readonly net: Net;
   readonly deadlines: DialDeadlines;
   nowMs(): number;
-  /** The endpoint did not accept the connection; it is given back. */
+  /** Called when a backend did not accept the connection and has been released in the balancer. */
   dialFailed(endpoint: BalancedEndpoint): void;
   carriedUp(bytes: number): void;
   carriedDown(bytes: number): void;
-  /** The connection is over and its endpoint, if it had one at last, given back; comes once. */
+  /**
+   * Called once when the connection has ended and its backend, if any, has been released in the
+   * balancer.
+   */
   connectionClosed(connection: Connection, endpoint: BalancedEndpoint | undefined): void;
 }
 
 const none: ReadonlySet<BalancedEndpoint> = new Set();
 
 /**
- * One accepted connection: first it looks for an endpoint that accepts it, then it joins both.
+ * One accepted client connection. It dials backends until one accepts, then splices the two
+ * streams.
  *
- * There may be thousands a second, so it is one object without promises, signals or timers of its own.
+ * There can be thousands per second, so it is a single object with no promises, signals or timers
+ * of its own.
  */
 export class Connection implements ConnectOutcome, TimedDial, SpliceObserver {
   readonly #owner: ConnectionOwner;
   readonly #port: PortListener;
   readonly #client: ByteStream;
-  /** Endpoints that failed this connection. */
+  /** Backends that this connection has already dialled without success. */
   #tried: Set<BalancedEndpoint> | undefined;
   #endpoint: BalancedEndpoint | undefined;
   #connecting: Connecting | undefined;
   #splice: Splice | undefined;
   /** The client's address, for a service with affinity. */
   #affinity: string | undefined;
-  /** The PROXY protocol header, for a service that wants one. */
+  /** The PROXY protocol header, if the service has enabled it. */
   #header: Uint8Array | undefined;
   #isExtended = false;
 
   constructor(owner: ConnectionOwner, port: PortListener, client: ByteStream) {
     this.#owner = owner;
     this.#port = port;
-    // It is not started before its server is found: what it sends early waits in its socket.
+    // The client stream is not read until a backend is connected, so early data waits in the socket
+    // buffer.
     this.#client = client;
   }
 
-  /** Dials an endpoint. When none is left that was not tried, resets the client. Called once. */
+  /** Starts dialling backends, and resets the client if all of them fail. Call it once. */
   begin(): void {
     const { clientAffinity, proxyProtocol } = this.#port.options;
     if (clientAffinity || proxyProtocol !== 0) {
@@ -63,7 +71,7 @@ export class Connection implements ConnectOutcome, TimedDial, SpliceObserver {
     else this.#dialNext();
   }
 
-  /** Drops both sides at once. */
+  /** Aborts the client and backend connections immediately. */
   destroy(): void {
     if (this.#splice !== undefined) this.#splice.destroy();
     else if (this.#connecting !== undefined) {

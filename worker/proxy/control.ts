@@ -32,14 +32,15 @@ export interface ControlDependencies {
   readonly log: Log;
   readonly pid: number;
   readonly build: string;
-  /** Is told to drain for so long and end. */
+  /** Called to make the proxy drain its connections for up to `graceMs` and exit. */
   readonly stop: (graceMs: number) => void;
 }
 
 /**
- * The proxy's side of the control socket: obeys one daemon at a time.
+ * The proxy's side of the control socket. It takes commands from one daemon at a time.
  *
- * A newer connection takes over from the older one, since a daemon that restarts may still have an old one half open.
+ * A new connection replaces the previous one, because a restarted daemon may have left its old
+ * connection half open.
  */
 export class ProxyControl implements AsyncDisposable {
   readonly #dependencies: ControlDependencies;
@@ -47,9 +48,9 @@ export class ProxyControl implements AsyncDisposable {
   readonly #unsubscribe: () => void;
   #channel: Channel | undefined;
   #silent: Channel | undefined;
-  /** The newest endpoints that are not followed yet; older ones are not worth following. */
+  /** The newest endpoints that are not applied yet. Older pending ones are skipped. */
   #wanted: ProxyEndpoints | undefined;
-  /** Tasks whose drain the daemon asked for and was not told of. */
+  /** Tasks for which the daemon is still waiting for a drain notification. */
   readonly #draining = new Set<string>();
   #isFollowing = false;
   #isStopping = false;
@@ -61,21 +62,26 @@ export class ProxyControl implements AsyncDisposable {
     });
   }
 
-  /** Aborts when a bug ended the control, with the bug as its reason, or when it is disposed of. */
+  /**
+   * Aborts when the control server is disposed of, or with the unexpected error that stopped it.
+   */
   get ended(): AbortSignal {
     return this.#group.signal;
   }
 
-  /** Serves what was served before the last end, if that is known. */
+  /** Restores the endpoints that the previous proxy process persisted, if any. */
   async restore(signal: AbortSignal): Promise<void> {
     const { proxy, snapshot, log } = this.#dependencies;
     const last = await snapshot.load();
     if (last === undefined) return;
     await proxy.apply(last.version, last.sets, signal);
-    log.at('info', 'endpoints of the last run are served again', { version: last.version });
+    log.at('info', 'restored the endpoints of the previous run', { version: last.version });
   }
 
-  /** Takes a connection, which counts once it has said hello. Of those that have not, only the newest is kept. */
+  /**
+   * Accepts a control connection, which becomes active after its hello message. Only the newest
+   * connection without a hello is kept open.
+   */
   accept(stream: ByteStream): void {
     const session = new Session();
     const channel: Channel = new Channel(stream, {
@@ -87,7 +93,7 @@ export class ProxyControl implements AsyncDisposable {
         else this.#receive(session, message);
       },
       closed: (error) => {
-        this.#dependencies.log.at('debug', 'connection of a daemon is closed', { error });
+        this.#dependencies.log.at('debug', 'daemon connection closed', { error });
         if (this.#channel === channel) this.#channel = undefined;
         if (this.#silent === channel) this.#silent = undefined;
       },
@@ -155,7 +161,10 @@ export class ProxyControl implements AsyncDisposable {
     this.#send({ kind: 'namesApplied', value: newProxyNamesApplied({ sequence: part.sequence }) });
   }
 
-  /** Whoever is the daemon by then is told. Beyond the limit nobody is: then the stop waits for its whole grace. */
+  /**
+   * Notifies the daemon that is connected at the time once the task has no connections. Requests
+   * beyond `limits.proxyDrains` are ignored, so those tasks wait for their full grace period.
+   */
   #drain(taskId: string): void {
     if (this.#draining.has(taskId) || this.#draining.size >= limits.proxyDrains) return;
     this.#draining.add(taskId);
@@ -166,7 +175,11 @@ export class ProxyControl implements AsyncDisposable {
     });
   }
 
-  /** Who replaces this proxy by one of another version goes on from the snapshot; who ends it wants it forgotten. */
+  /**
+   * Stops the proxy. A daemon of another protocol version is replacing it, so the endpoints file is
+   * kept for the successor. A daemon of the same version is shutting it down, so the file is
+   * removed.
+   */
   #stop(session: Session, graceMs: number): void {
     if (this.#isStopping) return;
     this.#isStopping = true;
@@ -189,7 +202,10 @@ export class ProxyControl implements AsyncDisposable {
     });
   }
 
-  /** Kept before it is acknowledged: a proxy that starts anew never returns to an endpoint that was said to be gone. */
+  /**
+   * Applies and persists the endpoints before acknowledging them, so that a restarted proxy never
+   * routes to an endpoint whose removal it acknowledged.
+   */
   async #follow(endpoints: ProxyEndpoints, signal: AbortSignal): Promise<void> {
     const { proxy, snapshot } = this.#dependencies;
     const acknowledge = await proxy.apply(endpoints.version, endpoints.sets, signal);
@@ -211,7 +227,7 @@ function send(channel: Channel, message: FromProxyMessage): void {
   channel.send(encodeFromProxy(newFromProxy({ message })));
 }
 
-/** What one connection has said of itself. */
+/** The protocol state of one control connection from a daemon. */
 class Session {
   /** Parts of an update of the DNS records whose last part has not arrived. */
   readonly nameParts: NetworkUpdate[] = [];
@@ -221,7 +237,10 @@ class Session {
     return this.#protocol === proxyProtocol;
   }
 
-  /** @throws ShoalError `failedPrecondition` for a message that may not come now. */
+  /**
+   * @throws ShoalError `failedPrecondition` for a message sent before hello or in an incompatible
+   *   protocol version.
+   */
   check(message: ToProxyMessage): void {
     if (message.kind === 'hello') {
       this.#protocol ??= message.value.protocol;

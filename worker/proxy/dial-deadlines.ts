@@ -2,17 +2,20 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 
-/** A dial that must not last for ever. */
+/** A connection attempt to a backend that is subject to a timeout. */
 export interface TimedDial {
-  /** `limits.proxyDialMs` have passed; the dial is forgotten. */
+  /** Called after `limits.proxyDialMs`, when the attempt is no longer tracked. */
   expired(): void;
 }
 
-/** Ends dials that last too long. All may last equally long, so one sleeper for all of them is enough. */
+/**
+ * Times out connection attempts to backends. All have the same timeout, so one timer serves them
+ * all.
+ */
 export class DialDeadlines {
   readonly #clock: Clock;
   readonly #group: TaskGroup;
-  /** When each ends, the earliest first. */
+  /** The deadline of each connection attempt, earliest first. */
   readonly #endMs = new Map<TimedDial, number>();
   #isWatched = false;
 
@@ -28,7 +31,7 @@ export class DialDeadlines {
     this.#group.spawn('dial deadlines', (signal) => this.#watch(signal));
   }
 
-  /** Harmless when the dial is not there. */
+  /** Cancels the timeout of a connection attempt. Idempotent. */
   delete(dial: TimedDial): void {
     this.#endMs.delete(dial);
   }

@@ -9,16 +9,19 @@ import {
   type ProxyEndpoints,
 } from '../../proto/gen/node.ts';
 
-/** "SHPE" and the version of the format, both 32 bits, little endian; then the CRC-32 of the payload, then the payload. */
+/**
+ * The endpoints file starts with "SHPE" and the format version (32 bits each, little endian),
+ * followed by the payload's CRC-32 and the payload.
+ */
 const magic = 0x45504853;
 const formatVersion = 1;
 const headerBytes = 12;
 
 /**
- * The endpoints that the proxy served last, kept for its next start.
+ * Persists the endpoints that the proxy last served, for its next start.
  *
- * It is a memory and no source of truth: not synced, and one that cannot be read is as good as none. The daemon sends
- * what is true as soon as it is there.
+ * The file is only a cache: it is not fsynced, and an unreadable file counts as missing. The daemon
+ * sends the current endpoints as soon as it connects.
  */
 export class EndpointsFile {
   readonly #disk: Disk;
@@ -31,7 +34,10 @@ export class EndpointsFile {
     this.#log = log;
   }
 
-  /** Undefined when there is none that can be used. */
+  /**
+   * Reads the persisted endpoints. Returns undefined when the file is missing, unreadable or
+   * corrupt.
+   */
   async load(): Promise<ProxyEndpoints | undefined> {
     try {
       const bytes = await this.#disk.readFile(this.#path);
@@ -46,7 +52,10 @@ export class EndpointsFile {
     }
   }
 
-  /** Replaces the file as a whole. A failure is logged: the next start then serves later, or as before. */
+  /**
+   * Replaces the file atomically. A failure is only logged: the next proxy then starts with older
+   * endpoints or waits for the daemon.
+   */
   async save(endpoints: ProxyEndpoints): Promise<void> {
     const next = `${this.#path}.new`;
     try {

@@ -14,14 +14,15 @@ export function encodeFrame(payload: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Cuts a stream of bytes into frames. */
+/** Splits a byte stream into length-prefixed frames. */
 export class FrameReader {
   #parts: Uint8Array[] = [];
   #bytes = 0;
 
   /**
-   * Takes the next bytes and gives the payloads that are complete now.
-   * @throws ShoalError `limitExceeded` as soon as a frame announces more than `limits.proxyFrameBytes`.
+   * Appends received bytes and returns the payloads of all frames that are now complete.
+   * @throws ShoalError `limitExceeded` as soon as a frame announces more than
+   *   `limits.proxyFrameBytes`.
    */
   push(chunk: Uint8Array): Uint8Array[] {
     this.#parts.push(chunk);
@@ -46,7 +47,7 @@ export class FrameReader {
     return all.subarray(headerBytes, headerBytes + length);
   }
 
-  /** A copy of the first bytes, however the stream was cut. */
+  /** Copies the first `length` buffered bytes, which may span several chunks. */
   #peek(length: number): Uint8Array<ArrayBuffer> {
     const first = new Uint8Array(length);
     let filled = 0;

@@ -11,7 +11,7 @@ import { checkFrameLength } from './frames.ts';
 
 interface SizedSet {
   readonly set: EndpointSet;
-  /** Its encoded length. */
+  /** The encoded size of the endpoint set, in bytes. */
   readonly bytes: number;
 }
 
@@ -56,7 +56,7 @@ export class NamesFeed {
     return this.#frames(nodeId, update, put);
   }
 
-  /** The frames for a proxy whose records are unknown. */
+  /** Returns the frames that send the complete DNS state to a newly connected proxy. */
   whole(): ProxyNames[] {
     if (this.#nodeId === undefined) return [];
     const update = newNetworkUpdate({ complete: true, topology: this.#topology });
@@ -108,7 +108,7 @@ export class NamesFeed {
   }
 }
 
-/** Leaves out what only published ports need. */
+/** Strips the fields that DNS does not need from an endpoint set, and measures its encoded size. */
 function sized(whole: EndpointSet): SizedSet {
   const set = { ...whole, ports: [], endpoints: [] };
   const bytes = encodeEndpointSet(set).length;

@@ -27,7 +27,9 @@ export class PortListener {
   readonly balancer: Balancer;
   options: Balancing = newBalancing();
   readonly #listen: Listen;
-  /** By address; the wildcard is the empty one. */
+  /**
+   * The listening sockets by bound address. The key of the wildcard address is the empty string.
+   */
   readonly #sockets = new Map<string, BoundSocket>();
   #error: string | undefined;
   #isClosed = false;
@@ -63,7 +65,7 @@ export class PortListener {
     if (this.#isClosed) await this.close();
   }
 
-  /** Frees the port. Connections that were accepted live on. Closing twice is harmless. */
+  /** Releases the port. Accepted connections stay open. Idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#error = undefined;
@@ -80,7 +82,7 @@ export class PortListener {
   }
 
   async #bindEach(hosts: readonly string[]): Promise<void> {
-    // The list is empty only when it could not be read.
+    // The list of interface addresses is empty only when it could not be read.
     if (hosts.length > 0) await this.#closeExcept(hosts);
     const isServed = this.#sockets.size > 0;
     for (const host of hosts) {

@@ -8,7 +8,7 @@ import type { BalancedEndpoint } from '../routing/balancer.ts';
 import { comparePorts, portKey, type ProxyPortPlan } from '../routing/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
-/** A port that could not be bound is tried again after this; each further failure doubles it. */
+/** Initial delay before a failed port bind is retried. It doubles after each further failure. */
 const bindRetryMsFirst = 250;
 const bindRetryMsMax = 10_000;
 

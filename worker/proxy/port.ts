@@ -2,13 +2,13 @@ import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import type { PortFailure, ProxyAcknowledge, ProxyStats } from '../../proto/gen/node.ts';
 
-/** How the published ports of this node stand. */
+/** The status of this node's proxy and its published ports. */
 export interface ProxyStatus {
-  /** A proxy serves, as far as is known now. */
+  /** True when a proxy is known to be running. */
   readonly running: boolean;
-  /** Its process; 0 when none runs or it is part of this one. */
+  /** The proxy's process id; 0 when no proxy runs or it runs in-process. */
   readonly pid: number;
-  /** Version of the endpoints that it last acknowledged; 0 when none. */
+  /** The endpoints version that the proxy last acknowledged; 0 before the first. */
   readonly version: number;
   /** Published ports that are not served, and why. */
   readonly failures: readonly PortFailure[];
@@ -16,13 +16,17 @@ export interface ProxyStatus {
   readonly error?: string;
 }
 
-/** Serves the published ports of this node: the proxy process seen from the agent, or a proxy in the same process. */
+/**
+ * Serves this node's published ports. Implemented by the agent's client for the proxy process, and
+ * by the proxy itself.
+ */
 export interface PublishedPorts {
   /**
-   * Replaces the whole of what is served. Resolves when listeners and picks follow these sets or later ones: no new
-   * connection goes to an endpoint that is missing in them. Ports that cannot be bound are named in the answer and
-   * tried again; they never hold it up.
-   * @throws ShoalError `tooBusy` when too many wait, `limitExceeded` when these are too many; the signal's reason when it aborts first.
+   * Replaces all served endpoint sets. Resolves when the listeners and balancers use these sets or
+   * newer ones, so that no new connection goes to a removed endpoint. Ports that cannot be bound
+   * are listed in the result and retried in the background.
+   * @throws ShoalError `tooBusy` when too many calls are pending, `limitExceeded` when the sets are
+   *   too large; the signal's reason when it aborts first.
    */
   apply(
     version: number,
@@ -30,23 +34,32 @@ export interface PublishedPorts {
     signal: AbortSignal,
   ): Promise<ProxyAcknowledge>;
   /**
-   * Counts since the proxy began, and open connections by task (tasks that were removed and still have some included).
-   * @throws ShoalError `unavailable` when the proxy goes away meanwhile, `tooBusy` when too many wait.
+   * Returns the proxy's counters since it started, and the open connections of each task, including
+   * removed tasks.
+   * @throws ShoalError `unavailable` when the proxy exits during the call, `tooBusy` when too many
+   *   calls are pending.
    */
   stats(signal: AbortSignal): Promise<ProxyStats>;
   /**
-   * Resolves when no TCP connection to the task is open; UDP flows do not count. Connections that are still being dialled do.
-   * To rule out new ones, first wait for the `apply` that removes the task.
-   * @throws ShoalError `tooBusy` when too many wait; the signal's reason when it aborts first.
+   * Resolves when the task has no TCP connection that is open or being dialled. UDP flows do not
+   * count. To rule out new connections, first wait for the `apply` that removes the task.
+   * @throws ShoalError `tooBusy` when too many calls are pending; the signal's reason when it
+   *   aborts first.
    */
   drained(taskId: string, signal: AbortSignal): Promise<void>;
-  /** Closes every port, lets open connections end for `graceMs`, then drops them. Harmless when nothing runs. */
+  /**
+   * Closes every port, gives open connections `graceMs` to finish, then drops them. Does nothing
+   * when no proxy runs.
+   */
   stop(graceMs: number, signal: AbortSignal): Promise<void>;
   status(): ProxyStatus;
 }
 
 /** The DNS server of this node, as the agent sees it. */
 export interface ServiceNames {
-  /** The sink that feeds the server. The server answers the containers of the node `nodeId`. */
+  /**
+   * Returns the sink that sends network updates to the DNS server, which answers the containers of
+   * node `nodeId`.
+   */
   namesSink(nodeId: string): NetworkSink;
 }

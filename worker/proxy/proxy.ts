@@ -38,24 +38,25 @@ export interface ProxyDependencies {
   /** The process's limit of open files. Listeners take at most half of it and UDP flows a quarter. */
   readonly openFilesMax?: number;
   /**
-   * Frees the buffers of bytes that were carried; called after every `limits.proxyCollectBytes`. Left to itself the
-   * collector sees only their small handles, and lets them pile up.
+   * Frees the buffers of relayed data; called after every `limits.proxyCollectBytes`. The garbage
+   * collector sees only their small handles and would otherwise let them accumulate.
    */
   readonly collect?: () => void;
 }
 
-/** Those who wait for the end of a task's connections. */
+/** The callers that are waiting for one task's connections to close. */
 interface Drain {
-  /** Rings when one of them has ended. */
+  /** Notified when a connection to the task has closed. */
   readonly closed: Bell;
   waiting: number;
 }
 
 /**
- * The userland proxy: listens on published ports and joins each TCP connection and each UDP flow to one of the service's tasks.
+ * The userland proxy. It listens on published ports and forwards each TCP connection and UDP flow
+ * to one of the service's tasks.
  *
- * An endpoint that refuses or does not answer in time is replaced by another, each tried once; the client notices
- * nothing. A client whom no endpoint accepts is reset.
+ * When a backend refuses or times out, the proxy transparently tries another, each at most once. If
+ * no backend accepts, the client is reset.
  */
 export class Proxy implements PublishedPorts, AsyncDisposable {
   readonly #dependencies: ProxyDependencies;
@@ -64,7 +65,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   readonly #flows: UdpFlows;
   readonly #connections = new Set<Connection>();
   readonly #owner: ConnectionOwner;
-  /** Rings when the number of open connections falls to zero. */
+  /** Notified when the number of open connections falls to zero. */
   readonly #idle = new Bell();
   readonly #drains = new Map<string, Drain>();
   readonly #onFailures = new Set<(acknowledge: ProxyAcknowledge) => void>();
@@ -95,7 +96,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     this.#flows = new UdpFlows({ datagrams, clock, group, flowsMax, traffic: this.#owner });
   }
 
-  /** Aborts when the proxy is disposed of; with a bug as its reason when one ended it. */
+  /** Aborts when the proxy is disposed of, or with the unexpected error that stopped it. */
   get ended(): AbortSignal {
     return this.#group.signal;
   }
@@ -119,7 +120,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     }
   }
 
-  /** Both directions, since the proxy began. */
+  /** Total bytes relayed in both directions since the proxy started. */
   get carriedBytes(): number {
     return this.#counts.bytesUp + this.#counts.bytesDown;
   }
@@ -278,7 +279,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   #countClosed(): void {
-    invariant(this.#counts.open > 0, 'a connection is counted off once');
+    invariant(this.#counts.open > 0, 'a connection must be counted as closed only once');
     this.#counts.open -= 1;
     if (this.#counts.open === 0) this.#idle.ring();
   }

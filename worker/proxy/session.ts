@@ -58,7 +58,10 @@ export class ProxySession {
     this.#send({ kind: 'hello', value: newProxyHello({ protocol: proxyProtocol, ...self }) });
   }
 
-  /** The proxy's first word. Rejects with `unavailable` when the connection closes before it. */
+  /**
+   * The proxy's hello message. Rejects with `unavailable` if the connection closes before it
+   * arrives.
+   */
   get hello(): Promise<ProxyHello> {
     return this.#hello.promise;
   }
@@ -68,7 +71,7 @@ export class ProxySession {
     return this.#closed.promise;
   }
 
-  /** @param endpoints as `encodeEndpoints` gives them. */
+  /** @param endpoints a message encoded by `encodeEndpoints`. */
   sendEndpoints(endpoints: Uint8Array): void {
     this.#channel.send(endpoints);
   }
@@ -85,7 +88,7 @@ export class ProxySession {
   stats(): Promise<ProxyStats> {
     if (this.#isClosed) return Promise.reject(unavailable(undefined));
     if (this.#stats.length >= limits.proxyRequests) {
-      return Promise.reject(new ShoalError('tooBusy', 'too many requests wait for the proxy'));
+      return Promise.reject(new ShoalError('tooBusy', 'too many pending requests to the proxy'));
     }
     const { promise, resolve, reject } = Promise.withResolvers<ProxyStats>();
     this.#stats.push({ resolve, reject });
@@ -94,7 +97,8 @@ export class ProxySession {
   }
 
   /**
-   * Resolves with true once no connection to the task is open, with false when this one is closed first.
+   * Resolves with true once the task has no open connections, or with false if the control
+   * connection closes first.
    * @throws ShoalError `tooBusy` beyond `limits.proxyDrains`.
    */
   drained(taskId: string): Promise<boolean> {
@@ -102,7 +106,9 @@ export class ProxySession {
     const asked = this.#drains.get(taskId);
     if (asked !== undefined) return asked.promise;
     if (this.#drains.size >= limits.proxyDrains) {
-      return Promise.reject(new ShoalError('tooBusy', 'too many drains wait for the proxy'));
+      return Promise.reject(
+        new ShoalError('tooBusy', 'too many pending drain requests to the proxy'),
+      );
     }
     const drain = Promise.withResolvers<boolean>();
     this.#drains.set(taskId, drain);
@@ -110,7 +116,7 @@ export class ProxySession {
     return drain.promise;
   }
 
-  /** Closing twice is harmless. */
+  /** Closes the control connection. Idempotent. */
   close(): void {
     this.#channel.close();
   }
@@ -150,7 +156,10 @@ export class ProxySession {
   }
 }
 
-/** What tells a proxy to follow these endpoints. @throws ShoalError `limitExceeded` when they are too many for one message */
+/**
+ * Encodes the message that makes a proxy serve these endpoints. @throws ShoalError `limitExceeded`
+ * when they do not fit in one frame
+ */
 export function encodeEndpoints(value: ProxyEndpoints): Uint8Array {
   const endpoints = encode({ kind: 'endpoints', value });
   checkFrameLength(endpoints.length);

@@ -1,20 +1,20 @@
 import type { ByteSink, ByteStream } from '../../common/ports/net.ts';
 
-/** Is told what flows through a splice. */
+/** Receives the byte counts and the close event of a spliced connection. */
 export interface SpliceObserver {
-  /** Bytes from client to server. */
+  /** Called with the number of bytes relayed from client to server. */
   up(bytes: number): void;
-  /** Bytes from server to client. */
+  /** Called with the number of bytes relayed from server to client. */
   down(bytes: number): void;
-  /** Both streams are closed; comes once. */
+  /** Called once, when both streams are closed. */
   closed(): void;
 }
 
 /**
- * Joins two streams: what one receives the other sends, half-close and reset included.
+ * Relays data between two streams in both directions, including half-close and reset.
  *
- * A side that reads slowly pauses the other one, so memory stays at what the streams themselves hold. Nothing is ever
- * cut for being idle.
+ * A slow reader pauses the other side (backpressure), so memory use is limited to the streams' own
+ * buffers. There is no idle timeout.
  */
 export class Splice {
   readonly #client: Side;
@@ -22,7 +22,7 @@ export class Splice {
   readonly #observer: SpliceObserver;
   #open = 2;
 
-  /** Takes over both streams, neither of which has been started. */
+  /** Takes ownership of both streams, which must not have been started. */
   constructor(client: ByteStream, server: ByteStream, observer: SpliceObserver) {
     this.#observer = observer;
     this.#client = new Side(client, server, this);
@@ -31,24 +31,24 @@ export class Splice {
     client.start(this.#client);
   }
 
-  /** Drops both streams at once. */
+  /** Aborts both streams immediately. */
   destroy(): void {
     this.#client.own.destroy();
     this.#server.own.destroy();
   }
 
-  /** For its sides. */
+  /** Called by either side of the splice to count the bytes that it received. */
   carried(side: Side, bytes: number): void {
     if (side === this.#client) this.#observer.up(bytes);
     else this.#observer.down(bytes);
   }
 
-  /** For its sides. True when both have received all that was sent. */
+  /** True when both sides of the splice have received end of file. */
   get isComplete(): boolean {
     return this.#client.hasEnded && this.#server.hasEnded;
   }
 
-  /** For its sides. */
+  /** Called by either side of the splice when its stream has closed. */
   sideClosed(): void {
     this.#open -= 1;
     if (this.#open === 0) this.#observer.closed();
@@ -83,7 +83,8 @@ class Side implements ByteSink {
   }
 
   closed(error: Error | undefined): void {
-    // What was sent before both ends may still wait to be delivered; anything else is a reset and becomes one.
+    // After a clean close in both directions, let the peer flush its pending data. Treat any other
+    // close as a reset and pass it on.
     if (error !== undefined || !this.#splice.isComplete) this.#peer.destroy();
     this.#splice.sideClosed();
   }

@@ -42,7 +42,7 @@ export interface FlowSource {
  */
 export class UdpFlows {
   readonly #parts: FlowParts;
-  /** The flow idle longest comes first. */
+  /** The active UDP flows, least recently used first. */
   readonly #flows = new Map<string, Flow>();
   /** Flows to removed tasks, which only deliver late replies, and when each ends. */
   readonly #lingering = new Map<Flow, number>();
@@ -54,7 +54,7 @@ export class UdpFlows {
 
   /** Sends a client's datagram to its task. Drops it when the port has no task. */
   relay(data: Uint8Array, source: FlowSource): void {
-    // After a bug has ended the group, no job can be started in it.
+    // The task group accepts no new jobs after an unexpected error has aborted it.
     if (this.#parts.group.signal.aborted) return;
     const { port, host, client } = source;
     const key = `${String(port.port)} ${host} ${client.host} ${String(client.port)}`;
@@ -146,7 +146,7 @@ class Flow implements DatagramSink {
     return this.#task?.endpoint.removed ?? true;
   }
 
-  /** @returns false when no endpoint is left to try */
+  /** Connects the UDP flow to the next untried backend. @returns false when none is left */
   connectNext(): boolean {
     if (this.#tried.size >= limits.proxyDialAttempts) return false;
     const { port, client } = this.source;

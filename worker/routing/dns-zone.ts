@@ -63,7 +63,7 @@ export class DnsZone {
     this.#nodeId = nodeId;
   }
 
-  /** Where the DNS server listens. Undefined while the topology does not list this node. */
+  /** Where the DNS server is listening. Undefined while the topology does not list this node. */
   get tunnelAddress(): string | undefined {
     return this.#tunnelAddress;
   }

@@ -1,48 +1,61 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 
-/** What the step needs to know of the task's container. */
+/** The state of a task's container, as input to `stepTask`. */
 export interface ContainerInfo {
   readonly state: 'created' | 'running' | 'exited';
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   readonly exitCode: number;
-  /** The engine's own words for a failed start or a kill; empty otherwise. */
+  /** The engine's error message for a failed start or a kill; otherwise empty. */
   readonly error: string;
 }
 
-/** What went wrong in the action tried last: the engine said no, in words for people. */
+/** The failure of the last action on a container, with the engine's error message for the user. */
 export type ActionFailure =
   | { readonly action: 'prepare' | 'start'; readonly message: string }
   | {
       readonly action: 'stop';
       readonly message: string;
-      /** A stop is tried again and again: true once that has failed for so long that nobody should wait for it. */
+      /**
+       * True once repeated stop attempts have failed for so long that the task should be reported
+       * as FAILED.
+       */
       readonly isLasting: boolean;
     };
 
-/** Everything that one step looks at. */
+/** All inputs of one `stepTask` decision. */
 export interface TaskStepInput {
   readonly desired: TaskState;
-  /** State reported last; ASSIGNED when nothing was. */
+  /** The task state that was last reported; ASSIGNED before the first report. */
   readonly state: TaskState;
-  /** The error reported with a state up to RUNNING: why the task is being stopped. Empty while nothing is wrong. Managers send such a task no connections. */
+  /**
+   * Why the agent is stopping a task whose reported state is at most RUNNING, such as a failed
+   * health check. Empty for a healthy task. Managers route no connections to a task with this
+   * error.
+   */
   readonly unfit: string;
   readonly container: ContainerInfo | undefined;
   readonly failure: ActionFailure | undefined;
-  /** Addresses of the task that its running container has not: somebody took it off the network. */
+  /**
+   * Task addresses that the running container no longer has, because it was disconnected from their
+   * network.
+   */
   readonly lostAddresses: readonly string[];
 }
 
-/** A state to report, with words for people: a new one, or the same with the reason why the task is being stopped. */
+/**
+ * A task status to report: either a new state, or the same state with the reason why the task is
+ * being stopped.
+ */
 export interface StateChange {
   readonly state: TaskState;
   readonly message: string;
   readonly error: string;
 }
 
-/** The one thing to do next: `report` may come with it. */
+/** The next action on a task's container, optionally with a status to report. */
 export interface TaskStep {
   readonly report: StateChange | undefined;
-  /** none: wait until something changes. */
+  /** The engine operation to run. `none` means wait until something changes. */
   readonly action: 'none' | 'prepare' | 'start' | 'stop' | 'remove';
 }
 
@@ -51,12 +64,14 @@ const unhealthy = 'unhealthy container';
 const wait: TaskStep = { report: undefined, action: 'none' };
 
 /**
- * Decides the next step of one task from what is wanted and what the engine shows.
+ * Decides the next step of one task from its desired state and the state of its container.
  *
- * Pure and idempotent: once nothing is left to do it answers `none` without a report. States only move forward. An error before STARTING makes
- * the task REJECTED, after it FAILED; exit code 0 is COMPLETE; a stop that was asked for is SHUTDOWN (swarm mode's agent does the same).
+ * Pure and idempotent: when nothing is left to do it returns `none` without a report. States only
+ * move forward. As in swarm mode, an error before STARTING makes the task REJECTED and a later one
+ * FAILED, exit code 0 is COMPLETE, and a requested stop is SHUTDOWN.
  *
- * A task that is unfit to run is stopped first and FAILED after, for its replacement must not run beside it: both would write to one volume.
+ * An unhealthy or disconnected task is stopped first and reported FAILED afterwards. Otherwise its
+ * replacement would run beside it, and both could write to one volume.
  */
 export function stepTask(facts: TaskStepInput): TaskStep {
   if (facts.state > TaskState.running) return stepTerminal(facts);
@@ -74,7 +89,11 @@ export function stepTask(facts: TaskStepInput): TaskStep {
   }
 }
 
-/** A task that is over keeps its dead container for its logs; one that still runs (given up, or adopted late) is stopped. One that never started has no logs, and is removed. */
+/**
+ * Handles a task in a terminal state. An exited container is kept for its logs. A container that
+ * still runs (its stop failed, or it was adopted late) is stopped. One that never started has no
+ * logs and is removed.
+ */
 function stepTerminal(facts: TaskStepInput): TaskStep {
   if (facts.container?.state === 'created') return act('remove');
   return facts.container?.state === 'running' ? act('stop') : wait;
@@ -86,22 +105,27 @@ function stepDown(facts: TaskStepInput): TaskStep {
   return { report: change(facts, TaskState.shutdown, 'shutdown', ''), action };
 }
 
-/** What was found once holds, also when the daemon began anew or the container has become well meanwhile. */
+/**
+ * Stops and fails a task that was found unhealthy or disconnected. The decision is final, even if
+ * the daemon restarts or the container recovers.
+ */
 function stepUnfit(facts: TaskStepInput, reason: string): TaskStep {
   if (facts.container?.state === 'running') return stopRunning(facts, reason);
   const error = reason === unhealthy ? unhealthyError(facts.container?.exitCode ?? 0) : reason;
   return report(facts, TaskState.failed, 'started', error);
 }
 
-/** Swarm mode's text, which monitoring tools match. */
+/** Swarm mode's exact error text for an unhealthy container, which monitoring tools match. */
 function unhealthyError(exitCode: number): string {
   const cause = `dockerexec: ${unhealthy}`;
   return exitCode === 0 ? cause : `task: non-zero exit (${exitCode}): ${cause}`;
 }
 
 /**
- * Stops a container that runs, for `reason` where the task is unfit. The task is not over before its container is. Only where the engine fails to
- * stop it for long is it given up, so that an update does not wait for ever; the stop is tried on.
+ * Stops a running container; `reason` is set when the task is unhealthy or disconnected. The task
+ * normally reaches a terminal state only after its container exits. If the engine keeps failing to
+ * stop it, the task is reported FAILED so that an update does not block forever, and the stop is
+ * still retried.
  */
 function stopRunning(facts: TaskStepInput, reason: string): TaskStep {
   const { failure } = facts;
@@ -173,7 +197,7 @@ function report(facts: TaskStepInput, state: TaskState, message: string, error: 
   return { report: change(facts, state, message, error), action: 'none' };
 }
 
-/** A report only where it moves the task forward. */
+/** Returns a status report only if it moves the task's state forward. */
 function change(
   facts: TaskStepInput,
   state: TaskState,

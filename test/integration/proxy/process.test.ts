@@ -171,7 +171,7 @@ describe('proxy process', () => {
     const { log } = proxyFiles(daemon.directory);
     await expect
       .poll(() => readFile(log, 'utf8'), { timeout: 15_000 })
-      .toContain('another proxy serves this data root');
+      .toContain('another proxy is already running for this data root');
     expect(await exchange(port, '')).toBe('task0');
     expect(daemon.client.status()).toMatchObject({ running: true, pid });
   });

@@ -3,14 +3,15 @@ import type { ByteStream, Net, StreamListener } from '../../../common/ports/net.
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { ProxyFiles } from './files.ts';
 
-/** Whose socket stands at the control socket's name. */
+/** Whether the file at the control socket's path still belongs to this process. */
 export type SocketState = 'ours' | 'not ours' | 'folder gone';
 
 /**
- * The control socket of this process at its well-known name.
+ * This proxy's control socket at its well-known path.
  *
- * It is bound under a name of its own and then renamed, so that it replaces what a dead proxy left in one step, and so
- * that closing it (which removes the name it was bound to) never takes away the socket of a successor.
+ * The socket is bound under a per-process name and then renamed. That atomically replaces the
+ * socket of a dead proxy, and closing it (which unlinks the name it was bound to) never removes a
+ * successor's socket.
  */
 export class ControlSocket implements AsyncDisposable {
   readonly #files: ProxyFiles;
@@ -42,7 +43,7 @@ export class ControlSocket implements AsyncDisposable {
     return (await inodeOf(this.#files.socket)) === this.#inode ? 'ours' : 'not ours';
   }
 
-  /** Lets a successor take the name. Connections that were accepted live on. Harmless when done twice. */
+  /** Releases the socket path for a successor. Accepted connections stay open. Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     // Once the socket is closed, a successor's socket may have the same inode number.
     if (this.#isClosed) return;

@@ -2,7 +2,7 @@ import { appendFileSync, renameSync, statSync } from 'node:fs';
 import type { Log, LogFields, LogLevel } from '../../../common/ports/log.ts';
 import { limits } from '../../../common/pure/limits.ts';
 
-/** The file that the lines of one process go to. */
+/** The proxy's log file, rotated by size. */
 class LogFile {
   readonly #path: string;
   #bytes: number;
@@ -21,15 +21,16 @@ class LogFile {
       appendFileSync(this.#path, line, { mode: 0o600 });
       this.#bytes += line.length;
     } catch {
-      // The disk is full or the folder is gone; there is no other place to say so, and traffic matters more.
+      // The disk is full or the directory is gone. There is nowhere to report that, and the proxy
+      // must keep serving.
     }
   }
 }
 
 /**
- * JSON lines in a file of bounded size; the one before it is kept as `<path>.1`.
+ * Writes JSON lines to a size-limited file. The previous file is kept as `<path>.1`.
  *
- * The proxy process logs little and must stay small, so it does without the daemon's logger.
+ * The proxy process logs little and must stay small, so it does not use the daemon's logger.
  */
 export class FileLog implements Log {
   readonly #file: LogFile;

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 
-/** What lies in the proxy's folder of the data root. */
+/** The paths in the proxy's directory under the data root. */
 export interface ProxyFiles {
   readonly directory: string;
-  /** Control socket: whoever answers there is the proxy of this data root. */
+  /** The control socket. The process that listens on it is the active proxy of this data root. */
   readonly socket: string;
   readonly snapshot: string;
   readonly pid: string;
   readonly log: string;
-  /** Compiled code, for a quick start. */
+  /** Node's compile cache, which speeds up the proxy's start. */
   readonly cache: string;
 }
 

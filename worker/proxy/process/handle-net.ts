@@ -26,7 +26,10 @@ interface TcpAddress {
   readonly port: number;
 }
 
-/** TCP streams straight over the handles of libuv; whatever is not TCP by number goes through another `Net`. */
+/**
+ * A `Net` that runs TCP streams directly on libuv handles. Unix sockets and host names are
+ * delegated to another `Net`.
+ */
 export class HandleNet implements Net {
   readonly #handles: TcpHandles;
   readonly #other: Net;
@@ -44,10 +47,12 @@ export class HandleNet implements Net {
       handle.close();
       throw errorOf(code, address);
     }
-    // Linux hands both on to what is accepted, so that they cost nothing there (tcp(7), socket(7)).
+    // On Linux, accepted sockets inherit TCP_NODELAY and keepalive from the listener, which saves
+    // system calls per connection (tcp(7), socket(7)).
     setOptions(handle);
     handle.onconnection = (status, peer) => {
-      // A connection that cannot be accepted (no file descriptor is left) fails alone; the listener stays.
+      // A failed accept (out of file descriptors) affects only that connection; the listener stays
+      // open.
       if (status === 0) accept(new HandleStream(this.#handles, peer));
     };
     return new HandleListener(handle, address);
@@ -63,14 +68,16 @@ export class HandleNet implements Net {
   }
 }
 
-/** Not a name, which would have to be looked up. */
+/**
+ * True for a TCP address whose host is an IP address or the wildcard, and so needs no DNS lookup.
+ */
 function isNumeric(address: Address): address is TcpAddress {
   return address.kind === 'tcp' && (address.host === '' || isIP(address.host) !== 0);
 }
 
 function bind(handle: TcpHandle, { host, port }: TcpAddress): number {
   if (host !== '') return isIP(host) === 6 ? handle.bind6(host, port, 0) : handle.bind(host, port);
-  // Without IPv6 in the kernel there is nothing to bind but IPv4.
+  // Bind the dual-stack wildcard, and fall back to IPv4 when the kernel has no IPv6.
   const code = handle.bind6('::', port, 0);
   const isWithout = code !== 0 && ['EINVAL', 'EAFNOSUPPORT'].includes(getSystemErrorName(code));
   return isWithout ? handle.bind('0.0.0.0', port) : code;

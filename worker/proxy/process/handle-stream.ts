@@ -10,7 +10,10 @@ import {
   type WriteRequest,
 } from './tcp-handles.ts';
 
-/** A stream straight over a handle: it queues nothing itself, and asks for a pause as soon as the kernel takes no more. */
+/**
+ * A byte stream directly on a libuv TCP handle. It has no write buffer of its own and signals
+ * backpressure as soon as the kernel's buffer is full.
+ */
 export class HandleStream implements ByteStream, HandleOwner {
   readonly #handles: TcpHandles;
   readonly #handle: TcpHandle;
@@ -74,7 +77,7 @@ export class HandleStream implements ByteStream, HandleOwner {
   end(): void {
     if (this.#isClosing || this.#isEnding) return;
     this.#isEnding = true;
-    // The end of both directions is what closing says, and cheaper.
+    // When both directions are finished, close() sends the FIN and saves the shutdown() call.
     if (this.#hasReadAll && this.#deferredWrites === 0) {
       this.#close();
       return;
@@ -103,7 +106,7 @@ export class HandleStream implements ByteStream, HandleOwner {
   destroy(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
-    // What is being shut down cannot be reset any more.
+    // libuv cannot reset a handle that is shutting down, so fall back to closing it.
     if (this.#handle.reset(onClosed) !== 0) this.#handle.close(onClosed);
   }
 
@@ -159,7 +162,8 @@ export class HandleStream implements ByteStream, HandleOwner {
   }
 }
 
-// One function each for all handles: a closure for each would cost more than all else here.
+// These callbacks are shared by all handles, because a closure per handle would dominate the cost
+// of a connection.
 function onRead(this: TcpHandle, buffer: ArrayBuffer | undefined): void {
   this.owner?.onRead(buffer);
 }

@@ -19,17 +19,18 @@ startLean();
 process.title = 'shoal-proxy';
 const log = new FileLog(proxyFiles(directory).log);
 process.on('uncaughtException', (error) => {
-  log.at('error', 'proxy ends by a bug', { error });
+  log.at('error', 'proxy crashed with an uncaught exception', { error });
   process.exit(70);
 });
 
 await serveProxy(directory, build, log);
-// Streams of clients that ended without a word may still be open.
+// Exit explicitly: sockets of clients that disappeared without closing may still be open.
 process.exit(0);
 
 /**
- * From a checkout Node keeps its TypeScript stripper in memory, 20 MB of it. With its results in the compile cache it
- * loads none: so the first thing is to replace this process by one that finds them there. The pid stays.
+ * Re-executes the process, with the same pid, to save memory when it runs from a checkout. Node
+ * keeps its TypeScript stripper (20 MB) in memory, but does not load it when all modules are
+ * already in the compile cache.
  */
 function startLean(): void {
   const canStartAgain =

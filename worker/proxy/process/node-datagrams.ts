@@ -52,7 +52,7 @@ class SocketListener implements DatagramListener {
 
   async bind({ host, port }: UdpAddress): Promise<void> {
     const socket = newSocket(host);
-    // One datagram fails alone; the socket stays.
+    // An error affects only one datagram, so the socket stays open.
     socket.on('error', () => undefined);
     socket.on('message', (data, from) => {
       // Nothing can be sent back to source port 0.
@@ -93,7 +93,8 @@ class SocketConnection implements DatagramConnection {
       sink.received(data);
     });
     socket.on('error', (error) => {
-      // A router asks for smaller packets: the kernel fragments the next datagram.
+      // EMSGSIZE reports a smaller path MTU, not a failed backend: the kernel fragments the next
+      // datagram.
       if (codeOf(error) === 'EMSGSIZE') return;
       queueMicrotask(() => {
         if (!this.#isClosed) sink.failed();
@@ -135,7 +136,10 @@ function familyOf(host: string): number {
   return isIP(host) === 4 ? 4 : 6;
 }
 
-/** Node queues without limit what the kernel does not take at once. */
+/**
+ * True while the socket's send queue is below its limit. Node itself queues datagrams without
+ * bound.
+ */
 function hasRoom(socket: Socket): boolean {
   return socket.getSendQueueCount() < limits.proxyUdpQueue;
 }

@@ -22,23 +22,24 @@ import { hostAddresses, openFilesMax } from './host-info.ts';
 import { NodeDatagrams } from './node-datagrams.ts';
 import { tcpHandles } from './tcp-handles.ts';
 
-/** How often the process looks whether its folder and its socket are still there. */
+/** Interval at which the proxy checks that its directory and control socket still exist. */
 const watchPeriodMs = 2_000;
 /** How long open connections may last after SIGTERM. */
 const terminationGraceMs = 10_000;
-/** How long to wait for the answer of a proxy that may already serve. */
+/** Timeout of the startup check for another proxy on the same data root. */
 const probeMs = 2_000;
 
-/** Why the process ends, and how long open connections may still last. */
+/** Why the proxy is exiting, and the grace period for its open connections. */
 interface Ending {
   readonly reason: string;
   readonly graceMs: number;
 }
 
 /**
- * Runs the proxy of one data root until it is told to stop, its folder is gone or another process has its place.
+ * Runs the proxy of one data root until it is asked to stop, its directory is removed, or another
+ * proxy replaces it.
  *
- * @param directory `<data root>/proxy`, made when it is missing.
+ * @param directory `<data root>/proxy`, created if it is missing.
  */
 export async function serveProxy(directory: string, build: string, log: Log): Promise<void> {
   const files = proxyFiles(directory);
@@ -46,7 +47,7 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   const clock = new NodeClock();
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (await isServed(files, net, AbortSignal.timeout(probeMs))) {
-    log.at('warn', 'another proxy serves this data root', {});
+    log.at('warn', 'another proxy is already running for this data root', {});
     return;
   }
   await writePidFile(files.pid, log);
@@ -87,7 +88,7 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   await using socket = await ControlSocket.listen(files, net, (stream) => {
     control.accept(stream);
   });
-  log.at('info', 'proxy serves', { pid: process.pid, build });
+  log.at('info', 'proxy started', { pid: process.pid, build });
 
   failOnBug(proxy.ended, ending.reject);
   failOnBug(control.ended, ending.reject);
@@ -96,7 +97,7 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   watch(socket, ending.resolve);
   shrinkWhenQuiet(proxy);
   const { reason, graceMs } = await ending.promise;
-  log.at('info', 'proxy ends', { reason, graceMs });
+  log.at('info', 'proxy is stopping', { reason, graceMs });
   const draining = proxy.stop(graceMs, life.signal);
   // A successor needs the DNS port while this process still drains its connections.
   await dns[Symbol.asyncDispose]();
@@ -105,14 +106,17 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   await removePidFile(files.pid);
 }
 
-/** The cheapest that this version of Node allows. */
+/** Returns the `Net` with the least CPU overhead that this Node version supports. */
 function leanNet(): Net {
   const net = new NodeNet();
   const handles = tcpHandles();
   return handles === undefined ? net : new HandleNet(handles, net);
 }
 
-/** It is for people: a full disk must not keep ports closed. */
+/**
+ * Writes the pid file, which is only informational. A failure is logged, because a full disk must
+ * not keep ports closed.
+ */
 async function writePidFile(path: string, log: Log): Promise<void> {
   try {
     await writeFile(path, `${String(process.pid)}\n`, { mode: 0o600 });
@@ -121,18 +125,24 @@ async function writePidFile(path: string, log: Log): Promise<void> {
   }
 }
 
-/** A successor may have put its own in the place. */
+/** Removes the pid file, unless a successor has already replaced it with its own. */
 async function removePidFile(path: string): Promise<void> {
   const text = await readFile(path, 'utf8').catch(() => '');
   if (text.trim() === String(process.pid)) await rm(path, { force: true });
 }
 
-/** Takes a fraction of a millisecond, and saves more than it takes: buffers that are used again are warm. */
+/**
+ * Runs a minor garbage collection. It takes under a millisecond and pays off, because reused
+ * buffers are still in the CPU cache.
+ */
 function collectYoung(): void {
   globalThis.gc?.({ type: 'minor' });
 }
 
-/** After traffic, as soon as there is none, gives back what the heap took for it. */
+/**
+ * Runs a major garbage collection once traffic has stopped, to release the memory that the traffic
+ * used.
+ */
 function shrinkWhenQuiet(proxy: Proxy): void {
   let seen = 0;
   let isShrunk = true;
@@ -158,7 +168,10 @@ function failOnBug(ended: AbortSignal, fail: (error: unknown) => void): void {
   });
 }
 
-/** The first signal drains, the second ends at once. */
+/**
+ * Handles SIGTERM and SIGINT: the first signal drains connections, and the second exits
+ * immediately.
+ */
 function onTermination(end: (ending: Ending) => void): void {
   let count = 0;
   const onSignal = (): void => {
@@ -171,7 +184,10 @@ function onTermination(end: (ending: Ending) => void): void {
   process.on('SIGHUP', () => undefined);
 }
 
-/** A proxy that no daemon can find any more would hold its ports for ever. */
+/**
+ * Stops the proxy when its control socket is removed or replaced. A proxy that no daemon can reach
+ * would hold its ports forever.
+ */
 function watch(socket: ControlSocket, end: (ending: Ending) => void): void {
   const timer = setInterval(() => {
     void look();

@@ -7,7 +7,10 @@ import type { ProxySpawner } from '../client.ts';
 import { proxyFiles, type ProxyFiles } from './files.ts';
 import { pinSocket, unpinSockets } from './socket-pins.ts';
 
-/** The proxy moves bytes that lie outside the collected heap: small heaps keep it small. */
+/**
+ * Node flags of the proxy process. Proxied data lives outside the V8 heap, so small heap sizes keep
+ * its memory use low.
+ */
 const nodeFlags = [
   '--expose-gc',
   '--max-semi-space-size=4',
@@ -15,13 +18,13 @@ const nodeFlags = [
   '--disable-warning=ExperimentalWarning',
 ];
 
-/** What the kernel takes as the path of a unix socket. */
+/** The kernel's limit on the length of a Unix socket path. */
 const socketPathBytes = 107;
 
 /** How long a run that only fills the compile cache may take. */
 const compileMs = 3_000;
 
-/** Starts proxy processes of this very build, with this very Node. */
+/** Spawns proxy processes from the daemon's own build and Node binary. */
 export class ProxyProcess implements ProxySpawner {
   readonly files: ProxyFiles;
   readonly #build: string;
@@ -32,12 +35,15 @@ export class ProxyProcess implements ProxySpawner {
     this.#build = build;
   }
 
-  /** The process has a session of its own and outlives this one. It ends at once when the data root has a proxy already. */
+  /**
+   * Spawns a detached proxy process that outlives the daemon. It exits immediately if the data root
+   * already has a proxy.
+   */
   async spawn(): Promise<void> {
     checkLength(this.files.socket);
     try {
       await mkdir(this.files.directory, { recursive: true, mode: 0o700 });
-      // What Node itself says of a crash goes to the log too.
+      // Redirect stdout and stderr so that Node's own crash output also reaches the proxy's log.
       await using output = await open(this.files.log, 'a', 0o600);
       const child = this.#start({ detached: true, stdio: ['ignore', output.fd, output.fd] });
       child.unref();
@@ -62,14 +68,17 @@ export class ProxyProcess implements ProxySpawner {
     const { directory } = this.files;
     return spawn(process.execPath, [...nodeFlags, entryPath(), directory, this.#build, ...flags], {
       ...options,
-      // It holds no directory of its starter, and knows nothing of its environment.
+      // The proxy inherits neither the daemon's working directory nor its environment.
       cwd: '/',
       env: { UV_THREADPOOL_SIZE: '1', NODE_COMPILE_CACHE: this.files.cache },
     });
   }
 }
 
-/** Each process binds its socket under a longer name of its own first. */
+/**
+ * Checks that the control socket's path fits, including the pid suffix under which each proxy binds
+ * it first.
+ */
 function checkLength(socket: string): void {
   const length = Buffer.byteLength(socket) + '.4194304'.length;
   if (length <= socketPathBytes) return;

@@ -1,8 +1,8 @@
 import { getSystemErrorName } from 'node:util';
 
-/** A socket as libuv has it. Calls answer 0 or the negative number of a system error. */
+/** A libuv TCP handle. Its methods return 0 or a negative errno. */
 export interface TcpHandle {
-  /** Whoever is told what happens on this handle. */
+  /** The object that receives this handle's events. */
   owner: HandleOwner | undefined;
   onread: (this: TcpHandle, buffer: ArrayBuffer | undefined) => void;
   onconnection: (this: TcpHandle, status: number, peer: TcpHandle) => void;
@@ -18,14 +18,14 @@ export interface TcpHandle {
   readStart(): number;
   readStop(): number;
   writeBuffer(request: WriteRequest, chunk: Uint8Array): number;
-  /** 1 when it is done at once. */
+  /** Half-closes the connection. Returns 1 when the shutdown completed synchronously. */
   shutdown(request: ShutdownRequest): number;
-  /** Ends the connection by a reset. */
+  /** Closes the connection with a TCP RST. */
   reset(done: (this: TcpHandle) => void): number;
   close(done?: (this: TcpHandle) => void): void;
 }
 
-/** What the callbacks of a handle call. */
+/** Receives the read, write, shutdown and close events of a libuv handle. */
 export interface HandleOwner {
   onRead(buffer: ArrayBuffer | undefined): void;
   onWritten(status: number): void;
@@ -40,7 +40,7 @@ export interface ConnectRequest {
 export interface WriteRequest {
   oncomplete: (this: WriteRequest, status: number) => void;
   owner: HandleOwner | undefined;
-  /** Held until it is written. */
+  /** Keeps the buffer alive until the write completes. */
   chunk: Uint8Array | undefined;
 }
 
@@ -49,23 +49,26 @@ export interface ShutdownRequest {
   owner: HandleOwner | undefined;
 }
 
-/** What Node's own `net` is built on. */
+/** The internal bindings on which `node:net` is built. */
 export interface TcpHandles {
   newHandle(kind: 'server' | 'socket'): TcpHandle;
   readonly ConnectRequest: new () => ConnectRequest;
   readonly WriteRequest: new () => WriteRequest;
   readonly ShutdownRequest: new () => ShutdownRequest;
-  /** Bytes that were read, or the number of a system error, at the moment of `onread`. */
+  /** The number of bytes read, or a negative errno. Valid only during `onread`. */
   readCount(): number;
-  /** Where in its buffer that begins. */
+  /** The offset in the read buffer at which the received bytes start. */
   readOffset(): number;
-  /** The last write was not taken by the kernel as a whole: its request completes later. */
+  /**
+   * True when the kernel did not accept all of the last write, so its request completes
+   * asynchronously.
+   */
   wasWriteDeferred(): boolean;
 }
 
-/** What is known of the insides of Node: only versions that this was tested with. */
+/** The major Node versions whose internal bindings this code was tested with. */
 const knownMajors: readonly string[] = ['24'];
-/** `onread` reports the end of what the peer sends by this number. */
+/** The read count with which `onread` reports end of file (UV_EOF). */
 export const endOfFile = -4095;
 
 interface TcpBinding {
@@ -84,10 +87,11 @@ interface StreamBinding {
 }
 
 /**
- * The sockets of libuv without Node's streams around them, which cost as much CPU a connection as all the rest.
+ * Returns libuv's TCP handles without Node's stream layer, which doubles the CPU cost of a
+ * connection.
  *
- * They are not part of Node's stable interface. Hence the caller does without them where this answers undefined: in a
- * version of Node that is not known, or one that withholds them.
+ * These bindings are not a stable Node API. Returns undefined on an untested Node version or one
+ * that hides them; the caller then uses `node:net`.
  */
 export function tcpHandles(version: string = process.versions.node): TcpHandles | undefined {
   if (!knownMajors.includes(version.split('.')[0] ?? '')) return undefined;

@@ -282,7 +282,9 @@ describe('a task that is to stop', () => {
     await rig.clock.advance(69_000);
     expect(rig.state('a')).toBe(TaskState.running);
     await rig.clock.advance(2_000);
-    expect(rig.reported.at(-1)).toBe('a 704 stopping failed the engine does not end it');
+    expect(rig.reported.at(-1)).toBe(
+      'a 704 stopping failed the engine did not stop the container in time',
+    );
     release();
     await rig.clock.advance(30_000);
     expect(rig.executor.containers.get('a')?.state).toBe('exited');
@@ -519,11 +521,14 @@ describe('a task with open connections', () => {
   });
 
   test('of which nobody can know is stopped at once', async () => {
-    rig.connections.failure = new ShoalError('tooBusy', 'too many drains wait for the proxy');
+    rig.connections.failure = new ShoalError(
+      'tooBusy',
+      'too many pending drain requests to the proxy',
+    );
     await rig.assign('a', TaskState.shutdown, served);
     expect(rig.state('a')).toBe(TaskState.shutdown);
     expect(rig.log.lines.map(({ message }) => message)).toContain(
-      'open connections of a task cannot be known',
+      'cannot count the open connections of a task; stopping it without draining',
     );
   });
 

@@ -140,7 +140,7 @@ describe('ProxyClient', () => {
     expect(acknowledge.version).toBe(2);
     expect(stage.process.spawned).toBe(2);
     expect(stage.process.log.lines.map(({ message }) => message)).toContain(
-      'endpoints of the last run are served again',
+      'restored the endpoints of the previous run',
     );
     stage.end();
   });

@@ -14,13 +14,13 @@ interface ForwarderOptions {
   readonly resolvers: Pick<HostResolvers, 'addresses'>;
   /** The port of the upstream servers. */
   readonly port: number;
-  /** For one query, over all upstream servers. */
+  /** Total timeout of one forwarded query, across all upstream servers. */
   readonly timeoutMs?: number;
 }
 
 interface ForwardRequest {
   readonly query: Query;
-  /** Empty = the host's resolvers. */
+  /** The upstream servers to ask. When empty, the host's resolvers are used. */
   readonly nameservers: readonly string[];
   /** The address of the container that asks. */
   readonly source: string;
@@ -39,7 +39,10 @@ export class Forwarder {
     this.#options = options;
   }
 
-  /** Undefined when no upstream server responded in time, or too many queries are pending. Never rejects. */
+  /**
+   * Forwards a query and returns the response, or undefined when no upstream server responded in
+   * time or too many queries are pending. Never rejects.
+   */
   async forward(request: ForwardRequest): Promise<Buffer | undefined> {
     const { query, nameservers, source, transport } = request;
     const listed = nameservers.length > 0 ? nameservers : this.#options.resolvers.addresses();
@@ -86,7 +89,7 @@ export class Forwarder {
   }
 }
 
-/** Another server may do better. */
+/** True for SERVFAIL and REFUSED, after which the next upstream server is tried. */
 function isFailure(response: Buffer): boolean {
   const code = response.readUInt8(3) & 0xf;
   return code === ResponseCode.serverFailure || code === ResponseCode.refused;

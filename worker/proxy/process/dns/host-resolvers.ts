@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Clock } from '../../../../common/ports/clock.ts';
 
-/** How long the file's content is used before the file is read again. */
+/** How long the content of resolv.conf is cached. */
 const rereadMs = 1_000;
 
 /** The name servers in the host's resolv.conf. The file is read again and not watched, because tools replace it or the link that leads to it. */
@@ -16,7 +16,10 @@ export class HostResolvers {
     this.#clock = clock;
   }
 
-  /** In the file's order, not validated. While the file cannot be read, the last known ones. */
+  /**
+   * Returns the name servers in file order, unvalidated. While the file is unreadable, returns the
+   * last known ones.
+   */
   addresses(): readonly string[] {
     const nowMs = this.#clock.nowMs();
     if (nowMs - this.#readAtMs < rereadMs) return this.#addresses;

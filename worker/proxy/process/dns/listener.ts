@@ -47,7 +47,7 @@ export class DnsListener {
     this.#tcp = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       this.#accept(socket);
     });
-    // One datagram or one connection fails alone; the sockets stay.
+    // An error affects only one datagram or connection, so the listening sockets stay open.
     this.#udp.on('error', () => undefined);
     this.#tcp.on('error', () => undefined);
   }

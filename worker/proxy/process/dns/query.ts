@@ -1,24 +1,27 @@
 import dnsPacket, { type DecodedPacket } from 'dns-packet';
 import { limits } from '../../../../common/pure/limits.ts';
 
-/** RFC 1035, section 4.1.1. */
+/** Size of a DNS message header (RFC 1035, section 4.1.1). */
 export const headerBytes = 12;
 const labelBytesMax = 63;
 
 /** A well-formed query with one question. */
 export interface Query {
   readonly message: Buffer;
-  /** As the client spelled it, without the final dot. */
+  /** The queried name as the client spelled it, without the final dot. */
   readonly name: string;
   /** `A`, `PTR` and so on; empty for a class other than IN. */
   readonly type: string;
   /** Offset in `message` of the first byte after the question. */
   readonly questionEnd: number;
-  /** From the OPT record (RFC 6891), if there is one. */
+  /** The EDNS options from the query's OPT record (RFC 6891), if it has one. */
   readonly edns: { readonly version: number; readonly udpBytes: number } | undefined;
 }
 
-/** Undefined for anything but a well-formed standard query. Never throws. */
+/**
+ * Parses a DNS query. Returns undefined for anything but a well-formed standard query. Never
+ * throws.
+ */
 export function parseQuery(message: Buffer): Query | undefined {
   if (!hasQueryHeader(message)) return undefined;
   const questionEnd = findQuestionEnd(message);
@@ -37,27 +40,33 @@ export function parseQuery(message: Buffer): Query | undefined {
   };
 }
 
-/** Checked before decoding, because the decoder's work grows with the record counts that a header claims. */
+/**
+ * Validates the DNS header before decoding, because the decoder's work grows with the record counts
+ * that a header claims.
+ */
 function hasQueryHeader(message: Buffer): boolean {
   if (message.length < headerBytes || message.length > limits.dnsMessageBytes) return false;
   const responseBitAndOpcode = message.readUInt8(2) & 0xf8;
   const questions = message.readUInt16BE(4);
   const answersAndAuthorities = message.readUInt32BE(6);
-  // An OPT record and a signature.
+  // At most two additional records are allowed: an OPT record and a signature.
   const additionals = message.readUInt16BE(10);
   return (
     responseBitAndOpcode === 0 && questions === 1 && answersAndAuthorities === 0 && additionals <= 2
   );
 }
 
-/** Undefined when the question is cut off or has a compression pointer, which the first name of a message cannot need. */
+/**
+ * Returns the offset after the DNS question, or undefined when it is truncated or has a compression
+ * pointer, which the first name of a message never needs.
+ */
 function findQuestionEnd(message: Buffer): number | undefined {
   let offset = headerBytes;
   for (let length = message[offset]; length !== 0; length = message[offset]) {
     if (length === undefined || length > labelBytesMax) return undefined;
     offset += 1 + length;
   }
-  // The root label, the type and the class.
+  // Five bytes follow: the root label, the type and the class.
   const end = offset + 5;
   return end <= message.length ? end : undefined;
 }

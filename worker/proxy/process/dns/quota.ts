@@ -8,7 +8,10 @@ export class Quota {
     this.#limits = limits;
   }
 
-  /** False when a limit is reached. After true the caller must call `release` once. */
+  /**
+   * Takes one unit for `client`. Returns false when a limit is reached; after true the caller must
+   * call `release` once.
+   */
   take(client: string): boolean {
     const held = this.#byClient.get(client) ?? 0;
     if (this.#total >= this.#limits.total || held >= this.#limits.perClient) return false;

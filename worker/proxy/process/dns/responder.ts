@@ -13,7 +13,7 @@ import {
   type Transport,
 } from './response.ts';
 
-/** A VIP lasts as long as its service. */
+/** DNS TTL of a VIP. Clients may cache it, because a VIP lasts as long as its service. */
 const vipTtlSeconds = 5;
 /** A task is stopped as soon as no node lists it, so clients must not cache its address. */
 const taskTtlSeconds = 0;
@@ -27,7 +27,7 @@ interface ResponderParts {
 /** Turns one DNS message into its response, from the cluster's records or from an upstream server. */
 export class Responder {
   readonly #parts: ResponderParts;
-  /** Valid until the next update of the records. */
+  /** Cached DNS responses, cleared on every update of the records. */
   readonly #cache = new ResponseCache();
   readonly #counts = { answered: 0, forwarded: 0, failed: 0, dropped: 0 };
 
@@ -42,7 +42,10 @@ export class Responder {
     return newDnsStats(this.#counts);
   }
 
-  /** Undefined when the message must be dropped. A promise only for a forwarded query; it never rejects. */
+  /**
+   * Returns the response to a DNS message, or undefined when it must be dropped. Only a forwarded
+   * query returns a promise, which never rejects.
+   */
   respond(
     message: Buffer,
     source: string,
@@ -96,7 +99,7 @@ export class Responder {
   }
 }
 
-/** Fisher-Yates, inside out. */
+/** Returns a shuffled copy of the addresses (inside-out Fisher-Yates). */
 function shuffled(addresses: readonly string[], random: Random): readonly string[] {
   if (addresses.length < 2) return addresses;
   const result: string[] = [];

@@ -1,12 +1,15 @@
 import { limits } from '../../../../common/pure/limits.ts';
 
-/** Longer queries are rare, and would make entries large. */
+/** The largest DNS query that is cached. Longer queries are rare and would make entries large. */
 const queryBytesMax = 160;
 const idBytes = 2;
 
 /** Encoded responses by client and query, so that a repeated query is neither decoded nor looked up. A full cache starts again empty. */
 export class ResponseCache {
-  /** Strings of one byte a character: a small `Buffer` would keep its whole pool alive. */
+  /**
+   * Responses are stored as latin1 strings, because a small `Buffer` would keep its whole pool
+   * alive.
+   */
   readonly #responses = new Map<string, string>();
 
   /** The cached response, with the id of `query`. */

@@ -4,7 +4,7 @@ import { parseIpv4 } from '../../../../common/pure/ipv4.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { headerBytes, type Query } from './query.ts';
 
-/** RFC 1035, section 4.1.1; `badVersion` is from RFC 6891. */
+/** DNS response codes (RFC 1035, section 4.1.1; `badVersion` is from RFC 6891). */
 export const ResponseCode = {
   noError: 0,
   serverFailure: 2,
@@ -23,7 +23,10 @@ const flags = {
   recursionAvailable: 0x80,
 } as const;
 const recordType = { a: 1, ptr: 12, opt: 41 } as const;
-/** Name (a pointer to the question), type, class, TTL and data length. */
+/**
+ * Size of a DNS record before its data: name (a pointer to the question), type, class, TTL and data
+ * length.
+ */
 const recordHeadBytes = 12;
 const addressRecordBytes = recordHeadBytes + 4;
 const optRecordBytes = 11;
@@ -35,7 +38,10 @@ export function emptyResponse(query: Query, code: number): Buffer {
   return newResponse(query, { code, count: 0, bytes: 0, isTruncated: false });
 }
 
-/** A records, in the given order. When not all fit, the response has the first ones and the TC bit. */
+/**
+ * Builds a response with A records in the given order. When not all fit, it has the first ones and
+ * the TC bit.
+ */
 export function addressResponse(
   query: Query,
   transport: Transport,
@@ -81,7 +87,7 @@ export function pointerResponse(query: Query, name: string, ttlSeconds: number):
   return response;
 }
 
-/** Bytes left for answers. */
+/** The number of bytes that the response has left for answer records. */
 function freeBytes({ edns, questionEnd }: Query, transport: Transport): number {
   const udpBytes = Math.min(Math.max(edns?.udpBytes ?? 0, plainUdpBytes), limits.dnsMessageBytes);
   return (

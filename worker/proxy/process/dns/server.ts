@@ -37,7 +37,7 @@ export class DnsServer implements AsyncDisposable {
     this.#group.spawn('bind', (signal) => this.#run(signal));
   }
 
-  /** Aborts when the server is disposed of; with a bug as its reason when one ended it. */
+  /** Aborts when the DNS server is disposed of, or with the unexpected error that stopped it. */
   get ended(): AbortSignal {
     return this.#group.signal;
   }
@@ -75,7 +75,7 @@ export class DnsServer implements AsyncDisposable {
     }
     this.#bound = { address, listener };
     this.#failure = undefined;
-    log.at('info', 'DNS server listens', { address, port });
+    log.at('info', 'DNS server is listening', { address, port });
     return true;
   }
 
