@@ -18,7 +18,8 @@ const configurations = [
   'test/tiers.ts',
   'vitest.config.ts',
   'shell.d.ts',
-  '.oxlintrc.json',
+  'oxlint.config.ts',
+  'test/tidy/layout.ts',
   '.oxfmtrc.json',
   'knip.jsonc',
 ];
@@ -30,7 +31,7 @@ function plant(files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-tidy-'));
   directories.push(directory);
   const tree = join(directory, 'tree');
-  mkdirSync(join(tree, 'test'), { recursive: true });
+  mkdirSync(join(tree, 'test/tidy'), { recursive: true });
   for (const name of configurations) cpSync(join(root, name), join(tree, name));
   // Beside the tree, where resolution finds the packages and no tool walks into them.
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
@@ -144,7 +145,8 @@ describe('knip', () => {
         "import { used } from '../common/pure/half-used.ts';\nimport 'left-pad';\nprocess.exitCode = used;\n",
     });
     const { code, output } = await run(tree, 'knip', '--reporter', 'json', '--no-config-hints');
-    const { issues } = JSON.parse(output) as UnusedReport;
+    const report = JSON.parse(output) as UnusedReport;
+    const issues = report.issues.filter(({ file }) => file !== 'test/tidy/layout.ts');
     const names = (pick: keyof Omit<UnusedReport['issues'][number], 'file'>): string[] =>
       issues.flatMap((issue) => (issue[pick] ?? []).map((each) => each.name));
     expect(names('files')).toEqual(['common/pure/dead-file.ts']);

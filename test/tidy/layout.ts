@@ -183,17 +183,33 @@ function nodeAndClient(): Folder[] {
   ];
 }
 
-/** Who may import whom: the only place where a new folder, or a new way between two, is allowed. */
+/**
+ * Every source folder with its class and the imports it may use. Add a new folder here only, then
+ * run `npm run generate` to update the TypeScript projects. The linter reads this table directly.
+ */
 export const layout: readonly Folder[] = [
   ...commonAndProto(),
   ...manager(),
   ...worker(),
   ...nodeAndClient(),
   folder('test', 'test', []),
-  folder('test', '.', [], { flat: true, packages: ['vitest'] }),
+  folder('test', '.', [], { flat: true, packages: ['vitest', 'oxlint'] }),
 ];
 
-/** The line of the table that a file belongs to: the deepest that holds it. */
+/** Globs for the files of one class. `exclude` names the nested folders of other classes. */
+export function globsOf(codeClass: CodeClass): { include: string[]; exclude: string[] } {
+  const own = layout.filter((each) => each.codeClass === codeClass);
+  const nested = layout.filter(
+    (each) =>
+      each.codeClass !== codeClass &&
+      own.some((outer) => !outer.flat && each.path.startsWith(`${outer.path}/`)),
+  );
+  const globs = (folders: readonly Folder[]): string[] =>
+    folders.map(({ path, flat }) => (flat ? `${path}/*.ts` : `${path}/**/*.ts`)).sort();
+  return { include: globs(own), exclude: globs(nested) };
+}
+
+/** The deepest folder of the table that contains `file`. */
 export function folderOf(file: string): Folder | undefined {
   const directory = file.includes('/') ? file.slice(0, file.lastIndexOf('/')) : '.';
   let deepest: Folder | undefined;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { execFileSync } from 'node:child_process';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { folderOf, layout, type CodeClass } from './layout.ts';
+import { folderOf, type CodeClass } from './layout.ts';
 import { readText, repositoryFiles, root, sourceFiles } from './repository.ts';
 
 const files = repositoryFiles();
@@ -138,36 +138,9 @@ describe('configurations', () => {
     const expected = sources.filter(
       (path) => path !== 'shell.d.ts' && folderOf(path)?.codeClass === codeClass,
     );
-    expect(projectFiles(project)).toEqual(expected);
-  });
-
-  test('the linter bans by the same classes as the import table', () => {
-    const config = JSON.parse(readText('.oxlintrc.json')) as LintConfig;
-    const banned = (codeClass: CodeClass, index: number): void => {
-      const override = config.overrides[index];
-      const folders = layout.filter((folder) => folder.codeClass === codeClass);
-      const globs = folders.map((folder) => `${folder.path}/${folder.flat ? '*.ts' : '**'}`);
-      expect([...(override?.files ?? [])].sort()).toEqual(globs.sort());
-    };
-    banned('pure', 0);
-    banned('shell', 1);
-    const shell = layout.filter((folder) => folder.codeClass === 'shell' && !folder.flat);
-    const inner = layout.filter(
-      (folder) =>
-        folder.codeClass !== 'shell' &&
-        shell.some((outer) => folder.path.startsWith(`${outer.path}/`)),
-    );
-    const excluded = config.overrides[1]?.excludeFiles ?? [];
-    expect([...excluded].sort()).toEqual(inner.map((folder) => `${folder.path}/**`).sort());
+    expect(projectFiles(project), 'run `npm run generate`').toEqual(expected);
   });
 });
-
-interface LintConfig {
-  readonly overrides: readonly {
-    readonly files: readonly string[];
-    readonly excludeFiles?: readonly string[];
-  }[];
-}
 
 /** The files of one project from the root, sorted, without libraries, packages and outputs of other projects. */
 function projectFiles(project: string): string[] {

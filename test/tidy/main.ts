@@ -1,0 +1,33 @@
+// Part of `npm run generate`: writes one TypeScript project per code class from the layout table.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { globsOf } from './layout.ts';
+import { root } from './repository.ts';
+
+const lib = ['es2025', 'esnext.disposable'];
+
+/** A project sees only its own libraries and the projects that it references. */
+const projects = [
+  { codeClass: 'pure', options: { lib: ['es2025'] }, ambient: [], references: [] },
+  { codeClass: 'shell', options: { lib }, ambient: ['shell.d.ts'], references: ['pure'] },
+  {
+    codeClass: 'edge',
+    options: { lib, types: ['node'] },
+    ambient: [],
+    references: ['pure', 'shell'],
+  },
+] as const;
+
+for (const { codeClass, options, ambient, references } of projects) {
+  const { include, exclude } = globsOf(codeClass);
+  const project = {
+    extends: './tsconfig.base.json',
+    compilerOptions: { ...options, tsBuildInfoFile: `dist/${codeClass}.tsbuildinfo` },
+    include: [...ambient, ...include],
+    exclude,
+    references: references.map((name) => ({ path: `./tsconfig.${name}.json` })),
+  };
+  const header = '// Generated from test/tidy/layout.ts by `npm run generate`. Do not edit.';
+  const text = `${header}\n${JSON.stringify(project, undefined, 2)}\n`;
+  writeFileSync(join(root, `tsconfig.${codeClass}.json`), text);
+}
