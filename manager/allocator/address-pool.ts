@@ -3,19 +3,22 @@ import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { AddressSource, bareAddress } from './address-source.ts';
 
-/** An address in one network. */
+/** An IP address allocated in one network. */
 export interface NetworkAddress {
   readonly networkId: string;
-  /** CIDR. */
+  /** The address in CIDR notation. */
   readonly address: string;
 }
 
-/** Addresses in several networks at once, or why they could not be had. */
+/** The result of allocating one address in each of several networks: the addresses, or an error. */
 export type AddressGrant =
   | { readonly kind: 'granted'; readonly addresses: readonly NetworkAddress[] }
   | { readonly kind: 'refused'; readonly error: string };
 
-/** The address sources of one decision, made as they are needed: what one part of it takes, the next does not. */
+/**
+ * Allocates addresses across networks during one decision. It creates one `AddressSource` per
+ * network on demand, so no address is handed out twice.
+ */
 export class AddressPool {
   readonly #view: StoreView;
   readonly #lastGiven: (networkId: string) => number | undefined;
@@ -26,7 +29,10 @@ export class AddressPool {
     this.#lastGiven = lastGiven;
   }
 
-  /** One address in each network: those of `held` that `owner` still holds, new ones for the rest. */
+  /**
+   * Allocates one address in each network. Reuses the addresses in `held` that `owner` still
+   * claims.
+   */
   grant(
     networks: readonly NetworkRow[],
     owner: string,

@@ -14,24 +14,24 @@ import type { StoreView } from '../store/view.ts';
 import { addressSpace } from './spaces.ts';
 
 /**
- * Hands out free addresses of one network during one decision.
+ * Allocates free addresses of one network during one decision.
  *
- * The search begins behind the address that was given out last and goes round: it rarely meets a taken one, and an
- * address that was freed a moment ago is not given out again before all others. Network, gateway and broadcast
- * addresses are never given out.
+ * The search starts after the last allocated address and wraps around. It therefore rarely hits a
+ * used address, and a freshly released address is reused last. The network, gateway and broadcast
+ * addresses are never allocated.
  */
 export class AddressSource {
   readonly #view: StoreView;
   readonly #space: string;
   readonly #subnet: Ipv4Cidr;
-  /** The addresses to give out: `--ip-range`, or the whole subnet. */
+  /** The range to allocate from: `--ip-range`, or the whole subnet. */
   readonly #range: Ipv4Cidr;
   readonly #gateway: number | undefined;
   readonly #taken = new Set<number>();
   #cursor: number;
   #isExhausted = false;
 
-  /** @param lastGiven the address given out last; undefined to begin with the lowest. */
+  /** @param lastGiven the most recently allocated address; undefined starts at the lowest one. */
   constructor(
     view: StoreView,
     network: NetworkRow,
@@ -47,7 +47,7 @@ export class AddressSource {
     this.#cursor = isInRange ? lastGiven : lastAddress(this.#range);
   }
 
-  /** An address in CIDR form that nobody holds; undefined when none is left. */
+  /** Returns a free address in CIDR notation, or undefined if the range is exhausted. */
   next(): string | undefined {
     const size = subnetSize(this.#subnet);
     if (this.#isExhausted || this.#view.claimCount(this.#space) >= size - 2) return undefined;
@@ -86,7 +86,7 @@ export class AddressSource {
   }
 }
 
-/** The dotted address in `10.0.0.5/24`. */
+/** Strips the prefix length: `10.0.0.5/24` becomes `10.0.0.5`. */
 export function bareAddress(cidr: string): string {
   const slash = cidr.indexOf('/');
   return slash < 0 ? cidr : cidr.slice(0, slash);

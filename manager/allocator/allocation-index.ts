@@ -14,37 +14,39 @@ import { HostPorts } from './host-ports.ts';
 import { addressSpace } from './spaces.ts';
 import { UnallocatedTasks, type UnallocatedGroup } from './unallocated-tasks.ts';
 
-/** The address that was given out last in a network. */
+/** The most recently allocated address of a network. */
 interface LastGiven {
   readonly atMs: number;
   readonly address: number;
 }
 
 /**
- * Which tasks wait for addresses, which hold some that they need no more, and where each network's search goes on.
+ * The allocator's derived index: tasks that need addresses, tasks whose addresses can be released,
+ * and each network's search position.
  *
- * Follows the view, so that a call costs what there is to do and not what is there. The last address given out is a
- * hint: it is remembered when its task is gone, so that it is not given out again at once.
+ * With the index, the cost of a decision depends on the pending work and not on the size of the
+ * cluster. The last allocated address is only a hint. It is kept after its task is deleted, so that
+ * the address is not reused at once.
  */
 export class AllocationIndex implements DerivedIndex {
-  /** Ports that no claim tells of and that are still not free to choose. */
+  /** Host-mode ports. They have no claim in the store, but the allocator must not pick them. */
   readonly hostPorts: HostPorts = new HostPorts();
   #view: StoreView | undefined;
   readonly #waiting = new UnallocatedTasks();
   readonly #releasable = new Set<string>();
   readonly #lastGiven = new Map<string, LastGiven>();
-  /** Services that could not have what they ask for. */
+  /** Ids of services whose ports or virtual IPs could not be allocated. */
   readonly #refused = new Set<string>();
   readonly #reading = new TaskScan();
 
-  /** An index of `view` as it is now, for one call. */
+  /** Builds a one-off index of `view`. */
   static of(view: StoreView): AllocationIndex {
     const index = new AllocationIndex();
     buildIndex(index, view);
     return index;
   }
 
-  /** True when the index follows this very view. */
+  /** True when the index was built from `view` and tracks its changes. */
   covers(view: StoreView): boolean {
     return this.#view === view;
   }
@@ -60,7 +62,7 @@ export class AllocationIndex implements DerivedIndex {
       this.#add(task, view);
     });
     for (const ids of keyPages(view.eachService(), ({ id }) => id)) {
-      // The list may be older than what was told of since: each row is read as it is now.
+      // The page of ids may predate later events, so read each service's current row.
       for (const id of ids) this.#judge(id, view.service(asId<'service'>(id)));
       yield undefined;
     }
@@ -78,7 +80,7 @@ export class AllocationIndex implements DerivedIndex {
     this.#update(asId<'task'>(event.key), view);
   }
 
-  /** The service's tasks that wait for addresses. */
+  /** Returns the service's tasks that are waiting for addresses. */
   waitingOf(serviceId: string): readonly UnallocatedGroup[] {
     return this.#waiting.of(serviceId);
   }
@@ -93,7 +95,7 @@ export class AllocationIndex implements DerivedIndex {
     return this.#waiting.services;
   }
 
-  /** Ids of services whose own ports or addresses could not be had. */
+  /** Ids of services whose ports or virtual IPs could not be allocated. */
   get refusedServices(): Iterable<string> {
     return this.#refused;
   }
@@ -117,7 +119,7 @@ export class AllocationIndex implements DerivedIndex {
     this.hostPorts.update(id, service);
   }
 
-  /** Takes in a task as the view has it now. */
+  /** Re-indexes one task from its current row. */
   #update(id: TaskId, view: StoreView): void {
     this.#remove(id);
     const task = view.task(id);
@@ -154,7 +156,7 @@ export class AllocationIndex implements DerivedIndex {
   }
 }
 
-/** Keys of the addresses that the task's row shows and that it still holds. */
+/** Returns the claim keys of the task's addresses that the task has not yet released. */
 export function heldAddresses(
   view: StoreView,
   task: TaskRow,

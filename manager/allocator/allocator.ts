@@ -24,14 +24,15 @@ import { planTasks } from './plan-tasks.ts';
 import { lacksTunnel, planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
 
-/** The key under which the tunnel addresses of all nodes are decided. */
+/** The single work-queue key for allocating the tunnel addresses of all nodes. */
 const tunnelsKey = 'cluster';
 
 /**
- * Gives nodes their tunnel address, networks their subnet, services their published ports and virtual addresses, and tasks their addresses.
+ * Decider that allocates tunnel addresses for nodes, subnets for networks, published ports and
+ * virtual IPs for services, and addresses for tasks.
  *
- * Writes the network facet only. What cannot be had becomes the facet's error, and is tried again when something is
- * given back.
+ * It writes only the network facet. A failed allocation is stored as that facet's error and retried
+ * when a resource is released.
  */
 export class Allocator implements Decider {
   readonly name = 'allocator';
@@ -52,7 +53,7 @@ export class Allocator implements Decider {
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const index = this.#indexOf(view);
-    // Whichever service is looked at first gives back what no task needs any more, be it there or not.
+    // Any service key, even one without a service, makes `decide` release unused task addresses.
     if (index.hasReleasable) yield ['service/'];
     if (tunnelKeys(view).length > 0) yield [tunnelsKey];
     yield* keyPages(view.networks(), ({ id }) => `network/${id}`);
@@ -95,7 +96,7 @@ export class Allocator implements Decider {
     return [`service/${task.serviceId}`, ...this.#starved(view)];
   }
 
-  /** Keys of services for which something could not be had. */
+  /** Returns the keys of services that are waiting for a port or an address. */
   #starved(view: StoreView): string[] {
     const index = this.#indexOf(view);
     return [...index.refusedServices, ...index.waitingServices].map((id) => `service/${id}`);
@@ -106,13 +107,19 @@ function tunnelKeys(view: StoreView): readonly string[] {
   return view.nodes().some((node) => lacksTunnel(view, node)) ? [tunnelsKey] : [];
 }
 
-/** True when a service has or names a port or an address no more. A refusal takes nothing away, or those refused would wake each other. */
+/**
+ * True when a service change releases a port or an address. A failed allocation releases nothing;
+ * otherwise failed services would wake each other in a loop.
+ */
 function givesBack(before: ServiceRow, after: ServiceRow): boolean {
   const left = new Set(namesOf(after));
   return namesOf(before).some((name) => !left.has(name));
 }
 
-/** What others may wait for. A port of the spec goes back with it, one that was chosen with the endpoint. */
+/**
+ * Lists the ports and addresses of a service that other services may be waiting for. Ports named in
+ * the spec are listed separately from allocated ones, because a spec change releases them.
+ */
 function namesOf({ current: { spec }, endpoint }: ServiceRow): readonly string[] {
   const portsOf = (ports: readonly PortConfig[] = []): readonly string[] =>
     ports.map(({ protocol, publishedPort }) => portName(protocol, publishedPort));
@@ -132,7 +139,10 @@ function decideNetwork(view: StoreView, id: string): Decision {
   return { ...noDecision, sets: [subnetDraft(network, allocation)] };
 }
 
-/** What is given back is seen by the next call: what waits for it is then decided with it. */
+/**
+ * Releases the addresses of finished tasks. Returns `more`, so that the next call can allocate the
+ * freed addresses.
+ */
 function release(view: StoreView, index: AllocationIndex, budget: Budget): Decision {
   const tasks: TaskRow[] = [];
   for (const id of index.releasable) {
@@ -160,7 +170,7 @@ function decideService(scope: ServiceScope, now: DecideTime, budget: Budget): De
   return { sets: [...endpointSets, ...tasks.sets], wakeAtMs: undefined, more: tasks.more };
 }
 
-/** A service that has nothing and asks for nothing: no port, no network. */
+/** True when the service has no endpoint and requests no port or network. */
 function needsNothing({ endpoint, current: { spec } }: ServiceRow): boolean {
   const asked = (spec.endpoint?.ports.length ?? 0) + (spec.task?.networks.length ?? 0);
   return endpoint === undefined && asked === 0;

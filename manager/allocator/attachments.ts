@@ -4,10 +4,10 @@ import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { networkWithId } from './predefined-networks.ts';
 
-/** Swarm mode's text. */
+/** Swarm mode's exact error text for a missing ingress network. */
 export const noIngress = 'service needs ingress network, but no ingress network is present';
 
-/** The cluster networks that a service's tasks stand in, or why that cannot be said. */
+/** The overlay networks that a service's tasks attach to, or an error if one is missing. */
 export type Attachments =
   | { readonly kind: 'networks'; readonly networks: readonly NetworkRow[] }
   | { readonly kind: 'missing'; readonly error: string };
@@ -37,7 +37,7 @@ export function attachmentsOf(view: StoreView, spec: ServiceSpec): Attachments {
   return { kind: 'networks', networks: [...networks.values()] };
 }
 
-/** The networks of the spec on which the node's engine assigns the addresses. */
+/** Returns the spec's node-local networks, on which the node's engine assigns the addresses. */
 export function nodeLocalNetworks(view: StoreView, spec: ServiceSpec): readonly NetworkRow[] {
   return (spec.task?.networks ?? [])
     .flatMap(({ target }) => networkWithId(view, target) ?? [])

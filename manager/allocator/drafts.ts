@@ -16,7 +16,7 @@ import { heldAddresses } from './allocation-index.ts';
 import type { EndpointPlan } from './plan-endpoint.ts';
 import { subnetClaims } from './plan-subnet.ts';
 
-/** Replaces what a task has of networks. */
+/** Operation that overwrites a task's network facet (its addresses). */
 export function putTaskNetwork(task: TaskRow, network: TaskNetwork): Op {
   return putOp(
     { table: Table.tasks, key: task.id, facet: Facet.network },
@@ -24,12 +24,18 @@ export function putTaskNetwork(task: TaskRow, network: TaskNetwork): Op {
   );
 }
 
-/** Nobody gave the task addresses meanwhile: what an older allocation took would then be held and not shown. */
+/**
+ * Precondition: the task's addresses are unchanged. Overwriting a concurrent allocation would leak
+ * its claims.
+ */
 export function readTaskNetwork(task: TaskRow): Read {
   return readOf({ table: Table.tasks, key: task.id, facet: Facet.network }, task.networkVersion);
 }
 
-/** Writes a service's endpoint, for exactly the spec and the endpoint that were looked at. */
+/**
+ * Builds the change set that writes a service's endpoint, provided its spec and endpoint are
+ * unchanged.
+ */
 export function endpointDraft(service: ServiceRow, plan: EndpointPlan): Draft {
   return {
     reason: plan.endpoint.error === '' ? 'service allocated' : 'service cannot be allocated',
@@ -53,7 +59,9 @@ export function endpointDraft(service: ServiceRow, plan: EndpointPlan): Draft {
   };
 }
 
-/** Writes a network's subnet and takes it, or writes why there is none. */
+/**
+ * Builds the change set that stores and claims a network's subnet, or stores the allocation error.
+ */
 export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation): Draft {
   const value = withUnknown(allocation, network.allocation?.unknown);
   return {
@@ -76,8 +84,10 @@ export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation):
 }
 
 /**
- * Gives back the addresses of tasks that ended or will never run. The rows keep them, for people to see; each is written once more as it
- * is, so that whoever waits for an address hears of it.
+ * Builds change sets that release the addresses of tasks that ended or will never run.
+ *
+ * The task rows keep the addresses for display. Each row is rewritten unchanged, so that the
+ * resulting event wakes services that are waiting for an address.
  */
 export function releaseDrafts(view: StoreView, tasks: readonly TaskRow[]): Draft[] {
   const drafts: Draft[] = [];
@@ -94,7 +104,10 @@ export function releaseDrafts(view: StoreView, tasks: readonly TaskRow[]): Draft
   return drafts;
 }
 
-/** That a task ended cannot change; that it is unwanted and without a node may still be in flight, and come to nothing. */
+/**
+ * Preconditions for releasing a task's addresses. A terminal state cannot change, but the shutdown
+ * of an unassigned task may still be in flight and fail.
+ */
 function readsOfRelease(task: TaskRow): readonly Read[] {
   if (isTerminal(task)) return [readTaskNetwork(task)];
   const key = { table: Table.tasks, key: task.id };

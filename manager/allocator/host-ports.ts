@@ -2,10 +2,13 @@ import { PublishMode, type PortConfig, type PortProtocol } from '../../proto/gen
 import type { ServiceRow } from '../store/rows.ts';
 import { portName } from './spaces.ts';
 
-/** Published ports of host mode, by their numbers. No claim tells of them: services may share one, and only meet on a node. */
+/**
+ * Index of the host-mode published ports of all services. These ports have no claims, because
+ * services may share one and conflict only on the same node.
+ */
 export class HostPorts {
   readonly #ofService = new Map<string, readonly string[]>();
-  /** How many ports of services have the name. */
+  /** Number of uses of each port, keyed by `portName`. */
   readonly #counts = new Map<string, number>();
 
   /** True when the current spec of some service names the port. */
@@ -18,7 +21,7 @@ export class HostPorts {
     this.#counts.clear();
   }
 
-  /** Takes in a service as it is now, undefined when it is gone. */
+  /** Re-indexes a service; `service` is undefined if it was deleted. */
   update(id: string, service: ServiceRow | undefined): void {
     const names = service?.current.spec.endpoint?.ports.filter(isNamed).map(nameOf) ?? [];
     for (const name of this.#ofService.get(id) ?? []) this.#count(name, -1);

@@ -6,9 +6,9 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { subnetSpace } from './spaces.ts';
 
-/** A subnet that the cluster has given out. */
+/** A subnet that is allocated in the cluster. */
 export interface UsedSubnet {
-  /** For messages: `network web`. */
+  /** The subnet's owner as shown in error messages, for example `network web`. */
   readonly user: string;
   readonly subnet: Ipv4Cidr;
 }
@@ -23,7 +23,7 @@ export function tunnelPool(view: StoreView): Ipv4Cidr | undefined {
 export function usedSubnets(view: StoreView, exceptId = ''): readonly UsedSubnet[] {
   const used: UsedSubnet[] = [];
   for (const { id, spec, allocation } of view.networks()) {
-    // The founder chooses the ingress subnet before the allocator runs.
+    // The ingress subnet is chosen at cluster init, before the allocator runs.
     const subnet = parseCidr(allocation?.subnet ?? (spec.ingress ? spec.subnet : ''));
     if (id !== exceptId && subnet !== undefined)
       used.push({ user: `network ${spec.name}`, subnet });
@@ -33,7 +33,10 @@ export function usedSubnets(view: StoreView, exceptId = ''): readonly UsedSubnet
   return used;
 }
 
-/** What the node reports, and its own addresses: a node of an older version reports nothing. */
+/**
+ * Returns the host networks that a node reports, plus its own addresses, since older nodes report
+ * no networks.
+ */
 export function hostNetworksOf({ status }: NodeRow): readonly HostNetwork[] {
   const addresses = [status.address, status.description?.dataPathAddress ?? ''];
   return [
@@ -42,7 +45,7 @@ export function hostNetworksOf({ status }: NodeRow): readonly HostNetwork[] {
   ];
 }
 
-/** Every range that some node uses. */
+/** Returns the address ranges in use on the hosts of all nodes. */
 export function hostRanges(view: StoreView): readonly Ipv4Cidr[] {
   return view
     .nodes()
@@ -50,7 +53,10 @@ export function hostRanges(view: StoreView): readonly Ipv4Cidr[] {
     .flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
 }
 
-/** Subnets of removed networks whose tasks are still there: the bridge stays on a node until their containers are removed. */
+/**
+ * Returns the subnets of removed networks that still have tasks. Their bridges stay on the nodes
+ * until those containers are removed.
+ */
 export function lingeringSubnets(view: StoreView): readonly Ipv4Cidr[] {
   const subnets = new Map<string, Ipv4Cidr>();
   for (const task of view.tasks()) {

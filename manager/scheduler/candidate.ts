@@ -6,7 +6,10 @@ import { hostPortKey } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
 import type { NodeScore } from './node-score.ts';
 
-/** A node as one decision sees it: its load in the view plus what the decision has placed on it so far. */
+/**
+ * A node being considered for placement: its load in the store plus the tasks that the current
+ * decision has placed on it.
+ */
 export class Candidate implements Offer, NodeScore {
   readonly row: NodeRow;
   readonly failures: number;
@@ -16,7 +19,7 @@ export class Candidate implements Offer, NodeScore {
   totalTasks: number;
   freeNanoCpus: number;
   freeMemoryBytes: number;
-  /** The generic resources of the task that was placed last. */
+  /** The generic resources picked for the most recently placed task. */
   picked: readonly GenericResource[] = [];
   #held: ReadonlyMap<string, number>;
   readonly #load: NodeLoad;
@@ -48,7 +51,7 @@ export class Candidate implements Offer, NodeScore {
     return this.#pick() !== undefined;
   }
 
-  /** Counts one more task of the demand on this node. */
+  /** Adds one task to this node's counters and reserves its resources. */
   place(): void {
     this.#hasPlaced = true;
     this.occupants += 1;

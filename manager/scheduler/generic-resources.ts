@@ -1,9 +1,9 @@
 import { newGenericResource, type GenericResource } from '../../proto/gen/specs.ts';
 
-/** How much tasks hold of each generic resource of one node. */
+/** The amount of each generic resource that tasks have reserved on one node. */
 export type HeldResources = Map<string, number>;
 
-/** Adds `resources` to `held`, or takes them off. */
+/** Adds `resources` to `held`, or subtracts them if `sign` is -1. */
 export function hold(
   held: HeldResources,
   resources: readonly GenericResource[],

@@ -9,8 +9,10 @@ import { noLoad, withTasks } from './node-index.ts';
 import { demandOf } from './place-group.ts';
 
 /**
- * True when the node would take a task of the service's current spec once the tasks `without` have ended, and no pending task of another service
- * could take their room first. Reads all tasks of the node, and all services.
+ * True when the node could run a task of the service's current spec once the tasks in `without`
+ * have ended, and no pending task of another service could take that capacity first.
+ *
+ * Scans all tasks of the node and all services.
  */
 export function hasRoom(
   view: StoreView,
@@ -39,7 +41,7 @@ export function hasRoom(
   );
 }
 
-/** One pending replica for each spec of the service that fits nowhere. */
+/** Returns one pending task for each of the service's spec revisions that cannot be scheduled. */
 function pendingOf(view: StoreView, { id, placement }: ServiceRow): readonly TaskRow[] {
   return (placement?.unplaced ?? []).flatMap(
     ({ specVersion }) =>

@@ -1,6 +1,6 @@
 import { PublishMode, type PortConfig, type ServiceSpec } from '../../proto/gen/specs.ts';
 
-/** Ports of the spec that each task binds on its node under a fixed number. */
+/** Returns the spec's host-mode ports that have a fixed published port. */
 export function hostPortsOf(spec: ServiceSpec): readonly PortConfig[] {
   const ports = spec.endpoint?.ports;
   if (ports === undefined || ports.length === 0) return noPorts;
@@ -9,7 +9,7 @@ export function hostPortsOf(spec: ServiceSpec): readonly PortConfig[] {
 
 const noPorts: readonly PortConfig[] = [];
 
-/** Names a host port among those of a node. */
+/** Returns the key (protocol and number) that identifies a host port on a node. */
 export function hostPortKey(port: PortConfig): string {
   return `${port.protocol}/${port.publishedPort}`;
 }

@@ -15,13 +15,13 @@ import { RecentFailures } from './recent-failures.ts';
 import { ReplacedTasks } from './replaced-tasks.ts';
 import { addTo, ServiceCounts } from './service-counts.ts';
 import type { NodeScore } from './node-score.ts';
-import { UnplacedTasks, type UnplacedGroup } from './unplaced-tasks.ts';
+import { UnplacedTaskIndex, type UnplacedGroup } from './unplaced-tasks.ts';
 
-/** What the tasks of one node use of it. */
+/** The resources that tasks use on one node. */
 export interface NodeLoad {
-  /** Tasks that are meant to run there. */
+  /** Number of tasks that are desired to run on the node. */
   readonly tasks: number;
-  /** Reserved by tasks that have not ended, whatever is wanted of them. */
+  /** CPU reserved by tasks that have not ended, regardless of their desired state. */
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   /** How many tasks hold each host port; keys of `hostPortKey`. */
@@ -47,33 +47,35 @@ export const noLoad: NodeLoad = {
 };
 
 /**
- * Load of each node, the nodes in order of it, and the tasks that wait for one. Follows the view task by task: a call costs what it places.
+ * The scheduler's derived index: each node's load, the nodes sorted by load, and the tasks waiting
+ * for a node.
  *
- * The spread goes with what is wanted of a task; resources, ports and the per-node limit with whether it has ended: a task that is being stopped
- * still uses them.
+ * It is updated per task, so the cost of a decision depends only on how many tasks it places.
+ * Spreading counts tasks by desired state. Resources, ports and the per-node replica limit count
+ * every task that has not ended, because a stopping task still uses them.
  */
 export class NodeIndex implements DerivedIndex {
   readonly failures: RecentFailures = new RecentFailures();
   #view: StoreView | undefined;
   readonly #loads = new Map<string, Load>();
-  /** Of each service: the nodes that are meant to run some of its tasks, and how many. */
+  /** Number of desired tasks per service and node. */
   readonly #tasksOn = new ServiceCounts();
   readonly #stopping = new ServiceCounts();
   readonly #replaced = new ReplacedTasks();
   #ranking: Ranking = this.#newRanking();
-  readonly #waiting = new UnplacedTasks();
-  /** Rows as they were counted: what is taken off when they change. */
+  readonly #waiting = new UnplacedTaskIndex();
+  /** Each task's row as it was last counted, so that it can be subtracted when the task changes. */
   #counted = new Table<TaskRow>();
   readonly #reading = new TaskScan();
 
-  /** An index of `view` as it is now, for one call. */
+  /** Builds a one-off index of `view`. */
   static of(view: StoreView): NodeIndex {
     const index = new NodeIndex();
     buildIndex(index, view);
     return index;
   }
 
-  /** True when the index follows this very view. */
+  /** True when the index was built from `view` and tracks its changes. */
   covers(view: StoreView): boolean {
     return this.#view === view;
   }
@@ -115,8 +117,10 @@ export class NodeIndex implements DerivedIndex {
   }
 
   /**
-   * All nodes, in the order in which one task of the service would be offered to them if none had failed: `isBetter` of each and the next.
-   * Made as they are asked for, so that who takes the first pays for no other.
+   * Yields all nodes, best first for a task of the service (the order of `isBetter`, ignoring
+   * failures).
+   *
+   * Scores are computed lazily, so a caller that takes only the first node pays for no others.
    */
   *inOrderFor(serviceId: string): Generator<NodeScore, undefined> {
     const counts = this.#tasksOn.of(serviceId);
@@ -133,17 +137,20 @@ export class NodeIndex implements DerivedIndex {
     return undefined;
   }
 
-  /** One node as `inOrderFor` gives it; undefined for one that is not there. */
+  /** Returns one node's score for the service, or undefined if the node does not exist. */
   scoreOf(nodeId: string, serviceId: string): NodeScore | undefined {
     return this.#score({ id: nodeId, tasks: this.loadOf(nodeId).tasks }, serviceId)[0];
   }
 
-  /** The service's tasks that could run if they had a node, or if the one they are made for were confirmed. */
+  /**
+   * Returns the service's tasks that are waiting for a node, or for confirmation of their
+   * preassigned node.
+   */
   waitingOf(serviceId: string): readonly UnplacedGroup[] {
     return this.#waiting.of(serviceId);
   }
 
-  /** Ids of services with such tasks. */
+  /** Ids of services that have tasks waiting to be scheduled. */
   get waitingServices(): Iterable<string> {
     return this.#waiting.services;
   }
@@ -155,7 +162,7 @@ export class NodeIndex implements DerivedIndex {
     });
   }
 
-  /** Counts a task as the view has it now. */
+  /** Re-indexes one task from its current row. */
   #update(id: TaskId, view: StoreView): void {
     const counted = this.#counted.get(id);
     const task = view.task(id);
@@ -202,7 +209,7 @@ export class NodeIndex implements DerivedIndex {
   }
 }
 
-/** A node's load with `tasks` on it as well, whatever their rows say of where they are. */
+/** Returns `load` with `tasks` added, regardless of which node the tasks are assigned to. */
 export function withTasks(load: NodeLoad, tasks: readonly TaskRow[]): NodeLoad {
   const sum = newLoad(load);
   for (const task of tasks) count(sum, task, 1);

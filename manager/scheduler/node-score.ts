@@ -1,23 +1,27 @@
 import type { NodeRow } from '../store/rows.ts';
 
-/** A node with what decides its place in the order of one service's candidates. */
+/** The values by which the scheduler ranks a node for one service. */
 export interface NodeScore {
   readonly row: NodeRow;
-  /** Tasks of the service that are meant to stay there. */
+  /** The service's desired tasks on the node, excluding those being replaced. */
   readonly serviceTasks: number;
-  /** Tasks of the service that have not ended there, whatever is wanted of them. */
+  /** The service's tasks on the node that have not ended, regardless of their desired state. */
   readonly occupants: number;
-  /** All tasks that are meant to run there. */
+  /** Desired tasks of all services on the node. */
   readonly totalTasks: number;
-  /** Recent failures of the tasks, on a node that is avoided for them; else 0. */
+  /**
+   * Number of the service's recent failures on the node if the scheduler is avoiding it, otherwise
+   * 0.
+   */
   readonly failures: number;
-  /** When the last of those failures was. */
+  /** Cluster time of the service's most recent failure on the node. */
   readonly failedAtMs: number;
 }
 
 /**
- * True when `left` is to be taken first: fewest failures, then fewest tasks of the service, then fewest tasks, then the
- * lower id. Where they fail everywhere, the node that was left alone longest has its turn.
+ * True when `left` ranks before `right`: fewer failures, then fewer tasks of the service, then
+ * fewer tasks overall, then the lower id. Among failing nodes, the one whose last failure is oldest
+ * goes first.
  */
 export function isBetter(left: NodeScore, right: NodeScore): boolean {
   if (left.failures !== right.failures) return left.failures < right.failures;

@@ -13,31 +13,36 @@ import { arrange } from './spread.ts';
 import type { NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 
-/** A node for a task. */
+/** The assignment of a task to a node. */
 export interface Placed {
   readonly task: TaskRow;
   readonly node: NodeRow;
   readonly genericResources: readonly GenericResource[];
 }
 
-/** What became of one group of tasks. */
+/** The result of scheduling one group of tasks. */
 export interface GroupPlacement {
-  /** The first tasks of the group, each with its node. */
+  /** The tasks that got a node; always a prefix of the group. */
   readonly placed: readonly Placed[];
-  /** Why the rest fits nowhere; empty when nothing is left, or the budget ended before that was known. */
+  /**
+   * Why the remaining tasks fit on no node. Empty if all were placed or the budget ran out first.
+   */
   readonly explanation: string;
 }
 
-/** The cluster as the placement of one service sees it. */
+/** The nodes and their load, as seen while scheduling one service. */
 export interface Nodes {
   readonly view: StoreView;
-  /** All nodes, those that are better for tasks of that spec first, made as they are asked for. */
+  /** Lazily yields all nodes, best first for tasks of the given spec version. */
   inOrder(specVersion: number): Iterable<NodeScore>;
   scoreOf(nodeId: string): NodeScore | undefined;
   loadOf(nodeId: string): NodeLoad;
 }
 
-/** Places tasks that ask for any node, the lower slots first, as even as the spread preferences and the filters allow. */
+/**
+ * Schedules tasks that have no preassigned node, lowest slot first, spreading them as evenly as the
+ * placement preferences and filters allow.
+ */
 export function placeGroup(
   nodes: Nodes,
   tasks: UnplacedGroup['tasks'],
@@ -63,7 +68,7 @@ export function placeGroup(
   return { placed, explanation: '' };
 }
 
-/** Places a task on the node that it was made for, or says why that does not take it. */
+/** Confirms a task on its preassigned node, or explains why the node cannot run it. */
 export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
   const score = nodes.scoreOf(task.nodeId);
   const demand = demandOf(nodes.view, task.serviceId, task.revision.spec);
@@ -76,7 +81,7 @@ export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
   return { placed: [placed], explanation: '' };
 }
 
-/** What a task of `spec` asks of a node. */
+/** Returns the placement requirements of a task with the given spec. */
 export function demandOf(view: StoreView, serviceId: string, spec: ServiceSpec): Demand {
   const task = spec.task ?? newTaskSpec();
   return {

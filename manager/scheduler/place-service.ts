@@ -13,7 +13,9 @@ interface Explained {
   readonly explanation: string;
 }
 
-/** The service whose tasks are placed, on the nodes of `index`, at a moment of cluster time. */
+/**
+ * The context for scheduling one service: its id, the view, the node index and the cluster time.
+ */
 interface ServiceScope {
   readonly id: string;
   readonly view: StoreView;
@@ -21,16 +23,22 @@ interface ServiceScope {
   readonly clusterMs: number;
 }
 
-/** What became of a service's waiting tasks. */
+/** The result of scheduling a service's waiting tasks. */
 export interface ServicePlacement {
   readonly placed: readonly Placed[];
-  /** Tasks whose own node does not take them and whose row does not say so yet, or says something else. */
+  /** Tasks that their preassigned node cannot run and whose stored explanation needs updating. */
   readonly explained: readonly Explained[];
-  /** Why the others that are left fit nowhere; undefined when the budget ended before that was known of all. */
+  /**
+   * Why the remaining tasks fit on no node, per spec version. Undefined if the budget ran out
+   * first.
+   */
   readonly unplaced: readonly UnplacedTasks[] | undefined;
 }
 
-/** Places the waiting tasks of one service: those made for one node there, then those of the newer specs, the lower slots first. */
+/**
+ * Schedules the waiting tasks of one service: preassigned tasks first, then the others by newest
+ * spec and lowest slot.
+ */
 export function placeService(
   service: ServiceScope,
   waiting: readonly UnplacedGroup[],
@@ -55,7 +63,7 @@ export function placeService(
   return { placed, explained, unplaced };
 }
 
-/** False when the budget ended. */
+/** Confirms a group of preassigned tasks. Returns false if the budget ran out. */
 function confirmGroup(
   nodes: PlacedOn,
   { tasks }: UnplacedGroup,
@@ -64,7 +72,7 @@ function confirmGroup(
   for (const task of tasks.rows()) {
     const { placed, explanation } = confirm(nodes, task);
     nodes.add(placed);
-    // What is known already costs nothing: whoever comes after it must have its turn.
+    // An unchanged explanation costs no budget, so it cannot starve the tasks behind it.
     if (placed.length === 0 && explanation === task.explanation) continue;
     if (placed.length === 0) explained.push({ task, explanation });
     if (!budget.spend(1)) return false;
@@ -72,7 +80,7 @@ function confirmGroup(
   return true;
 }
 
-/** The nodes as the index has them, with what this decision has placed on them so far. */
+/** Overlay on the node index that adds the tasks placed so far in the current decision. */
 class PlacedOn implements Nodes {
   readonly placed: Placed[] = [];
   readonly view: StoreView;
@@ -90,7 +98,7 @@ class PlacedOn implements Nodes {
     return failing.size === 0 ? this.#byLoad() : failingLast(this.#byLoad(), failing);
   }
 
-  /** The index has the order of the nodes as they were: those that took something since are put where they belong now. */
+  /** Yields nodes in the index's order, re-sorting those that received tasks in this decision. */
   *#byLoad(): Generator<NodeScore, undefined> {
     const moved = [...this.#tasks.keys()]
       .map((id) => this.scoreOf(id))
@@ -140,7 +148,10 @@ class PlacedOn implements Nodes {
   }
 }
 
-/** The nodes in their order, but for those on which the tasks keep failing: they are offered when no other takes a task. */
+/**
+ * Moves the nodes on which the service's tasks keep failing to the end, so they are used only if no
+ * other node fits.
+ */
 function* failingLast(
   nodes: Iterable<NodeScore>,
   failing: ReadonlyMap<string, Failing>,

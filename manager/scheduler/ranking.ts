@@ -1,26 +1,28 @@
 import { OrderedRows } from '../store/ordered-rows.ts';
 
-/** A node where it stands among all: never changed, replaced. */
+/** A node's immutable entry in the ranking. */
 export interface Rank {
   readonly id: string;
-  /** Tasks that are meant to run there. */
+  /** Number of tasks that are desired to run on the node. */
   readonly tasks: number;
 }
 
-/** All nodes, those with the fewest tasks first, then by id. A change costs nothing until somebody asks for the order. */
+/**
+ * All nodes sorted by task count, then id. Changes are applied lazily when the order is next read.
+ */
 export class Ranking {
-  /** How many tasks a node has now; undefined for one that is gone. */
+  /** Returns a node's current task count, or undefined if the node was removed. */
   readonly #tasksOf: (id: string) => number | undefined;
   readonly #order = new OrderedRows<Rank>(compareRanks);
   readonly #ranks = new Map<string, Rank>();
-  /** Nodes that may not stand where they belong. */
+  /** Nodes whose position may be out of date. */
   readonly #moved = new Set<string>();
 
   constructor(tasksOf: (id: string) => number | undefined) {
     this.#tasksOf = tasksOf;
   }
 
-  /** The node came, went, or has another number of tasks. */
+  /** Marks a node for re-ranking after it was added, was removed or changed its task count. */
   touch(id: string): void {
     this.#moved.add(id);
   }
@@ -31,7 +33,7 @@ export class Ranking {
     return this.#ranks.size;
   }
 
-  /** All nodes in order; nothing may be touched while they are read. */
+  /** Returns all nodes in order. Do not call `touch` while iterating. */
   inOrder(): Iterable<Rank> {
     this.#settle();
     return this.#order.rows();

@@ -1,42 +1,46 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
 
-/** As in swarm mode: so many failures within that time, and a node comes last for the tasks that failed there. One rejection is enough. */
+/**
+ * As in swarm mode, a node ranks last for a service after `failuresMax` failures within `windowMs`.
+ * A single rejected task has the same effect.
+ */
 const failuresMax = 5;
 const windowMs = 300_000;
 
 /** Tasks of one service that failed on one node. */
 interface NodeFailures {
-  /** The newest spec of which a task failed there; what became of older ones says nothing about it. */
+  /** The newest spec version that failed on the node. Failures of older versions are discarded. */
   readonly specVersion: number;
-  /** The last `failuresMax` of them, the newest first. */
+  /** The most recent `failuresMax` failures, newest first. */
   readonly last: readonly Failure[];
 }
 
 interface Failure {
   readonly taskId: string;
-  /** Cluster time. */
+  /** Cluster time of the failure. */
   readonly atMs: number;
   readonly isRejection: boolean;
 }
 
-/** The recent failures on a node that is avoided. */
+/** A service's recent failures on a node that the scheduler avoids. */
 export interface Failing {
-  /** At most `failuresMax`. */
+  /** Number of recent failures, at most `failuresMax`. */
   readonly failures: number;
   readonly failedAtMs: number;
 }
 
 /**
- * Where tasks of a service failed lately. Services of which none did are not in here.
+ * Tracks the nodes on which each service's tasks failed recently.
  *
- * Alone among what the scheduler knows, this may be more than the view says: a slot keeps fewer rows than are counted here, so tasks are
- * remembered when theirs are gone. A new leader knows only the rows, and may give a node some more attempts.
+ * This is the scheduler's only state that cannot be fully rebuilt from the store: it remembers
+ * failures after the reaper has deleted their tasks. A new leader sees only the remaining tasks and
+ * may retry a node a few more times.
  */
 export class RecentFailures {
-  /** By service, then by node. */
+  /** Failures by service id, then by node id. */
   readonly #services = new Map<string, Map<string, NodeFailures>>();
-  /** The latest time that was heard of. */
+  /** The latest cluster time seen so far. */
   #nowMs = 0;
   #cleanedAtMs = 0;
 
@@ -44,7 +48,7 @@ export class RecentFailures {
     this.#services.clear();
   }
 
-  /** Counts the task if it failed on a node that the scheduler chose. Whoever tells of it again changes nothing. */
+  /** Records the task if it failed on a node that the scheduler chose. Idempotent. */
   add(task: TaskRow): void {
     if (!hasFailed(task) || task.slot === 0 || task.nodeId === '') return;
     this.#pass(task.appliedAtMs);
@@ -54,13 +58,13 @@ export class RecentFailures {
     nodes.set(task.nodeId, withFailure(nodes.get(task.nodeId), task));
   }
 
-  /** The service or the node is gone. */
+  /** Drops the failures of a deleted service or node. */
   forget(id: string): void {
     this.#services.delete(id);
     for (const nodes of this.#services.values()) nodes.delete(id);
   }
 
-  /** Nodes on which tasks of that spec keep failing, or were rejected. */
+  /** Returns the nodes on which tasks of the given spec version keep failing or were rejected. */
   nodesOf(
     service: { readonly id: string; readonly specVersion: number },
     clusterMs: number,
@@ -82,7 +86,9 @@ export class RecentFailures {
     return this.#nowMs - atMs <= windowMs;
   }
 
-  /** Drops what is too old to count, once in a while: all of it is looked at. */
+  /**
+   * Advances the time. At most once per window, it also scans all entries and drops expired ones.
+   */
   #pass(nowMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     if (this.#nowMs - this.#cleanedAtMs <= windowMs) return;
@@ -102,7 +108,7 @@ function hasFailed({ reportedState }: TaskRow): boolean {
   return reportedState === TaskState.failed || reportedState === TaskState.rejected;
 }
 
-/** The node's engine refused to create the container or to start it: the program itself never ran. */
+/** True when the engine failed to create or start the container, so the program never ran. */
 function wasRejected({ reportedState, message }: TaskRow): boolean {
   return reportedState === TaskState.rejected || message === 'starting';
 }

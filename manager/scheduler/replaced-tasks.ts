@@ -3,10 +3,13 @@ import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { ServiceCounts } from './service-counts.ts';
 
-/** Counts the tasks that still run only until their successor does, as in a start-first update. The spread leaves them out. */
+/**
+ * Counts the tasks that run only until their replacement has started, as in a start-first update.
+ * The scheduler ignores them when spreading.
+ */
 export class ReplacedTasks {
   readonly counts: ServiceCounts = new ServiceCounts();
-  /** By service, then by slot. Holds only slots with a successor. */
+  /** Tasks being replaced, by service id and then slot. Other slots have no entry. */
   readonly #services = new Map<string, Map<number, readonly TaskRow[]>>();
 
   clear(): void {
@@ -14,7 +17,10 @@ export class ReplacedTasks {
     this.#services.clear();
   }
 
-  /** Counts the slot of a task that came, changed or went. A slot that no update has touched is not read. */
+  /**
+   * Recounts the slot of a task that was created, changed or deleted. Skips slots that no update
+   * has touched.
+   */
   note({ serviceId, slot, byUpdate }: TaskRow, view: StoreView): void {
     const known = this.#services.get(serviceId)?.get(slot);
     if (slot === 0 || (known === undefined && !byUpdate)) return;

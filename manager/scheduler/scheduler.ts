@@ -29,10 +29,11 @@ import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
 
 /**
- * Gives tasks that have their addresses a node, a whole service a call, or says why none fits; a task that was made for one node gets that one.
+ * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
+ * A preassigned task is only confirmed on its node.
  *
- * Writes the placement facets only. A set relies on the spec and the status of each node that it places onto, so that
- * nothing is placed onto a node that was drained or lost meanwhile.
+ * It writes only placement facets. Each change set requires the spec and status of its target nodes
+ * to be unchanged, so no task lands on a node that was drained or lost in the meantime.
  */
 export class Scheduler implements Decider {
   readonly name = 'scheduler';
@@ -77,7 +78,10 @@ function idOf({ id }: { readonly id: string }): string {
   return id;
 }
 
-/** A placed task that ended, is not wanted any more, or is gone: what it used may let another one fit. */
+/**
+ * True when an assigned task ended, was shut down or was deleted, which may free capacity for
+ * another.
+ */
 function freesSomething(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind === 'delete') return true;
   return event.kind === 'update' && (isTerminal(task) || task.desiredState > TaskState.running);
@@ -108,7 +112,10 @@ function draftsOf(placement: ServicePlacement, now: DecideTime): Draft[] {
   return drafts;
 }
 
-/** Says once for all tasks of a spec why they fit nowhere, if the service's row does not say just that. */
+/**
+ * Stores on the service why its tasks cannot be scheduled, once per spec version. Writes nothing if
+ * the text is unchanged.
+ */
 function explanationOf(
   { id, placement }: ServiceRow,
   unplaced: ServicePlacement['unplaced'],
@@ -130,7 +137,10 @@ function* chunksOf<Item>(items: readonly Item[]): Generator<readonly Item[]> {
   }
 }
 
-/** Each node once: it is still what it was when it was found suitable. Its role matters to constraints alone. */
+/**
+ * Preconditions for placements: each target node's spec and status are unchanged. The node's role
+ * is checked only if a task has constraints.
+ */
 function readsOf(placed: readonly Placed[]): Read[] {
   const nodes = new Map<string, NodeRow>(placed.map(({ node }) => [node.id, node]));
   const isRoleRead = placed.some(isConstrained);

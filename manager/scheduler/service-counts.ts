@@ -1,6 +1,6 @@
 import type { TaskRow } from '../store/rows.ts';
 
-/** A number of tasks for each service and node. Zeros take no memory. */
+/** Task counts per service and node. Zero counts are not stored. */
 export class ServiceCounts {
   readonly #services = new Map<string, Map<string, number>>();
 

@@ -3,28 +3,39 @@ import type { Candidate } from './candidate.ts';
 import { isBetter, type NodeScore } from './node-score.ts';
 
 /**
- * Nodes of one demand, arranged by its spread preferences: on each level those with the same value of a label form a
- * branch, and each task goes to the branch that has the fewest of the service, those on nodes that are full included. A
- * node without the label belongs to the branch of the empty value. Below the last preference the best node is taken.
+ * A subtree of the placement-preference tree.
+ *
+ * Each level groups nodes by the value of one label; nodes without the label share the empty value.
+ * A task goes to the branch with the fewest tasks of the service, counting tasks on full nodes too.
+ * Within a leaf, the best-ranked node wins.
  */
 export interface Branch {
   /** Tasks of the service in this branch. */
   readonly tasks: number;
-  /** Places one task; undefined when no node here can take it. Nodes on which the tasks fail are used only as a `lastResort`. */
+  /**
+   * Places one task and returns its node, or undefined if no node in the branch fits. Nodes with
+   * recent failures are used only if `lastResort` is true.
+   */
   place(lastResort: boolean): Candidate | undefined;
 }
 
-/** What the demand makes of the nodes; asked of a node only when its turn comes. */
+/**
+ * Callbacks that run the scheduling filters on a node. They are called lazily, when the node is
+ * next in line.
+ */
 export interface Offers {
   offer(score: NodeScore): Candidate;
-  /** True when the node may take a task; asked once for each. */
+  /** True when the node can take a task. Called once per node. */
   admits(candidate: Candidate): boolean;
   /** True when a node on which a task was just placed may take another one. */
   stillAdmits(candidate: Candidate): boolean;
 }
 
 /**
- * @param nodes the better ones first.
+ * Builds the placement-preference tree.
+ *
+ * @param nodes all nodes, best first.
+ *
  * @param preferences label paths such as `node.labels.zone`, the most important first.
  */
 export function arrange(
@@ -77,7 +88,10 @@ function labelValue(node: NodeRow, path: string): string {
 
 class Fork implements Branch {
   tasks: number;
-  /** Branches that may still have a node on which the tasks do not fail, and those that may still have any. */
+  /**
+   * `#sound` holds the branches that may still have a usable node without recent failures; `#open`
+   * those that may have any usable node.
+   */
   readonly #sound: Set<Branch>;
   readonly #open: Set<Branch>;
 
@@ -110,14 +124,15 @@ class Fork implements Branch {
 }
 
 /**
- * Nodes among which only their load decides: those that took a task in a binary heap, the best first, and the others in their order, which
- * nothing changes, looked at no further than to the first that may take a task.
+ * A leaf of the preference tree, in which only load decides. Nodes that received a task are kept in
+ * a binary heap. The others stay in their original order and are read only up to the first one that
+ * passes the filters.
  */
 class Leaf implements Branch {
   tasks: number;
   readonly #offers: Offers;
   readonly #others: Iterator<NodeScore>;
-  /** The best of the others, once it is known. */
+  /** The best node that has not received a task yet, once it has been looked up. */
   #other: Candidate | undefined;
   readonly #heap: Candidate[] = [];
 

@@ -1,9 +1,9 @@
 import type { TaskRow } from '../store/rows.ts';
 import { TaskGroups, type TraitGroup } from '../store/task-groups.ts';
 
-/** What tasks ask of a node. */
+/** The attributes by which waiting tasks are grouped for scheduling. */
 interface Wish {
-  /** The node that they are made for; empty: any. */
+  /** The tasks' preassigned node, or empty if any node will do. */
   readonly nodeId: string;
   /** Version of the spec that they run. */
   readonly specVersion: number;
@@ -11,8 +11,8 @@ interface Wish {
 
 export type UnplacedGroup = TraitGroup<Wish>;
 
-/** Tasks that wait for a node, by service and by what they ask for. */
-export class UnplacedTasks extends TaskGroups<Wish> {
+/** Tasks that are waiting for a node, grouped by service, spec version and preassigned node. */
+export class UnplacedTaskIndex extends TaskGroups<Wish> {
   constructor() {
     super(
       ({ nodeId, revision }: TaskRow) => `${revision.version}/${nodeId}`,
@@ -20,7 +20,7 @@ export class UnplacedTasks extends TaskGroups<Wish> {
     );
   }
 
-  /** Those made for one node first, then the newer specs. */
+  /** Returns the service's groups: preassigned tasks first, then newest spec first. */
   override of(serviceId: string): readonly UnplacedGroup[] {
     return super
       .of(serviceId)

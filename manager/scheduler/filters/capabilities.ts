@@ -32,7 +32,8 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (rows.some((row) => isOverlay(row.spec) && isEncrypted(row.spec)))
     needed.push(Capability.encryption);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
-  // At level 1 these labels have no meaning, and managers that are not upgraded yet place such tasks on any node.
+  // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
+  // node.
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
   if (view.level >= 2 && labels.some((name) => name.startsWith('shoal.')))
     needed.push(Capability.labels);
@@ -44,9 +45,11 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   return needed;
 }
 
-/** The node announces `capability`. */
+/** Filter that accepts nodes that advertise `capability`. */
 export function capabilityFilter(capability: Capability): Filter {
-  /** The first reason that a refused node gave. A node without one runs an older version. */
+  /**
+   * The first error reported by a rejected node. A node that reports none runs an older version.
+   */
   let reason = '';
   return {
     isDynamic: false,

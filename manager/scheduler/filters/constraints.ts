@@ -1,7 +1,7 @@
 import { nodeMatcher } from '../../store/constraint.ts';
 import { countNodes, type Filter } from './filter.ts';
 
-/** The node satisfies the constraints of one demand. */
+/** Filter that accepts nodes that satisfy the given placement constraints. */
 export function constraintsFilter(texts: readonly string[]): Filter {
   const matches = nodeMatcher(texts);
   return {

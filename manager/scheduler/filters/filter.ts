@@ -3,7 +3,7 @@ import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import type { PortConfig } from '../../../proto/gen/specs.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
-/** What the tasks of one service and one spec revision ask of a node. */
+/** The placement requirements shared by the tasks of one service and spec revision. */
 export interface Demand {
   readonly serviceId: string;
   readonly spec: TaskSpec;
@@ -13,36 +13,38 @@ export interface Demand {
   readonly plugins: readonly Plugin[];
 }
 
-/** A driver of the engine, with the type that node descriptions give it. */
+/** A Docker Engine plugin (driver), with its type as listed in node descriptions. */
 export interface Plugin {
   readonly type: string;
   readonly name: string;
 }
 
-/** A node with what is left of it, as far as this decision has come. */
+/** A node and its remaining capacity, including placements made earlier in the same decision. */
 export interface Offer {
   readonly row: NodeRow;
-  /** Tasks of the demand's service that have not ended here, whatever is wanted of them. */
+  /** The service's tasks on this node that have not ended, regardless of their desired state. */
   readonly occupants: number;
   readonly freeNanoCpus: number;
   readonly freeMemoryBytes: number;
-  /** True when the generic resources that one task of the demand reserves are free. */
+  /** True when the node has enough free generic resources for one more task. */
   hasGenericResources(): boolean;
-  /** True when something holds that host port of the node. */
+  /** True when a task on the node already binds this host port. */
   usesHostPort(port: PortConfig): boolean;
 }
 
-/** One reason for which a node cannot take a task. */
+/** A scheduling filter: one condition that a node must meet to run a task. */
 export interface Filter {
-  /** True when a placement here may change the verdict; the others are asked once for each node. */
+  /** True when placing a task on a node can change the result. Other filters run once per node. */
   readonly isDynamic: boolean;
-  /** True when the node may take one more task of the demand. */
+  /** True when the node can take one more task with these requirements. */
   check(demand: Demand, offer: Offer): boolean;
-  /** The reason in words, for `nodes` of which this filter was the first to refuse. */
+  /**
+   * Returns the filter's part of the "no suitable node" message, given how many nodes it rejected.
+   */
   explain(nodes: number): string;
 }
 
-/** `1 node`, `3 nodes`. */
+/** Formats a node count: `1 node`, `3 nodes`. */
 export function countNodes(nodes: number): string {
   return nodes === 1 ? '1 node' : `${nodes} nodes`;
 }

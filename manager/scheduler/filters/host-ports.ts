@@ -1,6 +1,6 @@
 import { countNodes, type Filter } from './filter.ts';
 
-/** No other task of the node binds one of the host-mode ports. */
+/** Filter that rejects nodes on which another task binds one of the task's host-mode ports. */
 export const hostPortsFilter: Filter = {
   isDynamic: true,
   check: ({ hostPorts }, offer) => !hostPorts.some((port) => offer.usesHostPort(port)),

@@ -1,6 +1,9 @@
 import type { Filter } from './filter.ts';
 
-/** The node has fewer tasks of the service than the placement allows on one node; 0 = any number. A task that is being stopped still counts. */
+/**
+ * Filter that enforces `--replicas-max-per-node` (0 means unlimited). A task that is still stopping
+ * counts.
+ */
 export const maxReplicasFilter: Filter = {
   isDynamic: true,
   check: ({ spec }, offer) => {

@@ -8,7 +8,10 @@ import { pluginsFilter } from './plugins.ts';
 import { readyFilter } from './ready.ts';
 import { resourcesFilter } from './resources.ts';
 
-/** All filters for one demand, in swarm mode's order, and how often each was the first to refuse a node. */
+/**
+ * Runs all scheduling filters in swarm mode's order, and counts how often each was the first to
+ * reject a node.
+ */
 export class FilterPipeline {
   readonly #demand: Demand;
   readonly #filters: readonly Filter[];
@@ -30,17 +33,19 @@ export class FilterPipeline {
     this.#dynamic = this.#filters.filter((filter) => filter.isDynamic);
   }
 
-  /** True when the node may take a task. Each node is admitted or refused once. */
+  /**
+   * True when the node passes all filters. Call it once per node, because rejections are counted.
+   */
   admits(offer: Offer): boolean {
     return this.#passes(this.#filters, offer);
   }
 
-  /** True when a node that was admitted may take one more, after a placement on it. */
+  /** True when a node that just received a task can take another. Runs only the dynamic filters. */
   stillAdmits(offer: Offer): boolean {
     return this.#passes(this.#dynamic, offer);
   }
 
-  /** Why no node is left, as swarm mode words it: the reason that refused most nodes first. */
+  /** Returns swarm mode's "no suitable node" message, with the most frequent reason first. */
   explain(): string {
     const reasons = this.#filters
       .map((filter) => ({ filter, nodes: this.#refusals.get(filter) ?? 0 }))

@@ -2,7 +2,10 @@ import type { Platform } from '../../../proto/gen/specs.ts';
 import { normaliseArchitecture } from '../../store/architecture.ts';
 import { countNodes, type Filter } from './filter.ts';
 
-/** The image runs on the node's operating system and architecture; an empty one means any. */
+/**
+ * Filter that accepts nodes whose OS and architecture match one of the image's platforms. An empty
+ * field matches any.
+ */
 export const platformFilter: Filter = {
   isDynamic: false,
   check: ({ spec }, { row }) => {

@@ -20,7 +20,10 @@ export function neededPlugins(view: StoreView, spec: TaskSpec): readonly Plugin[
   return [...volumes, ...networks, ...logs].filter(({ name }) => name !== '');
 }
 
-/** The node's engine has every driver that the task needs. A node whose list is missing or incomplete gets the task, and its engine decides. */
+/**
+ * Filter that accepts nodes whose engine has every driver that the task needs. A node with a
+ * missing or incomplete plugin list passes, and its engine decides.
+ */
 export const pluginsFilter: Filter = {
   isDynamic: false,
   check: ({ plugins }, { row }) => {

@@ -2,7 +2,7 @@ import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { countNodes, type Filter } from './filter.ts';
 
-/** The node is ready, active, and its engine answers. */
+/** Filter that accepts nodes that are ready and active and whose engine is available. */
 export const readyFilter: Filter = {
   isDynamic: false,
   check: (_demand, { row }) =>

@@ -1,6 +1,8 @@
 import { countNodes, type Filter } from './filter.ts';
 
-/** What the task reserves is free: reservations on a node never exceed what it has. */
+/**
+ * Filter that accepts nodes with enough unreserved CPU, memory and generic resources for the task.
+ */
 export const resourcesFilter: Filter = {
   isDynamic: true,
   check: ({ spec }, offer) => {
