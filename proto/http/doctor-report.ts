@@ -1,4 +1,4 @@
-// The response of `GET /shoal/doctor`, which `shoal doctor --json` prints. docs/troubleshooting.md documents it: fields and checks may be
+// The response of `GET /shoal/doctor`, which `shoal doctor --json` prints. docs/doctor.md documents it: fields and checks may be
 // added, but none may change its meaning.
 
 /** `skipped`: the check could not run, on some nodes or on all. */

@@ -1,6 +1,6 @@
 /**
  * Five managers on five hosts, of which two may be lost: killed together, parted from the others, or without their log, their disk or their
- * membership. What was acknowledged is there, what runs runs on, and whoever lost something comes back in the way that docs/operations.md says.
+ * membership. What was acknowledged is there, what runs runs on, and whoever lost something comes back in the way that docs/recovery.md says.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
