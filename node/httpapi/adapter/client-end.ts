@@ -3,15 +3,18 @@ import type * as net from 'node:net';
 import { limits } from '../../../common/pure/limits.ts';
 import { dropWhenGone } from './splice.ts';
 
-/** What Node's server keeps at a connection; no part of its interface, so it is looked for. */
+/**
+ * A field that Node's HTTP server sets on its sockets. It is not public API, so it may be absent.
+ */
 interface ServerSocket {
-  /** The answer that is being written. */
+  /** The response that is being written. */
   readonly _httpMessage?: { readonly headersSent: boolean } | null;
 }
 
 /**
- * Listener for the end of what a client says on a connection that Node's server holds. The client may have said all, as in
- * `printf … | socat`, and gets its answer; or it is gone.
+ * Handles the `end` event of a client socket that Node's HTTP server owns. The client has either
+ * half-closed after its request (`printf … | socat`) and still gets the response, or it has
+ * disconnected.
  */
 export function onClientEnd(this: net.Socket): void {
   dropWhenGone(this);
@@ -20,8 +23,9 @@ export function onClientEnd(this: net.Socket): void {
 }
 
 /**
- * Who ends its half in the middle of an answer gets what flows, but no stream that is silent: of a client behind ssh that was killed nothing
- * else is heard. The engine ends its streams at once then.
+ * Closes the connection of a client that half-closed in the middle of a response, once the response
+ * goes idle. A half-close is the only sign that a client behind ssh was killed. The engine itself
+ * ends its streams at once on a half-close.
  */
 function endWhenSilent(client: net.Socket): void {
   let written = client.bytesWritten;

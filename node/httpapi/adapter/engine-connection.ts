@@ -3,14 +3,15 @@ import * as net from 'node:net';
 type Done = (error?: Error | null) => void;
 
 /**
- * A connection to the engine that gives all that the engine has said before it closed, and is half-open: an engine that has said all still hears the rest.
+ * A half-open socket to the engine that delivers everything the engine sent before it closed.
  *
- * Node destroys a socket as soon as a write fails, whatever is unread. But an engine closes while its client still types, and its last output is on its
- * way then: so a write fails only when that was read.
+ * Node destroys a socket as soon as a write fails, and discards unread data. The engine may close
+ * while the client is still sending, with its last output not yet read. This socket therefore
+ * reports a write error only after that output has been read.
  */
 export class EngineConnection extends net.Socket {
   constructor(path: string) {
-    // What was read ahead would be lost when the next read fails. Node's types do not have it.
+    // Buffered data would be lost when the next read fails. Node's types lack this option.
     const readsNothingAhead = { readableHighWaterMark: 0 };
     super({ allowHalfOpen: true, ...readsNothingAhead });
     this.connect({ path });

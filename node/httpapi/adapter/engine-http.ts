@@ -3,15 +3,15 @@ import * as http from 'node:http';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { EngineConnection } from './engine-connection.ts';
-import { EngineWire } from './engine-wire.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../engine-port.ts';
 import type { Headers } from '../http.ts';
 
 /**
- * Asks the engine to keep connections open and uses each for one call.
+ * An HTTP agent that asks the engine for keep-alive, but uses each connection for one request only.
  *
- * An engine that is asked to close answers and closes before the last write of a body, which then fails; a connection that waited for its
- * next call may be closed by the time it comes. (`maxFreeSockets: 0` would mean 256: Node takes zero for unset.)
+ * With `Connection: close` the engine may respond and close before the last write of the request
+ * body, which then fails with EPIPE. A pooled connection may have been closed by the time it is
+ * reused. `maxFreeSockets: 0` does not disable the pool: Node reads 0 as the default, 256.
  */
 class OneCallAgent extends http.Agent {
   constructor() {
@@ -27,24 +27,25 @@ class OneCallAgent extends http.Agent {
   }
 }
 
-/** One call over the engine's socket. */
+/** One HTTP request to the engine. */
 export interface EngineCallOptions {
   readonly method: string;
   readonly path: string;
   readonly headers: http.OutgoingHttpHeaders;
-  /** True when bytes follow the head. */
+  /** True if the request has a body. */
   readonly hasBody: boolean;
   readonly signal?: AbortSignal;
 }
 
-/** The engine over its unix socket. */
+/** HTTP client for the local Docker Engine's unix socket. */
 export class EngineSocket implements EngineHttp {
   readonly socketPath: string;
-  /** For what is handed on as it comes. */
-  readonly wire: EngineWire;
   readonly #oneCall: http.Agent = new OneCallAgent();
-  /** Connections that wait for a next call, which must be one that may be made twice: they may be closed by the time it comes. */
-  readonly #kept: http.Agent = new http.Agent({
+  /**
+   * Connection pool for requests that are safe to retry: the engine may have closed an idle
+   * connection.
+   */
+  readonly #pool: http.Agent = new http.Agent({
     keepAlive: true,
     maxFreeSockets: limits.apiEngineIdleConnections,
     scheduling: 'lifo',
@@ -54,26 +55,25 @@ export class EngineSocket implements EngineHttp {
 
   constructor(socketPath: string) {
     this.socketPath = socketPath;
-    this.wire = new EngineWire(socketPath);
   }
 
   apiVersion(): string | undefined {
     return this.#apiVersion;
   }
 
-  /** Remembers what version the engine names in an answer. */
+  /** Records the engine's API version from the `Api-Version` header of a response. */
   noteApiVersion(version: string | string[] | undefined): void {
     if (typeof version === 'string' && /^\d+\.\d+$/.test(version)) this.#apiVersion = version;
   }
 
   /**
-   * Begins a call. What only reads takes a connection that was kept from an earlier call, if there is one.
-   * @param afresh takes a new connection in any case: see `mayRepeat`.
+   * Starts a request. A GET or HEAD without a body uses the connection pool.
+   * @param isRetry forces a new connection; see `mayRetry`.
    */
-  open(call: EngineCallOptions, afresh = false): http.ClientRequest {
+  open(call: EngineCallOptions, isRetry = false): http.ClientRequest {
     const { hasBody, ...options } = call;
-    const mayKeep = !afresh && !hasBody && isReading(call.method);
-    const agent = mayKeep ? this.#kept : this.#oneCall;
+    const isPooled = !isRetry && !hasBody && isReading(call.method);
+    const agent = isPooled ? this.#pool : this.#oneCall;
     return http.request({ socketPath: this.socketPath, agent, maxHeaderSize, ...options });
   }
 
@@ -87,10 +87,10 @@ export class EngineSocket implements EngineHttp {
   #ask(
     call: EngineCallOptions,
     body: Uint8Array | undefined,
-    afresh: boolean,
+    isRetry: boolean,
   ): Promise<EngineResponse> {
     return new Promise((resolve, reject) => {
-      const outgoing = this.open(call, afresh);
+      const outgoing = this.open(call, isRetry);
       let isAnswered = false;
       outgoing.once('response', (incoming) => {
         isAnswered = true;
@@ -103,7 +103,7 @@ export class EngineSocket implements EngineHttp {
       });
       outgoing.on('error', (error) => {
         if (call.signal?.aborted === true) reject(abortReason(call.signal));
-        else if (!isAnswered && mayRepeat(outgoing)) resolve(this.#ask(call, body, true));
+        else if (!isAnswered && mayRetry(outgoing)) resolve(this.#ask(call, body, true));
         else reject(unavailable(error));
       });
       outgoing.end(body);
@@ -111,11 +111,17 @@ export class EngineSocket implements EngineHttp {
   }
 }
 
-/** Node's default of 16 KB is too little. */
+/**
+ * Limit for the headers of a request or response. Registry credentials can exceed Node's default of
+ * 16 KB.
+ */
 export const maxHeaderSize: number = limits.apiHeadBytes;
 
-/** True for a call that failed before its answer because the engine had closed the connection meanwhile: it is made again, afresh. */
-export function mayRepeat(outgoing: http.ClientRequest): boolean {
+/**
+ * True if a request that failed before its response used a pooled connection, which the engine may
+ * have closed. The caller retries on a new one.
+ */
+export function mayRetry(outgoing: http.ClientRequest): boolean {
   return outgoing.reusedSocket;
 }
 
@@ -123,7 +129,7 @@ function isReading(method: string): boolean {
   return method === 'GET' || method === 'HEAD';
 }
 
-/** The engine cannot be reached: the failure as every caller sees it. */
+/** The error for an engine that cannot be reached. */
 function unavailable(cause: unknown): ShoalError {
   return new ShoalError('engineUnavailable', 'the Docker Engine of this node does not answer', {
     cause,
@@ -143,7 +149,9 @@ function engineHeaders(request: EngineRequest): Record<string, string> {
   return headers;
 }
 
-/** Node's headers as one value a name. */
+/**
+ * Converts Node's headers to a map with one value per name. Repeated headers are joined by commas.
+ */
 export function flatHeaders(headers: http.IncomingHttpHeaders): Headers {
   const flat = new Map<string, string>();
   for (const [name, value] of Object.entries(headers)) {

@@ -5,20 +5,23 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { relayResponse } from './pass-through.ts';
 import { openUpgrade } from './pass-upgrade.ts';
-import { answerRaw } from './raw-answer.ts';
+import { respondRaw, unreachable } from './error-responses.ts';
 import { splice } from './splice.ts';
-import { unreachable } from './unreachable.ts';
 
 const hijackPath = /^(?:\/v[0-9.]+)?\/(?:containers\/[^/?]+\/attach|exec\/[^/?]+\/start)(?:\?|$)/;
 
-/** True for calls whose connection becomes a raw stream even though the client does not ask for an upgrade, as old clients do not. */
+/**
+ * True for attach and exec start. The engine hijacks their connection for a raw stream even without
+ * an `Upgrade` header, which old clients omit.
+ */
 export function isHijack(request: http.IncomingMessage): boolean {
   return request.method === 'POST' && hijackPath.test(request.url ?? '');
 }
 
 /**
- * Hands such a call to the engine as an upgrade, and the stream back as the endless answer that an old client expects: `200`, then raw bytes
- * in both directions. An engine that answers in full (a detached exec) is relayed like any other.
+ * Forwards an attach or exec start that has no `Upgrade` header. The engine gets an upgrade
+ * request, and the client gets what it expects: `200`, then raw bytes in both directions. An
+ * ordinary response (to a detached exec, for example) is relayed as usual.
  */
 export function passHijack(
   engine: EngineSocket,
@@ -45,7 +48,7 @@ export function passHijack(
   });
   outgoing.on('error', (error) => {
     if (isAnswered || response.socket === null) return;
-    answerRaw(response.socket, 503, unreachable(error));
+    respondRaw(response.socket, 503, unreachable(error));
   });
   response.once('close', () => {
     outgoing.destroy();
@@ -58,7 +61,9 @@ function rawStreamHead(incoming: http.IncomingMessage): string {
   return `HTTP/1.1 200 OK\r\nContent-Type: ${type}\r\n\r\n`;
 }
 
-/** The bodies of these calls are a few options. */
+/**
+ * Buffers the request body, which holds only a few options, and sends it with a `Content-Length`.
+ */
 function sendSmallBody(
   request: http.IncomingMessage,
   response: http.ServerResponse,
@@ -81,8 +86,9 @@ function sendSmallBody(
 }
 
 /**
- * Takes the connection away from Node's HTTP server. Adding a listener for 'readable' makes its parser let go of the handle; its own
- * listeners would answer the raw bytes with errors and a half-close with the end of everything. A test pins this down.
+ * Detaches the client's socket from Node's HTTP server. Adding a 'readable' listener makes the HTTP
+ * parser release the handle. The server's own listeners are removed, because they would treat raw
+ * bytes as parse errors and a half-close as a disconnect. adapter.test.ts checks that this works.
  */
 function takeSocket(response: http.ServerResponse): Duplex | undefined {
   const { socket } = response;

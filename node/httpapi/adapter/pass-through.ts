@@ -1,27 +1,22 @@
 import type * as http from 'node:http';
 
 import type { EngineSocket } from './engine-http.ts';
-import { mayRepeat } from './engine-http.ts';
-import { isReadOnly, passReading } from './pass-reading.ts';
+import { mayRetry } from './engine-http.ts';
 import { hasBody, requestHeaders } from './request-headers.ts';
 import { endToEnd, pairs } from './raw-headers.ts';
-import { refuse } from './refuse.ts';
+import { respondUnreachable } from './error-responses.ts';
 
-/** Hands one request to the engine as it came, and the answer back, streams included. */
+/** Forwards one request to the engine and relays the response. Both bodies are streamed. */
 export function passThrough(
   engine: EngineSocket,
   path: string,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): void {
-  if (isReadOnly(request)) {
-    passReading(engine, path, request, response);
-    return;
-  }
   const call = {
     method: request.method ?? 'GET',
     path,
-    headers: requestHeaders(request),
+    headers: { ...requestHeaders(request), ...transferEncoding(request) },
     hasBody: hasBody(request),
   };
   let outgoing = engine.open(call);
@@ -33,10 +28,11 @@ export function passThrough(
       relayResponse(engine, incoming, response);
     });
     asked.on('error', (error) => {
-      // An engine that refuses an upload early answers and closes: its answer counts, not the broken upload.
+      // The engine may reject an upload early and close. The client then gets that response, not
+      // the write error.
       if (isAnswered || response.destroyed) return;
-      if (!mayRepeat(asked)) {
-        refuse(response, error);
+      if (!mayRetry(asked)) {
+        respondUnreachable(response, error);
         return;
       }
       outgoing = engine.open(call, true);
@@ -50,7 +46,13 @@ export function passThrough(
   });
 }
 
-/** A POST without a length must not become chunked: the engine answers 400 to a body that it did not expect. */
+/** Node chunks the body of a GET or DELETE only if this header is set. Unframed, the body would reach the engine as a second request. */
+function transferEncoding(request: http.IncomingMessage): http.OutgoingHttpHeaders {
+  const coding = request.headers['transfer-encoding'];
+  return coding === undefined ? {} : { 'transfer-encoding': coding };
+}
+
+/** Streams the request body and its trailers to the engine, with backpressure. */
 function sendBody(request: http.IncomingMessage, outgoing: http.ClientRequest): void {
   if (!hasBody(request)) {
     outgoing.end();
@@ -61,7 +63,8 @@ function sendBody(request: http.IncomingMessage, outgoing: http.ClientRequest): 
     addTrailers(outgoing, request);
     outgoing.end();
   });
-  // A client that reads only after it has sent all would wait for ever when the engine has had enough.
+  // If the engine closes early, discard the rest of the body: some clients read the response only
+  // after they have sent everything.
   outgoing.once('close', () => {
     request.unpipe(outgoing);
     request.resume();
@@ -73,7 +76,7 @@ function addTrailers(outgoing: http.OutgoingMessage, incoming: http.IncomingMess
   if (trailers.length > 0) outgoing.addTrailers(trailers);
 }
 
-/** Hands the engine's answer back as it comes. */
+/** Streams the engine's response to the client, with backpressure. */
 export function relayResponse(
   engine: EngineSocket,
   incoming: http.IncomingMessage,
@@ -100,11 +103,14 @@ export function relayResponse(
   });
 }
 
-/** False for a head that cannot be an answer, such as one with status 99. */
+/**
+ * Copies status and headers to the response. Returns false if Node rejects them, as it does status
+ * 99.
+ */
 function writeHead(incoming: http.IncomingMessage, response: http.ServerResponse): boolean {
   const headers = endToEnd(incoming.headers, incoming.rawHeaders);
   const status = incoming.statusCode ?? 502;
-  // What has no body has no trailers; Node throws on a promise of some.
+  // Node throws if a response without a body announces trailers.
   if (response.req.method === 'HEAD' || status === 204 || status === 304) delete headers['trailer'];
   response.sendDate = false;
   try {
@@ -115,7 +121,10 @@ function writeHead(incoming: http.IncomingMessage, response: http.ServerResponse
   }
 }
 
-/** The head goes out at once, with what is there of the body: the answer to /wait has a head long before its body. */
+/**
+ * Flushes the response headers unless body data follows at once. The engine sends the headers of
+ * `/wait` long before the body, and `docker run` waits for them.
+ */
 function flushSoon(incoming: http.IncomingMessage, response: http.ServerResponse): void {
   let isFlushed = false;
   incoming.once('data', () => {

@@ -3,18 +3,18 @@ import type { Duplex } from 'node:stream';
 
 import { limits } from '../../../common/pure/limits.ts';
 import type { EngineSocket } from './engine-http.ts';
-import { answerRaw } from './raw-answer.ts';
+import { respondRaw, unreachable } from './error-responses.ts';
 import { rawHead } from './raw-headers.ts';
 import { requestHeaders } from './request-headers.ts';
 import { splice } from './splice.ts';
-import { unreachable } from './unreachable.ts';
 
-/** Calls whose connection goes on as HTTP/2. */
+/** BuildKit's endpoints, which upgrade the connection to HTTP/2. */
 const http2Path = /^(?:\/v[0-9.]+)?\/(?:session|grpc)(?:\?|$)/;
 
 /**
- * True for a request that wants the connection to become another. Apache's HttpClient offers TLS with every GET, and `curl --http2` HTTP/2 with
- * every call: who only offers is answered as if nothing had been said.
+ * True if the request's `Upgrade` header asks for a protocol that the Docker API uses. Other offers
+ * are ignored: Apache HttpClient offers TLS with every GET, and `curl --http2` offers HTTP/2 with
+ * every request.
  */
 export function wantsUpgrade(request: http.IncomingMessage): boolean {
   const protocol = request.headers.upgrade?.toLowerCase();
@@ -23,9 +23,11 @@ export function wantsUpgrade(request: http.IncomingMessage): boolean {
 }
 
 /**
- * Hands an upgrade to the engine and splices both sides, each half-closed by itself.
+ * Forwards an upgrade request to the engine and splices the two connections. Each direction closes
+ * independently.
  *
- * Node leaves what follows the head to us: a request with a length has that many bytes of body first, then comes the stream.
+ * Node does not parse the body of an upgrade request: the first `Content-Length` bytes after the
+ * headers are the body, and the rest is the raw stream.
  */
 export function passUpgrade(
   engine: EngineSocket,
@@ -37,7 +39,7 @@ export function passUpgrade(
   const bodyLength = Number(request.headers['content-length'] ?? 0);
   const problem = upgradeProblem(request, bodyLength);
   if (problem !== undefined) {
-    answerRaw(client, problem.status, problem.message);
+    respondRaw(client, problem.status, problem.message);
     return;
   }
   const outgoing = openUpgrade(engine, path, request);
@@ -45,7 +47,7 @@ export function passUpgrade(
   client.on('error', () => outgoing.destroy());
   client.once('close', () => outgoing.destroy());
   outgoing.on('error', (error) => {
-    if (!isAnswered) answerRaw(client, 503, unreachable(error));
+    if (!isAnswered) respondRaw(client, 503, unreachable(error));
   });
   outgoing.once('upgrade', (incoming, upstream, upstreamHead) => {
     isAnswered = true;
@@ -71,7 +73,7 @@ function upgradeProblem(
   return { status: 413, message: `request body is larger than ${limits.apiBodyBytes} bytes` };
 }
 
-/** Begins an upgrade at the engine. */
+/** Starts an upgrade request to the engine. The caller sends the body. */
 export function openUpgrade(
   engine: EngineSocket,
   path: string,
@@ -89,7 +91,7 @@ export function openUpgrade(
   });
 }
 
-/** An engine that does not upgrade says why: its answer goes back as it is, and ends the connection. */
+/** Relays a response other than 101 to an upgrade request, then closes the client's connection. */
 function relayRaw(incoming: http.IncomingMessage, client: Duplex): void {
   client.write(rawHead(incoming, ['Connection: close']));
   incoming.on('error', () => client.destroy());
@@ -97,7 +99,10 @@ function relayRaw(incoming: http.IncomingMessage, client: Duplex): void {
   client.resume();
 }
 
-/** Takes `bodyLength` bytes off the front of the stream for the request, and gives the rest back to it. */
+/**
+ * Sends the first `bodyLength` bytes from the client as the request body, and leaves the rest on
+ * the socket for the raw stream.
+ */
 function sendUpgradeBody(parts: {
   client: Duplex;
   outgoing: http.ClientRequest;

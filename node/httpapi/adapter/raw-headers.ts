@@ -1,7 +1,7 @@
 import type * as http from 'node:http';
 
-/** Headers that belong to one connection and are never handed on. */
-export const hopByHop: ReadonlySet<string> = new Set([
+/** Hop-by-hop headers, which a proxy never forwards. */
+const hopByHop: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -11,10 +11,10 @@ export const hopByHop: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Headers whose absence must not be brought about by a client that names them in `Connection`. */
-export const neverNamed: ReadonlySet<string> = new Set(['content-length', 'host']);
+/** Headers that are forwarded even if the `Connection` header lists them as hop-by-hop. */
+const alwaysForwarded: ReadonlySet<string> = new Set(['content-length', 'host']);
 
-/** The headers of a message that go on to the next hop. */
+/** Returns the end-to-end headers of a request or response: those that a proxy forwards. */
 export function endToEnd(
   parsed: http.IncomingHttpHeaders,
   raw: readonly string[],
@@ -25,11 +25,11 @@ export function endToEnd(
   const headers: http.OutgoingHttpHeaders = {};
   for (const [rawName, value] of pairs(raw)) {
     const name = rawName.toLowerCase();
-    if (hopByHop.has(name) || (named.has(name) && !neverNamed.has(name))) continue;
+    if (hopByHop.has(name) || (named.has(name) && !alwaysForwarded.has(name))) continue;
     const before = headers[name];
     headers[name] = before === undefined ? value : [...asList(before), value];
   }
-  // Trailers follow chunks alone; Node throws on a promise of any other.
+  // Node throws if a message that is not chunked announces trailers.
   if (parsed['transfer-encoding'] === undefined) delete headers['trailer'];
   return headers;
 }
@@ -39,8 +39,8 @@ function asList(value: http.OutgoingHttpHeader): string[] {
 }
 
 /**
- * Status line and headers as they came, ready for a bare socket.
- * @param instead takes the place of what says how long the body is and what becomes of the connection.
+ * Serialises the status line and headers of a response, for writing to a raw socket.
+ * @param instead header lines that replace `Connection`, `Keep-Alive` and `Transfer-Encoding`.
  */
 export function rawHead(incoming: http.IncomingMessage, instead: readonly string[] = []): string {
   const lines = [`HTTP/1.1 ${incoming.statusCode ?? 502} ${incoming.statusMessage ?? ''}`];
@@ -51,7 +51,7 @@ export function rawHead(incoming: http.IncomingMessage, instead: readonly string
   return [...lines, ...instead, '', ''].join('\r\n');
 }
 
-/** Names and values by twos, as Node lists raw headers. */
+/** Converts Node's flat list of raw headers to name-value pairs. */
 export function pairs(raw: readonly string[]): [string, string][] {
   const found: [string, string][] = [];
   for (let index = 0; index + 1 < raw.length; index += 2) {

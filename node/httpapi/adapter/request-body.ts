@@ -1,8 +1,9 @@
 import type * as http from 'node:http';
 
 /**
- * The body of a request once it has ended, or undefined as soon as it is longer than `bytesMax`: the request can still be answered then, and the rest goes
- * nowhere. Stays pending when the client goes before. Node's own iterator takes as long as all the rest of a short call.
+ * Reads a whole request body. Resolves to undefined as soon as the body exceeds `bytesMax`; the
+ * rest is discarded and the caller can still respond. Never settles if the client disconnects
+ * first. It uses events because Node's async iterator doubles the cost of a short request.
  */
 export function requestBody(
   request: http.IncomingMessage,

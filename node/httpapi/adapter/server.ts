@@ -17,22 +17,24 @@ import type { EngineSocket } from './engine-http.ts';
 import { flatHeaders, maxHeaderSize } from './engine-http.ts';
 import { isHijack, passHijack } from './pass-hijack.ts';
 import { passThrough } from './pass-through.ts';
-import { isUpload, letGoOfUploads, passUpload } from './pass-upload.ts';
 import { passUpgrade, wantsUpgrade } from './pass-upgrade.ts';
-import { answerRaw } from './raw-answer.ts';
+import { respondRaw } from './error-responses.ts';
 import { requestBody } from './request-body.ts';
 import { prepareSocketPath, publishSocket, type SocketOptions } from './socket-file.ts';
 
-/** What the API listener is made of. */
+/** The dependencies of `ApiServer`. */
 export interface ApiServerParts {
   readonly handler: Handler;
   readonly engine: EngineSocket;
   readonly log: Log;
-  /** A fresh trace id for each request. */
+  /** Returns a new trace id; called once per request. */
   readonly traceId: () => string;
 }
 
-/** The Docker API on a unix socket: thin, so that all behaviour is in the handlers. */
+/**
+ * Serves the Docker API on a unix socket. Requests that the handler does not answer are forwarded
+ * to the engine.
+ */
 export class ApiServer implements AsyncDisposable {
   readonly #parts: ApiServerParts;
   readonly #server: http.Server;
@@ -46,13 +48,13 @@ export class ApiServer implements AsyncDisposable {
       maxHeaderSize,
       insecureHTTPParser: false,
       requireHostHeader: false,
-      // Node knows it since 24.9; before, every offer of an upgrade is taken.
-      shouldUpgradeCallback: (request) => isUpload(request) || wantsUpgrade(request),
+      shouldUpgradeCallback: wantsUpgrade,
     });
-    // Who has said all still gets an answer. Node's types do not have it.
+    // A client that half-closes after its request still gets the response. Node's types lack this
+    // option.
     Object.assign(this.#server, { httpAllowHalfOpen: true });
     this.#server.requestTimeout = 0;
-    // As with the engine, a client keeps its connection as long as it likes; to set a timer after each answer costs more than to keep one that is idle.
+    // Like the engine, never close an idle client connection.
     this.#server.keepAliveTimeout = 0;
     this.#server.on('request', (request, response) => void this.#serve(request, response));
     this.#server.on('upgrade', (request, socket, head) => {
@@ -60,11 +62,10 @@ export class ApiServer implements AsyncDisposable {
     });
     this.#server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       const status = statusOfParseError[error.code ?? ''] ?? 400;
-      answerRaw(socket, status, `the request is not valid HTTP: ${error.message}`);
+      respondRaw(socket, status, `the request is not valid HTTP: ${error.message}`);
     });
     this.#server.on('connection', (socket: net.Socket) => {
       this.#sockets.add(socket);
-      letGoOfUploads(socket);
       socket.on('end', onClientEnd);
       socket.once('close', () => this.#sockets.delete(socket));
     });
@@ -83,7 +84,10 @@ export class ApiServer implements AsyncDisposable {
     this.#link = options.link;
   }
 
-  /** Stops listening, waits up to `graceMs` for requests in flight, then drops what is left. */
+  /**
+   * Stops listening, waits up to `graceMs` for requests in flight, then destroys the remaining
+   * connections.
+   */
   async close(graceMs: number): Promise<void> {
     if (this.#path === undefined) return;
     this.#path = undefined;
@@ -108,7 +112,7 @@ export class ApiServer implements AsyncDisposable {
   async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const gone = new AbortController();
     response.once('close', () => {
-      // After an answer in full there is nobody left who waits.
+      // After a complete response the handler has nothing left to cancel.
       if (!response.writableFinished) gone.abort(new ShoalError('cancelled', 'the client is gone'));
     });
     const caller = this.#caller();
@@ -131,7 +135,10 @@ export class ApiServer implements AsyncDisposable {
     pass(this.#parts.engine, request.url ?? '/', request, response);
   }
 
-  /** What an answer broke off for is only logged; what is a bug, and no expected failure, is passed on after it was answered. */
+  /**
+   * Logs a failed request and responds with 500, or aborts a response that has begun. Rethrows an
+   * `InvariantError`, which is a bug.
+   */
   #fail(error: unknown, caller: Caller, response: http.ServerResponse): void {
     if (response.destroyed && isShoalError(error)) return;
     const level = isShoalError(error) ? 'warn' : 'error';
@@ -142,19 +149,20 @@ export class ApiServer implements AsyncDisposable {
 
   #upgrade(request: http.IncomingMessage, socket: Duplex, head: Buffer): void {
     const url = request.url ?? '/';
-    // From here on the socket is nobody's but ours: an error without a listener would end the process.
+    // Node's server has removed its error listener, and an unhandled socket error would end the
+    // process.
     socket.on('error', () => socket.destroy());
     socket.off('end', onClientEnd);
-    // The engine may be a swarm of its own: what is the cluster's never reaches it, in whatever clothes.
+    // Cluster routes must never reach the engine, not even as upgrades: the engine may be in a
+    // swarm of its own.
     if (!isOriginForm(url) || isClusterPath(requestTarget(url).path)) {
-      answerRaw(socket, 400, 'the connection cannot be upgraded for this path');
+      respondRaw(socket, 400, 'the connection cannot be upgraded for this path');
       return;
     }
-    const pass = isUpload(request) ? passUpload : passUpgrade;
-    pass(this.#parts.engine, url, request, socket, head);
+    passUpgrade(this.#parts.engine, url, request, socket, head);
   }
 
-  /** Who may open the socket is the operator's business (mode and group); all who can are one user. */
+  /** The socket's mode and group control access. All its clients count as the user `local`. */
   #caller(): Caller {
     return {
       actor: { kind: 'user', name: 'local' },
@@ -166,13 +174,16 @@ export class ApiServer implements AsyncDisposable {
 
 const badTarget: Response = messageReply(400, 'the request target must be a path');
 
-/** What Node's parser says with the error instead of with its answer. */
+/** HTTP status by the error code of Node's parser. Any other parse error is 400. */
 const statusOfParseError: Readonly<Record<string, number>> = {
   ERR_HTTP_REQUEST_TIMEOUT: 408,
   HPE_HEADER_OVERFLOW: 431,
 };
 
-/** A path and a query; anything else would be read differently by the engine than here. */
+/**
+ * True if the request target is a path with an optional query. The engine could parse other forms
+ * differently from Shoal's router.
+ */
 function isOriginForm(url: string | undefined): boolean {
   return url?.startsWith('/') ?? false;
 }
@@ -214,7 +225,7 @@ async function writeResponse(
     headers.push('content-length', String(length));
     response.writeHead(answer.status, headers);
     if (request.method === 'HEAD') response.end();
-    // The same for a text of as many units as bytes, and cheaper.
+    // An ASCII string has the same bytes in latin1, which is cheaper to encode.
     else response.end(body, length === body.length ? 'latin1' : 'utf8');
     return;
   }
@@ -223,7 +234,7 @@ async function writeResponse(
   await writePieces(body, response);
 }
 
-/** Writes pieces as they come, and no faster than the client reads. */
+/** Streams a response body, with backpressure. */
 async function writePieces(
   body: AsyncIterable<Uint8Array>,
   response: http.ServerResponse,

@@ -6,7 +6,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 
 const directoryMode = 0o755;
 
-/** How the file of the API socket is set up. */
+/** Options for the API socket's file. */
 export interface SocketOptions {
   /** A second path that clients use: a symbolic link to the socket. */
   readonly link?: string | undefined;
@@ -38,7 +38,7 @@ export async function publishSocket(path: string, { link, gid }: SocketOptions):
 
 async function refuseListener(path: string): Promise<void> {
   const error = await connectError(path);
-  // A socket that this user may not open, or whose backlog is full, has an owner too.
+  // EACCES (no permission) and EAGAIN (full backlog) also mean that the socket is in use.
   if (error !== undefined && error.code !== 'EACCES' && error.code !== 'EAGAIN') return;
   if (error?.code === 'EACCES') {
     const message = `permission denied at the API socket ${path}; run as root or choose another --host`;
@@ -62,7 +62,10 @@ function connectError(path: string): Promise<NodeJS.ErrnoException | undefined> 
   });
 }
 
-/** The engine creates an empty directory when a container mounts the socket's path while the daemon is down. */
+/**
+ * Removes a stale socket, an empty file or an empty directory. The engine creates such a directory
+ * when a container mounts the socket's path while the daemon is down.
+ */
 async function removeLeftover(path: string): Promise<void> {
   const stats = await fs.lstat(path).catch(() => undefined);
   if (stats === undefined) return;

@@ -5,19 +5,21 @@ import { limits } from '../../../common/pure/limits.ts';
 const nothing: Uint8Array = new Uint8Array(0);
 
 /**
- * Joins two connections, each half-closed by itself; when one breaks, so does the other.
+ * Pipes two connections into each other. Each direction closes independently; when one connection
+ * breaks, the other is closed.
  *
- * A client that was killed looks like one that has said all: both end what can be read. So a client whose stream has ended is asked, at once
- * and now and then, whether anybody is there; without it the engine's connection would stay until the container says something.
+ * A killed client and one that has half-closed both appear as end of input, so `dropWhenGone`
+ * probes the client from then on. Otherwise the engine's connection would stay open until the
+ * container next writes output.
  */
 export function splice(client: Duplex, upstream: Duplex): void {
-  // Either closes after its error.
+  // An error is followed by 'close', which is handled below.
   upstream.on('error', () => undefined);
   client.on('error', () => undefined);
   client.once('close', () => {
     endOrDestroy(upstream);
   });
-  // What was read is still on its way out.
+  // Flush the engine's last output before destroying the client's socket.
   upstream.once('close', () => client.end(() => client.destroy()));
   client.pipe(upstream);
   upstream.pipe(client);
@@ -26,7 +28,10 @@ export function splice(client: Duplex, upstream: Duplex): void {
   });
 }
 
-/** What the client has said before it went still reaches the engine, within a limit. */
+/**
+ * Closes the engine's connection after flushing the client's last input, for at most
+ * `limits.apiGoneClientMs`.
+ */
 function endOrDestroy(upstream: Duplex): void {
   if (upstream.writableLength === 0) {
     upstream.destroy();
@@ -40,14 +45,15 @@ function endOrDestroy(upstream: Duplex): void {
 }
 
 /**
- * Breaks the connection of a client that has ended its half once it is gone altogether: a write of nothing fails then, whereas it passes, and
- * sends nothing, while the client has only closed its own half.
+ * Detects that a half-closed client has disconnected, by a periodic zero-length write. The write
+ * sends nothing while the client still reads, and fails once the client is gone, which destroys the
+ * socket.
  */
 export function dropWhenGone(client: Duplex): void {
-  // Nothing can be said any more after our own end, and the connection closes by itself.
+  // Both directions have ended, so the socket closes by itself.
   if (!client.writable) return;
   const ask = (): void => {
-    // A write under way will tell.
+    // A pending write detects the disconnect just as well.
     if (client.writable && client.writableLength === 0) client.write(nothing);
   };
   ask();

@@ -219,8 +219,22 @@ describe('a body', () => {
     await new Promise((resolve) => client.socket.write(Buffer.alloc(length), resolve));
     client.socket.resume();
     await client.untilReceived('none');
-    await client.untilEnded();
+    client.write('GET /_ping HTTP/1.1\r\nHost: x\r\n\r\n');
+    await client.untilReceived('OK');
   });
+
+  test.each(['GET', 'DELETE'])(
+    'of a %s stays chunked, so it is no second request',
+    async (method) => {
+      const body = '1a\r\nGET /services HTTP/1.1\r\n\r\n\r\n0\r\n\r\n';
+      await rig.say(
+        `${method} /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n${body}`,
+      );
+      const peer = await rig.engine.nextPeer();
+      await peer.untilReceived('/services');
+      expect(peer.received).toMatch(/transfer-encoding: chunked\r\n[^]*\r\n1a\r\nGET /i);
+    },
+  );
 
   test('has its trailers in both directions', async () => {
     const client = await rig.say(

@@ -1,4 +1,4 @@
-// Answers to calls that only read go past Node's HTTP onto the client's connection: whatever the engine says, and however slowly it is read, each client gets its own answer or a broken one.
+// GET requests share pooled connections to the engine. Whatever the engine sends, and however slowly a client reads, each client gets its own response or an error.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -35,13 +35,17 @@ function chunked(...pieces: readonly string[]): string {
   return `HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${chunks.join('')}`;
 }
 
+/** The body of a complete chunked response whose data has no line breaks. */
+function bodyOf(response: string): string {
+  const lines = response.slice(response.indexOf('\r\n\r\n') + 4).split('\r\n');
+  expect(lines.slice(-3)).toEqual(['0', '', '']);
+  return lines.filter((_, index) => index % 2 === 1).join('');
+}
+
 describe('a body', () => {
-  test('keeps the chunks that the engine made', async () => {
-    answers(() => chunked('ab', 'c'.repeat(100_000), 'd'));
-    const received = await rig.get('/a');
-    expect(received.slice(received.indexOf('\r\n\r\n') + 4)).toBe(
-      chunked('ab', 'c'.repeat(100_000), 'd').split('\r\n\r\n').slice(1).join('\r\n\r\n'),
-    );
+  test('keeps the small chunks that the engine made, as clients decode one event per chunk', async () => {
+    answers(() => chunked('ab', 'cde', 'f'));
+    expect(await rig.get('/a')).toMatch(/\r\n\r\n2\r\nab\r\n3\r\ncde\r\n1\r\nf\r\n0\r\n\r\n$/);
   });
 
   test('that comes byte by byte, head included, is the same', async () => {
@@ -55,7 +59,7 @@ describe('a body', () => {
       })();
       return '';
     });
-    expect((await rig.get('/a')).endsWith('\r\n\r\n2\r\nab\r\n2\r\ncd\r\n0\r\n\r\n')).toBe(true);
+    expect(bodyOf(await rig.get('/a'))).toBe('abcd');
   });
 
   test('that ends with the connection is given chunks, and to an old client none', async () => {
@@ -90,9 +94,7 @@ describe('a body', () => {
     for (const client of clients) client.socket.resume();
     await Promise.all(clients.map((client) => client.untilReceived('0\r\n\r\n')));
     clients.forEach((client, index) => {
-      const body = client.received.slice(client.received.indexOf('\r\n\r\n') + 4);
-      const letter = letters[index] ?? '';
-      expect(body).toBe(`8000\r\n${letter.repeat(32_768)}\r\n`.repeat(64) + '0\r\n\r\n');
+      expect(bodyOf(client.received)).toBe(letters[index]?.repeat(64 * 32_768));
     });
     // Each connection to the engine is free again.
     const before = rig.engine.peers.length;
@@ -122,7 +124,7 @@ describe('an answer that is none', () => {
     ['a bare line feed', 'X: a\nContent-Length: 0\r\n\r\n'],
   ])('is answered 503 and costs its connection: %s', async (_, rest) => {
     answers((path) => (path === '/bad' ? `HTTP/1.1 200 OK\r\n${rest}` : chunked('fine')));
-    expect(await rig.get('/bad')).toMatch(/^HTTP\/1\.1 503 [\s\S]*not valid HTTP"}$/);
+    expect(await rig.get('/bad')).toMatch(/^HTTP\/1\.1 503 [\s\S]*Parse Error/);
     expect(await rig.get('/good')).toContain('fine');
     expect(rig.engine.peers).toHaveLength(2);
     expect(rig.engine.peers[0]?.isEnded).toBe(true);
@@ -132,7 +134,7 @@ describe('an answer that is none', () => {
     answers(() => 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n');
     const client = await rig.say(`GET /a ${end}`);
     await client.untilReceived('200 OK');
-    rig.engine.peers[0]?.write('2;x=y\r\nhi\r\n0\r\n\r\n');
+    rig.engine.peers[0]?.write('zz\r\nhi\r\n0\r\n\r\n');
     await client.untilEnded();
     expect(client.received.endsWith('\r\n\r\n')).toBe(true);
   });
