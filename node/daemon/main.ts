@@ -4,7 +4,6 @@ import { NodeClock } from '../../common/platform/clock.ts';
 import { NodeDisk } from '../../common/platform/disk.ts';
 import { EngineClient } from '../../common/platform/engine/client.ts';
 import { NodeEntropy } from '../../common/platform/entropy.ts';
-import { trimHeapWhenIdle } from '../../common/platform/heap-trim.ts';
 import { processLog } from '../../common/platform/log.ts';
 import { NodeNet } from '../../common/platform/net.ts';
 import type { Log } from '../../common/ports/log.ts';
@@ -164,7 +163,6 @@ async function serve(
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.look();
   group.spawn('disk', (signal) => room.run(signal));
-  group.spawn('heap', (signal) => trimHeapWhenIdle(clock, signal));
   group.spawn('doctor leftovers', (signal) => doctor.prober.removeLeftovers(signal));
   await node.open();
   await api.listen(socket.path, socket);

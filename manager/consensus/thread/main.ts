@@ -9,7 +9,6 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { ConsensusDriver } from '../driver.ts';
 import { noPeers, type Peers } from '../peers.ts';
 import { MessageBatch } from './message-batch.ts';
-import { LastWill } from './last-will.ts';
 import { NodeLogCipher } from './node-cipher.ts';
 import { GrpcTransport } from '../transport/transport.ts';
 import { isThreadConfig, type ThreadConfig } from './thread-config.ts';
@@ -33,8 +32,6 @@ async function main(): Promise<void> {
     port.close();
     return;
   }
-  // Its shell inherits this thread's priority.
-  await using _will = config.transport && new LastWill(config.transport);
   const hasLog = Promise.withResolvers<boolean>();
   const driver = newDriver(config, transport ?? noPeers, (message) => {
     batch.add(message);

@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { lendPriority, preferHelperThread } from '../../../common/platform/thread-priority.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from '../port.ts';
 import { MessageBatch } from './message-batch.ts';
-import { LastWill } from './last-will.ts';
 import type { ThreadConfig } from './thread-config.ts';
 
 /** `main.ts` where TypeScript runs directly, `main.js` in a build. */
@@ -18,7 +16,6 @@ const endMs = 2000;
  */
 export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   readonly #worker: Worker;
-  readonly #will: LastWill | undefined;
   readonly #batch: MessageBatch<ToConsensus>;
   readonly #ended = Promise.withResolvers<void>();
   #early: FromConsensus[] = [];
@@ -27,14 +24,9 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
 
   /** Starts the thread. `config.dataKey` is copied. */
   constructor(config: ThreadConfig) {
-    preferHelperThread();
-    this.#will = config.transport && new LastWill(config.transport);
     this.#worker = new Worker(entry, { workerData: config, name: 'consensus' });
-    const asPreferred = lendPriority();
     this.#batch = new MessageBatch('copies', (messages, transfer) => {
-      asPreferred(() => {
-        this.#worker.postMessage(messages, transfer);
-      });
+      this.#worker.postMessage(messages, transfer);
     });
     this.#worker.on('message', (messages: readonly FromConsensus[]) => {
       for (const message of messages) this.#take(message);
@@ -81,7 +73,6 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
     ]);
     limit.abort();
     await this.#worker.terminate();
-    await this.#will?.[Symbol.asyncDispose]();
   }
 
   #take(message: FromConsensus): void {

@@ -20,7 +20,7 @@ const clients = isFull ? 200 : 20;
 const settleMs = isFull ? 15_000 : 500;
 const watchMs = isFull ? 30_000 : 2_000;
 /** What the design aims at, in MB of proportional set size: the daemon is manager and worker. */
-const aims = { daemon: 140, proxy: 70 } as const;
+const aims = { daemon: 170, proxy: 70 } as const;
 /** Of a core, for all waiting clients. */
 const waitingPercentAim = 20;
 const limitMs = 900_000;

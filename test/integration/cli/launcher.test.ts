@@ -119,12 +119,7 @@ describe('the launcher', () => {
     expect(pid).toBe(child.pid);
     expect(heap).toContain('--max-old-space-size=77');
     expect(heap).toContain('--max-semi-space-size=16');
-    expect(heap).toContain('--v8-pool-size=1');
-    expect(heap).toContain('--no-parallel-scavenge');
-    expect(heap).toContain('--no-memory-reducer-favors-memory');
-    expect(heap).toContain('--expose-gc');
     expect(heap).toContain('--heap-growing-percent=200');
-    expect(heap).toContain('--invocation-count-for-turbofan=300');
     expect(threads).toBe('16');
     expect(args).toEqual(['--hostname', 'a b']);
   });

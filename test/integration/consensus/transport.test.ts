@@ -1,6 +1,5 @@
 // Shows that members in threads of their own agree over real sockets with mutual TLS, that a snapshot crosses apart, that another one leads at once
 // when the leader's process is gone, and that nobody else gets a word in.
-import { readdir, readFile } from 'node:fs/promises';
 import { connect } from 'node:tls';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -26,16 +25,6 @@ beforeAll(async () => {
   authority = await TestAuthority.found();
 });
 
-/** How many shells this process has started and not waited for: each member has two that hear of its death. */
-async function shells(): Promise<number> {
-  const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  const stats = await Promise.all(
-    pids.map(async (pid) => await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '')),
-  );
-  const own = new RegExp(String.raw`^\d+ \((?:sh|setpriv)\) \w ${String(process.pid)} `);
-  return stats.filter((stat) => own.test(stat)).length;
-}
-
 describe('three members over sockets', () => {
   it('elect one leader and agree', async () => {
     await using group = await ThreadGroup.start(authority);
@@ -53,15 +42,6 @@ describe('three members over sockets', () => {
       ),
     );
     expect(progress).toMatchObject({ peers: [{ isActive: true }, { isActive: true }] });
-  });
-
-  it('leave no process behind, ended or not', async () => {
-    const before = await shells();
-    const group = await ThreadGroup.start(authority);
-    await group.leader();
-    expect(await shells()).toBe(before + 6);
-    await group[Symbol.asyncDispose]();
-    expect(await shells()).toBe(before);
   });
 
   it('another one leads when the leader is gone, with all that was acknowledged', async () => {
