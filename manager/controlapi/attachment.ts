@@ -17,7 +17,10 @@ import type { AttachmentRow } from '../store/tables/attachments.ts';
 import type { StoreView } from '../store/view.ts';
 import type { Change } from './submit.ts';
 
-/** Where one manager's searches continue. Concurrent requests then choose different keys, and a released address is reused late. */
+/**
+ * One manager's search positions for free addresses and attachment slots. They make concurrent
+ * requests pick different keys, and delay the reuse of a released address.
+ */
 export interface AttachCursors {
   /** The address allocated last, by network id. */
   readonly addresses: Map<string, number>;
@@ -26,7 +29,7 @@ export interface AttachCursors {
 
 export interface Attaching {
   readonly nodeId: NodeId;
-  /** For the new attachment. */
+  /** Id for the new attachment. */
   readonly id: string;
   readonly request: AttachRequest;
   readonly cursors: AttachCursors;
@@ -70,7 +73,11 @@ export function attachChange(view: StoreView, attaching: Attaching): Change<Node
   };
 }
 
-/** Replaces the container's id, names and nameservers. @throws ShoalError `limitExceeded` */
+/**
+ * Builds the change that updates an attachment's container id, names and nameservers.
+ *
+ * @throws ShoalError `limitExceeded`
+ */
 export function updateAttachmentChange(row: AttachmentRow, given: AttachmentSpec): Change<void> {
   const spec = checked({ ...given, nodeId: row.spec.nodeId, networkId: row.spec.networkId });
   return {
@@ -104,7 +111,12 @@ export function releaseAttachments(
   };
 }
 
-/** A certificate outlives the removal of its node. @throws ShoalError `permissionDenied` */
+/**
+ * Returns the calling node's row. The check is needed because a removed node's certificate stays
+ * valid.
+ *
+ * @throws ShoalError `permissionDenied`
+ */
 export function requireNode(view: StoreView, nodeId: NodeId): NodeRow {
   const node = view.node(nodeId);
   if (node !== undefined) return node;
@@ -112,8 +124,11 @@ export function requireNode(view: StoreView, nodeId: NodeId): NodeRow {
 }
 
 /**
- * Containers of one node may have the same `--ip`, because its engine runs only one of them at a time. Compose relies on that: it creates a
- * container before it removes the old one. The new version makes the node's pending `Detach` a no-op.
+ * Builds the change that lets a new container reuse an attachment of the same node.
+ *
+ * Containers of one node may have the same `--ip`, because the engine runs only one of them at a
+ * time. Compose relies on that: it creates a container before it removes the old one. The new spec
+ * version makes the node's pending `Detach` a no-op.
  */
 function shareChange(row: AttachmentRow): Change<NodeAttachment> {
   const spec = { ...row.spec, containerId: '' };
@@ -143,7 +158,10 @@ function attachableNetwork(view: StoreView, id: string): NetworkRow {
   );
 }
 
-/** The first search starts in the middle of the subnet, away from the addresses that tasks have just released. */
+/**
+ * Picks a free address for an attachment. The first search starts in the middle of the subnet, away
+ * from addresses that tasks have just released.
+ */
 function freeAddress(view: StoreView, network: NetworkRow, { id, cursors }: Attaching): string {
   const subnet = parseCidr(network.allocation?.subnet ?? '');
   const middle = subnet && Math.floor((firstAddress(subnet) + lastAddress(subnet)) / 2);
@@ -157,7 +175,7 @@ function freeAddress(view: StoreView, network: NetworkRow, { id, cursors }: Atta
   return cidr;
 }
 
-/** @returns the address in CIDR form */
+/** Validates the address that the user requested with `--ip` and returns it in CIDR notation. */
 function requestedAddress(view: StoreView, network: NetworkRow, text: string): string {
   const { name } = network.spec;
   const { subnet: cidr = '', gateway = '' } = network.allocation ?? {};

@@ -3,17 +3,19 @@ import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 
-/** Tells when the store has changed. */
+/** A source of store change notifications. */
 export interface StoreChanges {
   readonly clock: Clock;
-  /** Calls `wake` after each change that was applied. The result ends it. */
+  /** Calls `wake` after each applied change. Returns a function that unsubscribes. */
   readonly watch: (wake: () => void) => () => void;
 }
 
 /**
- * Waits while a node is `isLeaving` the group of managers, for `limits.demotionMs` at most: whoever demotes a node and removes or promotes it at once need not ask twice.
+ * Waits up to `limits.demotionMs` for a demoted node to leave the Raft group, so that a user can
+ * remove or promote it right after demoting it.
  *
- * Its row has to stay until then: it says where the manager is, whose vote its own removal from the group may need.
+ * The node's row must exist until then: it holds the manager's address, and the manager's vote may
+ * be needed for its own removal.
  */
 export async function awaitDemotion(
   { clock, watch }: StoreChanges,

@@ -12,7 +12,7 @@ import { newUnlockKey } from '../ca/unlock-key.ts';
 import type { StoreView } from '../store/view.ts';
 import type { Change } from './submit.ts';
 
-/** What rotations need beside the store. */
+/** Dependencies for rotating the root CA, join tokens and unlock key. */
 export interface CaParts {
   readonly signer: Pick<NodeSigner, 'nextRoot' | 'sha256'>;
   readonly entropy: Entropy;
@@ -32,8 +32,10 @@ export interface CaUpdate {
 }
 
 /**
- * Makes the root that an update of the cluster asks for, if it asks for one. Signing is asynchronous, so it precedes the change set.
- * @throws ShoalError `invalidSpec {field}` for a given root that cannot be used; `failedPrecondition`
+ * Creates the new root CA if the cluster update requests a rotation. Signing is asynchronous, so it
+ * happens before the change set is built.
+ *
+ * @throws ShoalError `invalidSpec {field}` for an unusable user-supplied root; `failedPrecondition`
  */
 export async function prepareRoot(
   { signer, clock }: CaParts,

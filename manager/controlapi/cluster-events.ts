@@ -17,9 +17,11 @@ import { taskName } from './task.ts';
 const actions = { create: 'create', update: 'update', delete: 'remove' } as const;
 
 /**
- * A change of a row as `/events` of scope swarm shows it, or undefined when nobody but Shoal needs to know.
+ * Converts a store event to a swarm-scoped Docker event for `/events`. Returns undefined for
+ * internal changes.
  *
- * Attributes are swarm mode's; events of type `task` are Shoal's own (swarm mode has none, so that proxies have to poll).
+ * The attributes match swarm mode's. Events of type `task` are a Shoal extension; swarm mode has
+ * none, which forces proxies to poll.
  */
 export function clusterEvent(event: StoreEvent, clusterMs: number): ClusterEvent | undefined {
   const attributes = new Map<string, string>();
@@ -28,7 +30,10 @@ export function clusterEvent(event: StoreEvent, clusterMs: number): ClusterEvent
   return { type, action: actions[event.kind], id: event.key, attributes, timeMs: clusterMs };
 }
 
-/** What users wrote is shown whatever it was; what Shoal noted is when it can be seen. The name is always there. */
+/**
+ * True when the event is worth publishing: a create, a delete, a spec change, or an update with an
+ * attribute besides `name`.
+ */
 function isShown(event: StoreEvent, attributes: ReadonlyMap<string, string>): boolean {
   return event.kind !== 'update' || attributes.size > 1 || event.facets.includes(Facet.spec);
 }
@@ -96,7 +101,7 @@ function updateStateWord(status: ServiceLifecycle | undefined): string | undefin
   return status && updateStateWords[status.updateState];
 }
 
-/** As swarm mode has them in events. */
+/** Swarm mode's names for update states in events. */
 const updateStateWords: Readonly<Partial<Record<UpdateState, string>>> = {
   [UpdateState.updating]: 'updating',
   [UpdateState.paused]: 'paused',

@@ -6,7 +6,11 @@ import type { ClusterRow } from '../store/rows.ts';
 import type { Change } from './submit.ts';
 import { checkClusterSpec } from './validate/cluster-spec.ts';
 
-/** Text of the errors is the Docker API's. @throws ShoalError `outOfSequence`, `invalidSpec {field}` */
+/**
+ * Builds the change that updates the cluster spec. Error texts match the Docker API.
+ *
+ * @throws ShoalError `outOfSequence`, `invalidSpec {field}`
+ */
 export function updateClusterChange(
   row: ClusterRow,
   version: number,
@@ -15,7 +19,7 @@ export function updateClusterChange(
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkClusterSpec(spec);
   const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
-  // A client that does not know the counter must not reset it.
+  // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
   const value = { ...spec, forceRotate, forceRotateDigits };
   return {

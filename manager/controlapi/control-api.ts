@@ -72,32 +72,38 @@ import { serviceLabelWarnings } from './service-labels.ts';
 export interface ControlApiParts extends ManagersSeen {
   readonly proposer: ProposerPort;
   readonly logs: Pick<LogBroker, 'read'>;
-  /** Without it no node can be called. */
+  /** Sends RPCs from this manager to nodes. If absent, `channelTo` throws. */
   readonly calls?: Pick<CallBroker, 'channelTo'>;
   readonly ca: CaParts;
   /** Absent if this manager has no key file. */
   readonly unlockKey?: Pick<UnlockKeySync, 'sync'> | undefined;
   readonly takeBackup: (signal: AbortSignal) => Promise<Uint8Array>;
-  /** Id of the node that leads, as this manager knows it; empty when nobody does. */
+  /** Returns the id of the leader as this manager knows it, or an empty string if there is none. */
   readonly leaderNodeId: () => string;
-  /** Without it nobody waits for a demotion that is under way: the node is a manager until then. */
+  /**
+   * Store change notifications. If absent, node removal and promotion do not wait for a pending
+   * demotion.
+   */
   readonly changes?: StoreChanges;
   readonly newSetId: () => SetId;
   readonly newServiceId: () => ServiceId;
-  /** Why nobody may change anything but by removing, if that is so. */
+  /** Returns an error while the cluster accepts only removals. */
   readonly refusal?: () => ShoalError | undefined;
 }
 
-/** The use cases of the API on one manager: each reads behind a barrier, or computes one change set and submits it. */
+/**
+ * Implements the cluster API on a manager. Each method either reads after a linearizable read
+ * barrier, or computes one change set and submits it.
+ */
 export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly #parts: ControlApiParts;
-  /** Resolves when every `createNetwork` so far has ended. */
+  /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
 
   constructor(parts: ControlApiParts) {
     this.#parts = parts;
-    // All ids have one form.
+    // Secret and config ids have the same format as service ids.
     this.files = {
       secret: new SecretControl('secret', parts, parts.newServiceId),
       config: new SecretControl('config', parts, parts.newServiceId),
@@ -164,7 +170,8 @@ export class ControlApi implements ClusterApi {
     version: number,
     spec: NodeSpec,
   ): Promise<void> {
-    // Else a promotion would call off the demotion before it, and the node would keep the log that it was to lose.
+    // Wait for a pending demotion. Otherwise the promotion would cancel it and the node would keep
+    // its old Raft log.
     if (spec.role === NodeRole.manager) await this.#awaitDemotion(context, ref);
     await submitChange(this.#parts, context, (view) =>
       updateNodeChange(view, ref, { version, spec }, this.#parts),
@@ -243,7 +250,8 @@ export class ControlApi implements ClusterApi {
     return this.#read(context, (view) => taskView(findTask(view, ref), view));
   }
 
-  // The engine's networks are shown beside these, and have to be there without a leader too: so neither waits for one.
+  // Network reads skip the read barrier: they are listed together with the engine's local networks,
+  // which must be available without a leader.
 
   async listNetworks(): Promise<readonly NetworkView[]> {
     return allNetworks(this.#parts.proposer.view).map(networkView);
@@ -253,7 +261,10 @@ export class ControlApi implements ClusterApi {
     return networkView(findNetwork(this.#parts.proposer.view, ref));
   }
 
-  /** One at a time: concurrent creates would choose the same subnet, and all but one would have to try again. */
+  /**
+   * Creates a network. Calls are serialised, because concurrent ones would pick the same subnet and
+   * have to retry.
+   */
   createNetwork(context: RequestContext, spec: NetworkSpec): Promise<string> {
     const id = asId<'network'>(this.#parts.newServiceId());
     const earlier = this.#networkCreates;

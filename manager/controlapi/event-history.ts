@@ -3,16 +3,17 @@ import { limits } from '../../common/pure/limits.ts';
 import { EventQueue } from './event-queue.ts';
 
 interface NotedEvent {
-  /** Counts all events, so that those of several types can be put in order again. */
+  /** Sequence number across all event types, used to restore their order. */
   readonly number: number;
   readonly event: ClusterEvent;
 }
 
 /**
- * The last events of whatever clusters a node was a manager of, and those who wait for the next. It lives as long as the daemon: who began
- * to read before there was a cluster, or reads on when the node has left it, misses nothing.
+ * Buffer of recent cluster events, with live subscribers.
  *
- * Of each type the last `limits.eventMemory` are kept, so that tasks, which change often, do not push out what users did.
+ * It lives as long as the daemon, so a subscriber misses nothing when the node joins or leaves a
+ * cluster. It keeps the last `limits.eventMemory` events of each type, so frequent task events do
+ * not evict user actions.
  */
 export class EventHistory {
   readonly #ofType = new Map<ClusterEvent['type'], NotedEvent[]>();
@@ -28,7 +29,10 @@ export class EventHistory {
     for (const reader of this.#readers) reader.push(event);
   }
 
-  /** First all that is remembered, in order, be it nothing; then what comes, until `signal` aborts. Ends with `tooBusy` when the reader is too slow. */
+  /**
+   * Yields the buffered events as a first batch (possibly empty), then new events until `signal`
+   * aborts. Throws `tooBusy` if the subscriber falls too far behind.
+   */
   async *read(signal: AbortSignal): AsyncGenerator<readonly ClusterEvent[]> {
     const queue = new EventQueue();
     this.#readers.add(queue);

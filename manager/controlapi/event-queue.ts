@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 
-/** Events that one reader has not taken yet; bounded. */
+/** Bounded queue of cluster events for one subscriber. */
 export class EventQueue {
   readonly #pushed = new Wakeup();
   #events: ClusterEvent[] = [];
@@ -16,8 +16,9 @@ export class EventQueue {
   }
 
   /**
-   * Waits for events and takes all of them; none when `signal` aborts.
-   * @throws ShoalError `tooBusy` when the reader was too slow
+   * Waits for events and returns all queued ones, or none if `signal` aborts.
+   *
+   * @throws ShoalError `tooBusy` if the queue overflowed
    */
   async take(signal: AbortSignal): Promise<readonly ClusterEvent[]> {
     while (this.#events.length === 0 && !signal.aborted) await this.#pushed.wait(signal);

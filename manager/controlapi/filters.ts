@@ -7,7 +7,10 @@ export function anyOf(filters: Filters, name: string, passes: (value: string) =>
   return values === undefined || values.length === 0 || values.some(passes);
 }
 
-/** `key` or `key=value` against labels; all values of the filter must match (as the Docker API does for labels). */
+/**
+ * Matches a label filter (`key` or `key=value`). As in the Docker API, all values of the filter
+ * must match.
+ */
 export function labelsMatch(
   filters: Filters,
   name: string,

@@ -1,8 +1,8 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 
-/** One kind of object, as people refer to it. */
+/** Accessors for finding objects of one kind by id or name. */
 export interface Lookup<Row> {
-  /** `service`, `node`, ...: for the error. */
+  /** The kind's name in error messages, such as `service` or `node`. */
   readonly kind: string;
   readonly byId: (id: string) => Row | undefined;
   readonly byName: (name: string) => readonly Row[];

@@ -17,15 +17,19 @@ import { lookUp } from './lookup.ts';
 import type { Change } from './submit.ts';
 import { checkNetworkSpec } from './validate/network-spec.ts';
 
-/** Claims of network names, which are unique without regard to case. */
+/** Claim space for network names, which are unique ignoring case. */
 const nameSpace = 'network-name';
 
-/** The stored networks, then `host` and `bridge`. */
+/** Returns the stored networks followed by the predefined `host` and `bridge`. */
 export function allNetworks(view: StoreView): readonly NetworkRow[] {
   return [...view.networks(), ...predefinedNetworks];
 }
 
-/** @throws ShoalError `notFound`, `ambiguous` */
+/**
+ * Finds a network by id, name or id prefix.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
 export function findNetwork(view: StoreView, ref: string): NetworkRow {
   return lookUp(
     {
@@ -40,7 +44,10 @@ export function findNetwork(view: StoreView, ref: string): NetworkRow {
   );
 }
 
-/** Creates a network together with its subnet, so that the caller learns at once when there is none. */
+/**
+ * Builds the change that creates a network and allocates its subnet, so that the caller gets an
+ * error at once if no subnet is free.
+ */
 export function createNetworkChange(
   view: StoreView,
   id: NetworkId,
@@ -105,7 +112,8 @@ export function removeNetworkChange(view: StoreView, ref: string): Change<void> 
     reason: 'network remove',
     reads: [
       readOf({ table: Table.networks, key: id, facet: Facet.network }, row.networkVersion),
-      // No bucket lists the services on the ingress network: a new one changes this bucket, an updated one rewrites the facet above.
+      // The ingress network has no bucket of users. A new service changes the services bucket, and
+      // an updated one rewrites the network facet read above.
       bucketRead(view, spec.ingress ? servicesBucket : networkBucket(id)),
     ],
     claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),

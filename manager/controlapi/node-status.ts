@@ -2,8 +2,8 @@ import { newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeStatus } from '../../proto/gen/objects.ts';
 
 /**
- * The status of a node as users are shown it. A node that speaks to its manager while its engine does not answer runs nothing new: for all that one
- * can do with it, it is down, as a node of swarm mode is whose engine is down.
+ * Returns a node's status as the API shows it. A connected node whose engine is unavailable cannot
+ * start tasks, so it is shown as down, as in swarm mode.
  */
 export function shownStatus(status: NodeStatus): NodeStatus {
   const isWithoutEngine = status.description?.engineAvailable === false;

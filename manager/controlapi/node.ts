@@ -17,7 +17,11 @@ import { shownStatus } from './node-status.ts';
 import type { Change } from './submit.ts';
 import { checkSpecSize } from './validate/spec-size.ts';
 
-/** Nodes are known by their name (if one was given) and by their hostname. @throws ShoalError `notFound`, `ambiguous` */
+/**
+ * Finds a node by id, name, hostname or id prefix.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
 export function findNode(view: StoreView, ref: string): NodeRow {
   return lookUp(
     {
@@ -32,18 +36,21 @@ export function findNode(view: StoreView, ref: string): NodeRow {
   );
 }
 
-/** What one manager knows of the others. */
+/** This manager's view of the other managers' reachability. */
 export interface ManagersSeen {
-  /** True when a manager answers others, as far as this one knows. */
+  /** True when the given manager is reachable, as far as this manager knows. */
   readonly isReachable: (row: NodeRow) => boolean;
-  /** True when the managers that are left without this one, and answer, are a quorum. */
+  /** True when the remaining reachable managers still form a quorum without the given one. */
   readonly canGo: (row: NodeRow) => boolean;
 }
 
 /**
- * Gives a node another spec; the membership controller then gives it the role that this asks for.
- * @throws ShoalError `outOfSequence`, `invalidSpec {field}`, `failedPrecondition` where the last manager would go, or the quorum with it, and where the
- *   demotion of a manager that does not answer would be called off; `levelTooLow` where the node is too old to be promoted
+ * Builds the change that updates a node's spec. The membership controller carries out any role
+ * change later.
+ *
+ * @throws ShoalError `outOfSequence`; `invalidSpec {field}`; `failedPrecondition` when demoting the
+ *   last manager, when quorum would be lost, or when cancelling the demotion of an unreachable
+ *   manager; `levelTooLow` when the node's version is too old for a manager
  */
 export function updateNodeChange(
   view: StoreView,
@@ -54,14 +61,15 @@ export function updateNodeChange(
   const row = findNode(view, ref);
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkSpecSize({ kind: 'node', bytes: encodeNodeSpec(spec).length, fields: 'Labels or Name' });
-  // It would stay the member that it was, with the log that it was demoted to be rid of.
+  // Cancelling the demotion would leave the node in the Raft group with the log that the demotion
+  // should discard.
   if (spec.role === NodeRole.manager && isLeavingManagers(view, row.id) && !isReachable(row)) {
     throw new ShoalError(
       'failedPrecondition',
       'the node is still being demoted: promote it once it is shown as a worker',
     );
   }
-  // A node that has not described itself yet is promoted later, if it can be.
+  // If the node has not reported its version yet, the membership controller checks it later.
   const { description } = row.status;
   const isPromotion = spec.role === NodeRole.manager && row.spec.role === NodeRole.worker;
   if (isPromotion && description !== undefined && !canManage(description.levelMax, view.level))
@@ -71,7 +79,8 @@ export function updateNodeChange(
   const facet = { table: Table.nodes, key: row.id, facet: Facet.spec };
   return {
     reason: 'node update',
-    // Two that are demoted at the same time could each count on the other.
+    // Read the other managers' specs, so that two concurrent demotions cannot each rely on the
+    // other node staying.
     reads: [readOf(facet, version), ...staying.map(specRead)],
     claims: [],
     ops: [putOp(facet, { kind: 'nodeSpec', value: spec })],
@@ -80,22 +89,23 @@ export function updateNodeChange(
   };
 }
 
-/** True while a node that was demoted belongs to the group of managers all the same. */
+/** True while a demoted node is still a member of the Raft group. */
 export function isLeavingManagers(view: StoreView, id: NodeId): boolean {
   const row = view.node(id);
   return row?.lifecycle.role === NodeRole.manager && row.spec.role === NodeRole.worker;
 }
 
 /**
- * Removes a node unless users see it ready, or any with `force`; what ran on it runs elsewhere. A manager has to be demoted first, and to have left the
- * group of managers.
+ * Builds the change that removes a node; its tasks are then rescheduled. A ready node needs
+ * `force`. A manager must first be demoted and have left the Raft group.
+ *
  * @throws ShoalError `notFound`, `failedPrecondition {node, state}`
  */
 export function removeNodeChange(view: StoreView, ref: string, force: boolean): Change<void> {
   const row = findNode(view, ref);
   const { id, lifecycle, status } = row;
   const reads = [readOf({ ...homeOf.nodeLifecycle, key: id }, row.lifecycleVersion)];
-  // It may come back until the set takes effect.
+  // The node may reconnect before the change set is applied.
   if (!force) reads.push(readOf({ ...homeOf.nodeStatus, key: id }, row.statusVersion));
   const refuse = (state: string, message: string): ShoalError =>
     new ShoalError('failedPrecondition', message, { fields: { node: id, state } });
@@ -122,7 +132,11 @@ function specRead({ id, specVersion }: NodeRow): Read {
   return readOf({ table: Table.nodes, key: id, facet: Facet.spec }, specVersion);
 }
 
-/** The managers that stay when `row` is demoted. @throws ShoalError `failedPrecondition` where that cannot be */
+/**
+ * Returns the managers that remain after `row` is demoted.
+ *
+ * @throws ShoalError `failedPrecondition` if it is the last manager or quorum would be lost
+ */
 function managersWithout(
   view: StoreView,
   row: NodeRow,

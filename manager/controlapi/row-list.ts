@@ -1,6 +1,9 @@
 import type { RowList } from '../../common/ports/cluster-api.ts';
 
-/** The views of rows, each made when it is read: rows never change, so that they are of one revision whenever that is. */
+/**
+ * A list that converts rows to API views lazily. Rows are immutable, so all items reflect the same
+ * store revision whenever they are read.
+ */
 export class ViewList<Row, View> implements RowList<View> {
   readonly #rows: readonly Row[];
   readonly #viewOf: (row: Row) => View;

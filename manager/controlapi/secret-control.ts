@@ -12,7 +12,7 @@ import {
 } from './secret.ts';
 import { submitAnyway, submitChange, type SubmitParts } from './submit.ts';
 
-/** The use cases of secrets, or of configs, on one manager. */
+/** Implements the API for secrets, or for configs, on a manager. */
 export class SecretControl implements SecretApi {
   readonly #kind: FileKind;
   readonly #parts: SubmitParts;

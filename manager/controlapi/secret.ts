@@ -18,7 +18,11 @@ import { checkSecret, checkSecretSize } from './validate/secret.ts';
 const tables = { secret: Table.secrets, config: Table.configs } as const;
 const buckets = { secret: secretBucket, config: configBucket } as const;
 
-/** @throws ShoalError `notFound`, `ambiguous` */
+/**
+ * Finds a secret or config by id, name or id prefix.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
 export function findSecret(view: StoreView, kind: FileKind, ref: string): SecretRow {
   const table = tables[kind];
   return lookUp<SecretRow>(
@@ -33,7 +37,10 @@ export function findSecret(view: StoreView, kind: FileKind, ref: string): Secret
   );
 }
 
-/** `name` matches a prefix, `names` a whole name. */
+/**
+ * Lists the secrets or configs that match `filters`. The `name` filter matches a prefix, `names` a
+ * whole name.
+ */
 export function filterSecrets(view: StoreView, kind: FileKind, filters: Filters): SecretRow[] {
   checkFilters(filters, ['id', 'label', 'name', 'names']);
   return view
@@ -47,7 +54,10 @@ export function filterSecrets(view: StoreView, kind: FileKind, filters: Filters)
     );
 }
 
-/** Names are unique within a kind, without regard to case. */
+/**
+ * Builds the change that creates a secret or config. Names are unique within each kind, ignoring
+ * case.
+ */
 export function createSecretChange(
   view: StoreView,
   kind: FileKind,
@@ -70,7 +80,10 @@ export function createSecretChange(
   };
 }
 
-/** `docker stack deploy` sends the data again with every update, so equal data is accepted. */
+/**
+ * Builds the change that updates the labels of a secret or config. Unchanged data is accepted,
+ * because `docker stack deploy` resends it with every update.
+ */
 export function updateSecretChange(
   view: StoreView,
   kind: FileKind,
@@ -101,7 +114,10 @@ export function updateSecretChange(
   };
 }
 
-/** Reads the bucket of its users, so that a service which begins to use it meanwhile makes the removal fail. */
+/**
+ * Builds the change that removes an unused secret or config. It reads the bucket of its users, so
+ * the removal fails if a service starts using it concurrently.
+ */
 export function removeSecretChange(view: StoreView, kind: FileKind, ref: string): Change<void> {
   const row = findSecret(view, kind, ref);
   const { id, spec } = row;
@@ -120,14 +136,15 @@ export function removeSecretChange(view: StoreView, kind: FileKind, ref: string)
     claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
     ops: [deleteOp(tables[kind], id)],
     result: undefined,
-    // What an old view takes for a prefix of an id may be a name that it does not know yet.
+    // A stale view may treat `ref` as an id prefix when it is the name of a newer object.
     needsFreshView: ref !== id && ref.toLowerCase() !== spec.name.toLowerCase(),
   };
 }
 
 /**
- * The reads by which a change of a service relies on the secrets and configs of `spec`.
- * @throws ShoalError `invalidSpec {field}` when one does not exist under the id and the name that `spec` gives
+ * Returns the preconditions that the secrets and configs referenced by `spec` still exist.
+ *
+ * @throws ShoalError `invalidSpec {field}` if one does not exist with the given id and name
  */
 export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
   const references = fileReferences(spec.task?.container);
@@ -147,12 +164,15 @@ export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
   });
 }
 
-/** The content never changes, so its version changes only when the row is deleted. */
+/**
+ * Precondition: the secret or config still exists. Its content is immutable, so that facet's
+ * version changes only on deletion.
+ */
 function existenceRead(kind: FileKind, row: SecretRow): Read {
   return readOf({ table: tables[kind], key: row.id, facet: Facet.lifecycle }, row.lifecycleVersion);
 }
 
-/** Takes the same time wherever the first difference is. */
+/** Constant-time comparison of secret data. */
 function isSameData(left: Uint8Array, right: Uint8Array): boolean {
   if (left.length !== right.length) return false;
   return left.reduce((bits, byte, index) => bits | (byte ^ (right[index] ?? 0)), 0) === 0;

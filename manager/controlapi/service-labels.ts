@@ -34,7 +34,10 @@ export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   );
 }
 
-/** A container label overrides the service label of the same name. */
+/**
+ * Returns the `shoal.container.*` options that a spec sets. A container label overrides the service
+ * label of the same name.
+ */
 function askedOptions({ labels, task }: ServiceSpec): Map<string, string> {
   const values = hostOptionLabels.map((name) => {
     const value = task?.container?.labels.get(name) ?? labels.get(name) ?? '';

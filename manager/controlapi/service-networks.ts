@@ -9,7 +9,10 @@ import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { findNetwork } from './network.ts';
 
-/** A service spec whose networks are named by id, and what its change set needs so that none of them is removed meanwhile. */
+/**
+ * A service spec with its networks resolved to ids, plus the reads and operations that guard
+ * against their concurrent removal.
+ */
 export interface ResolvedNetworks {
   readonly spec: ServiceSpec;
   readonly reads: readonly Read[];

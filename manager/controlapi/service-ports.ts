@@ -7,25 +7,34 @@ import type { PortConfig, ServiceSpec } from '../../proto/gen/specs.ts';
 import { giveBack, take } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** Ports that the user named; those of the dynamic range are the allocator's to claim. */
+/**
+ * Returns the ports with an explicit published port number. The allocator claims dynamically
+ * assigned ones.
+ */
 function namedPorts(spec: ServiceSpec, mode: PublishMode): readonly PortConfig[] {
   const ports = spec.endpoint?.ports ?? [];
   return ports.filter((port) => port.publishMode === mode && port.publishedPort > 0);
 }
 
-/** True when the services of others decide whether `spec` may be: no claim covers what meets on a single node only. */
+/**
+ * True when the spec has an explicit published port. Validating it needs an up-to-date view of the
+ * other services, because host-mode ports have no claims.
+ */
 export function publishesPorts(spec: ServiceSpec): boolean {
   return (spec.endpoint?.ports ?? []).some(({ publishedPort }) => publishedPort > 0);
 }
 
-/** What a service is and what it is to become. */
+/** A service's spec before and after a change. */
 interface PortChange {
   readonly id: ServiceId;
   readonly before: ServiceSpec | undefined;
   readonly after: ServiceSpec;
 }
 
-/** Takes the ports that the spec names, and gives back those that only the one before named. */
+/**
+ * Returns the claims that take the new spec's explicit ingress ports and release those it no longer
+ * uses.
+ */
 export function portClaims(view: StoreView, { id, before, after }: PortChange): readonly Claim[] {
   const wanted = namedPorts(after, PublishMode.ingress);
   const dropped = before === undefined ? [] : namedPorts(before, PublishMode.ingress);
@@ -39,8 +48,10 @@ export function portClaims(view: StoreView, { id, before, after }: PortChange): 
 }
 
 /**
- * Holds the ports of `spec`, that of service `id`, against those of others. A port is for one service on all nodes, or for
- * host-mode ports only: those meet on a node, and the scheduler keeps them apart.
+ * Checks that the published ports of service `id` do not conflict with other services.
+ *
+ * A port is either one service's ingress port, or used only in host mode. Services may share a
+ * host-mode port, because the scheduler puts them on different nodes.
  *
  * @throws ShoalError `portConflict`
  */

@@ -20,16 +20,18 @@ import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
 
-/** What a user asks of a service: another spec, or its previous one. */
+/** A service update request: a new spec, or a rollback to the previous one. */
 export type ServiceUpdate =
   | { readonly kind: 'spec'; readonly spec: ServiceSpec }
   | { readonly kind: 'rollback' };
 
 /**
- * The caller's `version` is what it read; a status change since then does not matter, a spec change does.
+ * Builds the change for a service update or rollback. Its result is a list of warnings for the
+ * user.
  *
- * A new spec ends what an update before it says of itself, so that a paused one goes on; one that changes nothing of the tasks
- * leaves an update that runs as it is. The result is the warnings for the user.
+ * `version` is the spec version that the client read; only a spec change since then is a conflict.
+ * A new spec resets the update status, which resumes a paused update. A spec that does not affect
+ * the tasks leaves a running update alone.
  */
 export function updateServiceChange(
   view: StoreView,
@@ -64,7 +66,10 @@ export function updateServiceChange(
   };
 }
 
-/** The revision that a user may go back to: not one that failed and was given up. */
+/**
+ * Returns the revision that a rollback restores. A revision that failed and was rolled back is not
+ * eligible.
+ */
 export function previousRevision({ previous, lifecycle }: ServiceRow): SpecRevisionRow | undefined {
   const failedVersion = lifecycle?.failedVersion ?? 0;
   return previous?.version === failedVersion ? undefined : previous;
@@ -78,7 +83,10 @@ function previousSpec(row: ServiceRow): ServiceSpec {
   });
 }
 
-/** The whole of it is the caller's: a login that is to stay is in it. */
+/**
+ * Validates a replacement spec. Nothing is merged from the old one, so the caller must include
+ * registry credentials that should stay.
+ */
 function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSpec {
   checkServiceSpec(spec, row.current.spec);
   checkBalancing(spec, { level: view.level, current: row.current.spec });
@@ -99,7 +107,10 @@ function rollbackOp(row: ServiceRow): Op {
   return putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: requestedRollback(row) });
 }
 
-/** What another spec makes of what is said of the last update. */
+/**
+ * Returns the operations that clear or hide the last update's status when the service gets the spec
+ * `wanted`.
+ */
 export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
   if (row.lifecycle === undefined) return [];
   const isSameWork = equalBytes(workOf(row.current.spec), workOf(wanted));
@@ -108,7 +119,7 @@ export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
   return [putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: silentStatus(row) })];
 }
 
-/** What tasks are made of. */
+/** Encodes the parts of a service spec that affect its tasks. */
 function workOf({ task, endpoint }: ServiceSpec): Uint8Array {
   return encodeServiceSpec(newServiceSpec({ task, endpoint }));
 }

@@ -18,7 +18,7 @@ import { checkBalancing } from './validate/balancing.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 
-/** Claims of the names of services: they are unique without regard to case. */
+/** Claim space for service names, which are unique ignoring case. */
 const nameSpace = 'service-name';
 
 export function serviceNamed(view: StoreView, name: string): ServiceRow | undefined {
@@ -26,7 +26,11 @@ export function serviceNamed(view: StoreView, name: string): ServiceRow | undefi
   return id === undefined ? undefined : view.service(asId<'service'>(id));
 }
 
-/** @throws ShoalError `notFound`, `ambiguous` */
+/**
+ * Finds a service by id, name or id prefix.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
 export function findService(view: StoreView, ref: string): ServiceRow {
   return lookUp(
     {
@@ -72,7 +76,10 @@ export function createServiceChange(
   };
 }
 
-/** Reads spec and network too: ports and addresses that an update or the allocator claims meanwhile would be held for ever by nobody. */
+/**
+ * Builds the change that removes a service and releases its claims. It requires the spec and
+ * endpoint to be unchanged; otherwise ports and addresses claimed concurrently would leak.
+ */
 export function removeServiceChange(view: StoreView, ref: string): Change<void> {
   const row = findService(view, ref);
   const { id, current, networkVersion } = row;
@@ -87,7 +94,7 @@ export function removeServiceChange(view: StoreView, ref: string): Change<void> 
     claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
     ops: [deleteOp(Table.services, id)],
     result: undefined,
-    // What an old view takes for the beginning of an id may be the name of a service that it does not know yet.
+    // A stale view may treat `ref` as an id prefix when it is the name of a newer service.
     needsFreshView: !isCalledSo,
   };
 }

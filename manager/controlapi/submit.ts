@@ -6,31 +6,35 @@ import type { DropReason, ProposerPort, Refusal } from '../proposer/port.ts';
 import { minLevelOf } from '../store/min-level.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** A use case's answer: the change to make, and what to tell the caller once it is made. */
+/** The change set computed for an API request, and the result to return once it is applied. */
 export interface Change<Result> {
   readonly reason: string;
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
   readonly ops: readonly Op[];
   readonly result: Result;
-  /** True when it relies on more than `reads` and `claims` name, so that it must be computed from a fresh view. */
+  /**
+   * True when the change depends on state that `reads` and `claims` do not cover, so it must be
+   * computed after a read barrier.
+   */
   readonly needsFreshView?: boolean;
 }
 
-/** Times a change is computed again because what it was computed from had changed. */
+/** Maximum number of attempts when a change set is refused because of a conflict. */
 const attemptsMax = 8;
 
 export interface SubmitParts {
   readonly proposer: ProposerPort;
   readonly newSetId: () => SetId;
-  /** Why nobody may change anything but by removing, if that is so. */
+  /** Returns an error while the cluster accepts only removals. */
   readonly refusal?: () => ShoalError | undefined;
 }
 
 /**
- * Computes a change and submits it; when what it relies on was or became another, computes it again.
+ * Computes a change and submits it. If its preconditions fail, recomputes it and retries.
  *
- * @throws what `compute` throws; what `refusal` gives; ShoalError `unknownOutcome`, `tooBusy`, `diskFull`, `lostQuorum`, `conflict`, `limitExceeded`, `levelTooLow`
+ * @throws errors from `compute` or `refusal`; ShoalError `unknownOutcome`, `tooBusy`, `diskFull`,
+ *   `lostQuorum`, `conflict`, `limitExceeded`, `levelTooLow`
  */
 export async function submitChange<Result>(
   parts: SubmitParts,
@@ -42,7 +46,7 @@ export async function submitChange<Result>(
   return await submitAnyway(parts, context, compute);
 }
 
-/** As `submitChange`, also where nothing may be changed: for what removes. */
+/** Like `submitChange`, but ignores `refusal`. Used for removals. */
 export async function submitAnyway<Result>(
   parts: Omit<SubmitParts, 'refusal'>,
   context: RequestContext,
@@ -74,8 +78,11 @@ export async function submitAnyway<Result>(
 }
 
 /**
- * Computes on the view that this member has, however old it is: where the change takes effect, all that it relies on is looked at again. A view
- * that refuses the change may be older than what the caller has seen, so its refusal counts behind a barrier only.
+ * Computes a change on the local view, even if it is stale, because the preconditions are checked
+ * again at apply time.
+ *
+ * An error from a stale view may be wrong, so `compute` is repeated after a read barrier before the
+ * error is returned.
  */
 async function computeSoundly<Result>(
   proposer: ProposerPort,
@@ -104,9 +111,10 @@ function dropped(reason: DropReason): ShoalError {
   return new ShoalError('lostQuorum', 'no manager leads at the moment');
 }
 
-/** What another look at the store cannot mend. */
+/** Throws for refusals that a retry cannot fix. */
 function refuseFinal(refusal: Refusal): void {
-  // Each part keeps to its own limit, but a large spec and the ports that come and go with it are one change.
+  // The spec and the port list are limited separately, but together they can exceed the size limit
+  // of one change set.
   if (refusal.kind === 'invalid' && refusal.isTooLarge === true) {
     throw new ShoalError(
       'limitExceeded',

@@ -43,7 +43,10 @@ function shownAddresses(task: TaskRow, view: StoreView): readonly TaskAddress[] 
   return [...task.addresses, ...locals.map(({ id }) => ({ networkId: id, address: '' }))];
 }
 
-/** The status with the state that follows from all facets; words and times of NEW, PENDING and ASSIGNED are swarm mode's. */
+/**
+ * Returns the task's status for the API, with the state derived from all facets. Messages and
+ * timestamps for NEW, PENDING and ASSIGNED match swarm mode's.
+ */
 function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
   const state = taskState(task);
   const implied = impliedMessage(task, state);

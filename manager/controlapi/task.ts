@@ -10,12 +10,19 @@ import { lookUp } from './lookup.ts';
 import { findNode } from './node.ts';
 import { findService } from './service.ts';
 
-/** `web.1` for replicated services, `web.<node id>` for global ones, then the task's id, as swarm mode names tasks. */
+/**
+ * Returns swarm mode's task name: `web.1.<task id>` for a replica, `web.<node id>.<task id>` for a
+ * global service.
+ */
 export function taskName(task: TaskRow): string {
   return `${task.revision.spec.name}.${task.slot === 0 ? task.nodeId : task.slot}.${task.id}`;
 }
 
-/** @throws ShoalError `notFound`, `ambiguous` */
+/**
+ * Finds a task by id, name or id prefix.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
 export function findTask(view: StoreView, ref: string): TaskRow {
   return lookUp(
     {
@@ -29,7 +36,7 @@ export function findTask(view: StoreView, ref: string): TaskRow {
   );
 }
 
-/** The id at the end of the name finds the task without a walk over all of them. */
+/** Finds a task by name using the id at the end of the name, which avoids a scan. */
 function namedTasks(view: StoreView, name: string): TaskRow[] {
   const task = view.task(asId<'task'>(name.slice(name.lastIndexOf('.') + 1)));
   return task !== undefined && taskName(task) === name ? [task] : [];
@@ -46,7 +53,11 @@ const taskFilters = [
   '_up-to-date',
 ] as const;
 
-/** @throws ShoalError `notFound`, `ambiguous` for a service or node that a filter names */
+/**
+ * Lists the tasks that match `filters`.
+ *
+ * @throws ShoalError `notFound`, `ambiguous` for a service or node named in a filter
+ */
 export function filterTasks(view: StoreView, filters: Filters): TaskRow[] {
   checkFilters(filters, taskFilters);
   checkDesiredStates(filters);
@@ -60,7 +71,10 @@ export function filterTasks(view: StoreView, filters: Filters): TaskRow[] {
   return tasks;
 }
 
-/** Services named by a filter are looked up, so that a client which polls one service costs that service's tasks only. */
+/**
+ * Yields the tasks to filter. With a `service` filter only those services' tasks are read, which
+ * keeps polling cheap.
+ */
 function* candidates(view: StoreView, filters: Filters): Iterable<TaskRow> {
   const refs = filters.get('service');
   if (refs === undefined || refs.length === 0) {
@@ -87,7 +101,10 @@ function matches(task: TaskRow, filters: Filters, upToDate: UpToDate): boolean {
   );
 }
 
-/** Tells whether a task runs what its service asks for now. Holds for one call. */
+/**
+ * Implements the `_up-to-date` task filter: whether a task matches its service's current spec.
+ * Valid for one request.
+ */
 class UpToDate {
   readonly #view: StoreView;
   readonly #known = new Map<string, Freshness | undefined>();

@@ -15,9 +15,9 @@ export function clusterView(row: ClusterRow): ClusterView {
   return { meta: meta(row, row.specVersion), spec: row.spec, lifecycle: row.lifecycle };
 }
 
-/** What this manager knows of the managers. */
+/** This manager's view of the leader and of the other managers' reachability. */
 export interface ManagersView {
-  /** Id of the node that leads now; empty when nobody does. */
+  /** Id of the current leader, or empty if there is none. */
   readonly leaderId: string;
   readonly isReachable: (row: NodeRow) => boolean;
 }
@@ -39,19 +39,22 @@ export function nodeView(row: NodeRow, { leaderId, isReachable }: ManagersView):
   };
 }
 
-/** What the running tasks of a service are counted from. */
+/** The input for counting a service's running tasks. */
 export interface ServiceTasks {
   readonly all: readonly TaskRow[];
   readonly liveNodes: ReadonlySet<string>;
 }
 
-/** Ids of the nodes that are not down. The last report of any other node says nothing about what runs now. */
+/**
+ * Returns the ids of nodes that are not down. Task states reported by other nodes may be out of
+ * date.
+ */
 export function liveNodeIds(nodes: readonly NodeRow[]): ReadonlySet<string> {
   const live = nodes.filter(({ status }) => status.state !== NodeState.nodeDown);
   return new Set(live.map(({ id }) => id));
 }
 
-/** @param tasks undefined leaves out how many run. */
+/** Converts a service row to its API view. Task counts are omitted if `tasks` is undefined. */
 export function serviceView(row: ServiceRow, tasks: ServiceTasks | undefined): ServiceView {
   return {
     meta: meta(row, row.current.version),
@@ -67,7 +70,10 @@ export function networkView(row: NetworkRow): NetworkView {
   return { meta: meta(row, row.specVersion), spec: row.spec, allocation: row.allocation };
 }
 
-/** Every task that runs on a live node counts, whatever is wanted of it: a start-first update shows 4/3, as in swarm mode. */
+/**
+ * Counts a service's tasks. Every running task on a live node counts, regardless of its desired
+ * state, so a start-first update shows 4/3 as in swarm mode.
+ */
 function serviceStatus(row: ServiceRow, { all, liveNodes }: ServiceTasks): ServiceStatusView {
   const mode = row.current.spec.mode?.mode;
   const running = all.filter(
