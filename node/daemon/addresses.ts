@@ -16,28 +16,28 @@ import {
   spansOf,
 } from '../../common/pure/subnet-search.ts';
 
-/** What the machine's interfaces are, as `os.networkInterfaces` tells it. */
+/** The host's network interfaces, as `os.networkInterfaces` returns them. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 
-/** Port of managers unless another is given. */
+/** Default port of a manager. */
 const managerPort = 2377;
-/** Consensus listens on the port after the manager's. */
+/** Highest manager port: Raft listens on the next port. */
 const managerPortMax = 65_534;
 const dataPathPortMin = 1024;
 const dataPathPortMax = 49_151;
 /** A subnet holds at least 8 addresses. */
 const subnetPrefixMax = 29;
 
-/** Interfaces made by container engines and by Shoal: never the ones to advertise. */
+/** Interfaces created by container engines or by Shoal. Their addresses are never advertised. */
 const ownInterfaces = /^(?:docker|br-|veth|shoal|shb-|shvx|virbr|cni|flannel)/;
 
-/** A host and port as a manager listens or is found under. */
+/** A listen or advertise address. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
 }
 
-/** `host:port` for people and for the wire. */
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function hostPortText({ host, port }: HostPort): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
@@ -65,19 +65,22 @@ export function parseListenAddress(text: string, interfaces: Interfaces): HostPo
   return { host, port: parsed.port ?? managerPort };
 }
 
-/** What a manager binds. `0.0.0.0` is the default of every client, so on a node that advertises IPv6 it stands for both families. */
+/**
+ * Returns the address that a manager binds. Every client sends `0.0.0.0` by default, so on a node
+ * that advertises IPv6 it means both address families.
+ */
 export function bindAddress({ listenAddress, advertiseAddress }: Place): HostPort {
   const listen = readHostPort(listenAddress);
   const isIpv6 = isIP(readHostPort(advertiseAddress).host) === 6;
   return isIpv6 && listen.host === '0.0.0.0' ? { host: '::', port: listen.port } : listen;
 }
 
-/** Where consensus is found, of a manager that is found at `manager`. */
+/** Returns a manager's Raft address: the same host, the next port. */
 export function consensusAddress(manager: HostPort): HostPort {
   return { host: manager.host, port: manager.port + 1 };
 }
 
-/** Reads an address that `hostPortText` wrote. @throws ShoalError `corrupt` */
+/** Parses the output of `hostPortText`. @throws ShoalError `corrupt` */
 export function readHostPort(text: string): HostPort {
   const parsed = splitHostPort(text);
   if (parsed?.port === undefined)
@@ -100,8 +103,9 @@ export function parseRemoteAddress(text: string): HostPort {
 }
 
 /**
- * The address that a joining node gives for itself. Undefined when it need not: the manager sees where the connection comes from.
- * @throws ShoalError `invalidArgument {field}` when one was given that is not usable
+ * Returns the advertise address of a joining node, or undefined to let the manager use the
+ * connection's source address.
+ * @throws ShoalError `invalidArgument {field}` if the given address is unusable
  */
 export function chooseJoinAddress(
   text: string,
@@ -161,13 +165,14 @@ function parseAdvertiseAddress(text: string, listen: HostPort, interfaces: Inter
   return { host, port: parsed.port ?? listen.port };
 }
 
-/** What an identity says of where its node is. */
+/** The address fields of a node's identity. */
 export type Place = Pick<Identity, 'advertiseAddress' | 'listenAddress' | 'advertiseInterface'>;
 
 /**
- * Where a node is found now: where its daemon was told that it is, else at the address that it had, else at the one which the same interface has in
- * its place. Undefined when nothing has changed.
- * @param asked what `--advertise-addr` of the daemon says; empty when nothing
+ * Computes the node's current addresses. In order of preference: the daemon's `--advertise-addr`,
+ * the stored address if the host still has it, or the address that replaced it on the same
+ * interface. Returns undefined if nothing changed.
+ * @param asked the daemon's `--advertise-addr`; empty if not given
  */
 export function currentPlace(
   place: Place,
@@ -186,13 +191,15 @@ export function currentPlace(
     advertiseAddress === place.advertiseAddress && advertiseInterface === place.advertiseInterface;
   if (isSame) return undefined;
   const listen = readHostPort(place.listenAddress);
-  // Who listened at the address that is gone listens at the one in its place.
+  // A listen address that the host has lost follows the advertise address.
   const isGone = listen.host === before.host && interfaceWith(before.host, interfaces) === '';
   const listenAddress = isGone ? hostPortText({ host, port: listen.port }) : place.listenAddress;
   return { advertiseAddress, listenAddress, advertiseInterface };
 }
 
-/** True when the interface that the node's address is of has it no more, and no other. */
+/**
+ * True if the node follows an interface, and that interface no longer has the advertise address.
+ */
 export function isLost(
   { advertiseAddress, advertiseInterface = '' }: Place,
   interfaces: Interfaces,
@@ -203,8 +210,8 @@ export function isLost(
 }
 
 /**
- * A request to found, join or recover, with the address that the daemon was told, if it was.
- * @throws ShoalError `invalidArgument {field}` when the request has another one
+ * Applies the daemon's `--advertise-addr`, if given, to an init, join or recovery request.
+ * @throws ShoalError `invalidArgument {field}` if the request names a different address
  */
 export function withAdvertise<Request extends { readonly advertiseAddress: string }>(
   request: Request,
@@ -220,8 +227,10 @@ export function withAdvertise<Request extends { readonly advertiseAddress: strin
 }
 
 /**
- * A request to found, join or restore, with the daemon's `--default-advertise-addr` if the request names no address.
- * @throws ShoalError `invalidArgument {field}` when the default is needed and is an interface without an address
+ * Applies the daemon's `--default-advertise-addr` to an init, join or restore request that names no
+ * address.
+ * @throws ShoalError `invalidArgument {field}` if the default is needed and is an interface without
+ *   an address
  */
 export function withDefaultAdvertise<Request extends { readonly advertiseAddress: string }>(
   request: Request,
@@ -237,14 +246,17 @@ export function withDefaultAdvertise<Request extends { readonly advertiseAddress
   );
 }
 
-/** Name of the interface whose address the node's is; empty for one that was given and may be that of a router. */
+/**
+ * Returns the interface whose address the node advertises. Empty if the operator gave an IP
+ * address, which may belong to a NAT router.
+ */
 function followedInterface(place: Place, given: string, interfaces: Interfaces): string {
   if (given !== '') return isIP(given) === 0 ? given : '';
   const { host } = readHostPort(place.advertiseAddress);
   return interfaceWith(host, interfaces) || (place.advertiseInterface ?? '');
 }
 
-/** Empty when no interface has it. */
+/** Returns the name of the interface that has the address `host`, or an empty string. */
 function interfaceWith(host: string, interfaces: Interfaces): string {
   const found = Object.entries(interfaces).find(([, addresses]) =>
     addresses?.some(({ address }) => address === host),
@@ -252,7 +264,10 @@ function interfaceWith(host: string, interfaces: Interfaces): string {
   return found?.[0] ?? '';
 }
 
-/** The same address while it is there, else the first of its kind that reaches beyond the link. */
+/**
+ * Returns the previous address if the interface still has it, otherwise its first address of the
+ * same family that is not link-local.
+ */
 function hostOn(addresses: Interfaces[string], before: string): string | undefined {
   const usable = (addresses ?? [])
     .filter(
@@ -289,7 +304,7 @@ function candidates(interfaces: Interfaces): readonly (NetworkInterfaceInfo & { 
   return preferIpv4(all.filter(({ internal }) => !internal));
 }
 
-/** The IPv4 addresses; without any, the IPv6 addresses that reach beyond the link. */
+/** Returns the IPv4 addresses or, if there are none, the IPv6 addresses that are not link-local. */
 function preferIpv4<Info extends NetworkInterfaceInfo>(
   addresses: readonly Info[],
 ): readonly Info[] {
@@ -297,7 +312,10 @@ function preferIpv4<Info extends NetworkInterfaceInfo>(
   return ipv4.length > 0 ? ipv4 : addresses.filter(({ address }) => !address.startsWith('fe80:'));
 }
 
-/** An IP address as it is, or the first address of the interface of that name: IPv4 if it has one. */
+/**
+ * Resolves an interface name to its first address, preferring IPv4. An IP address is returned
+ * unchanged.
+ */
 export function addressOf(host: string, interfaces: Interfaces): string | undefined {
   if (isIP(host) !== 0) return host;
   const addresses = Object.hasOwn(interfaces, host) ? interfaces[host] : undefined;
@@ -319,12 +337,14 @@ function splitHostPort(
   return port !== undefined && (port < 1 || port > 65_535) ? undefined : { host, port };
 }
 
-/** Pools from which networks get their subnets unless others are given, as swarm mode's. */
+/** Default address pools for network subnets, the same as in swarm mode. */
 export const defaultPools: readonly string[] = [formatCidr(defaultPool)];
 
 /**
- * The subnet of the ingress network: the first of the pools that shadows no route, address or resolver of this host.
- * @throws ShoalError `invalidArgument {field}` when there are too many pools, one is none, or nothing is left
+ * Picks the ingress network's subnet: the first in the pools that overlaps no route, address or DNS
+ * resolver of this host.
+ * @throws ShoalError `invalidArgument {field}` if there are too many pools, a pool is invalid, or
+ *   no subnet is free
  */
 export function chooseIngressSubnet(
   pools: readonly string[],
@@ -339,7 +359,7 @@ export function chooseIngressSubnet(
       `more than ${String(limits.addressPools)} default address pools: give fewer and larger ones`,
     );
   const mine = hostNetworks.flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
-  // Also those behind the one that is chosen: the cluster keeps them all.
+  // Validate every pool, not just the one used here: the cluster stores them all.
   const parsed = (pools.length > 0 ? pools : defaultPools).map((text) =>
     parsePool(text, prefix === 0 ? defaultSubnetPrefix : prefix),
   );
@@ -367,7 +387,10 @@ function parsePool(text: string, prefix: number): Ipv4Cidr {
   return pool;
 }
 
-/** The interface whose network `subnet` overlaps; undefined when it may be used on this machine. */
+/**
+ * Returns the interface whose network overlaps `subnet`, or undefined if the subnet is usable on
+ * this host.
+ */
 export function interfaceWithin(subnet: string, interfaces: Interfaces): string | undefined {
   const wanted = parseCidr(subnet);
   if (wanted === undefined) return undefined;
@@ -376,12 +399,15 @@ export function interfaceWithin(subnet: string, interfaces: Interfaces): string 
 }
 
 interface MachineSubnet {
-  /** Of the interface. */
+  /** The interface's name. */
   readonly name: string;
   readonly subnet: Ipv4Cidr;
 }
 
-/** Shoal's own bridge is left out: the cluster that it belonged to is gone, or is this one. */
+/**
+ * Lists the host's IPv4 subnets. Shoal's own devices are skipped: they belong to this cluster or to
+ * one that is gone.
+ */
 function machineSubnets(interfaces: Interfaces): readonly MachineSubnet[] {
   const subnets: MachineSubnet[] = [];
   for (const [name, addresses] of Object.entries(interfaces)) {

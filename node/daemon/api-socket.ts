@@ -5,7 +5,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import type { SocketOptions } from '../httpapi/adapter/socket-file.ts';
 import type { DaemonConfig } from './config.ts';
 
-/** Where the API socket is bound, and who may open it. */
+/** The API socket's path and access rights. */
 export interface ApiSocket extends SocketOptions {
   readonly path: string;
 }

@@ -3,22 +3,25 @@ import type { Identity } from '../roles/identity.ts';
 import type { RoleNet } from '../roles/port.ts';
 import type { HostPort } from './addresses.ts';
 
-/** What carries calls between the nodes of one cluster, as long as this node belongs to it. */
+/**
+ * The RPC transport between this node and its cluster. It lives as long as the node is a member.
+ */
 export interface ClusterNet extends RoleNet {
   /**
-   * Answers other nodes on `place` until disposed.
-   * @throws ShoalError `unavailable` when the address cannot be bound
+   * Serves RPCs from other nodes on the address `place` until disposed.
+   * @throws ShoalError `unavailable` if the address cannot be bound
    */
   listen(place: HostPort, handlers: readonly RpcHandler[]): Promise<AsyncDisposable>;
-  /** Calls `handler` after each `renew`, until disposed. */
+  /** Calls `handler` after each certificate renewal, until disposed. */
   onRenew(handler: (identity: Identity) => void): Disposable;
 }
 
-/** Makes what carries calls between nodes. */
+/** Factory for RPC transports between nodes. */
 export interface ClusterNets {
   /**
-   * The way in of a manager for a node without a certificate.
-   * @param trustRootPem whoever does not prove itself by this root is not talked to; absent: nobody is known yet
+   * Dials a manager's join service, which needs no client certificate.
+   * @param trustRootPem the root CA that must have signed the server's certificate; if absent, the
+   *   server is not verified
    */
   dialJoin(address: string, trustRootPem?: string): DialedChannel;
   open(identity: Identity): ClusterNet;

@@ -16,9 +16,12 @@ export interface TcpAddress {
   readonly port: number;
 }
 
-/** What `shoal daemon` was told once at its start. Cluster-wide settings live in the cluster object instead. */
+/**
+ * The options of `shoal daemon`, read once at startup. Cluster-wide settings live in the cluster
+ * object instead.
+ */
 export interface DaemonConfig {
-  /** Absolute path of the folder that holds everything this node must not forget. */
+  /** Absolute path of the directory that holds the node's persistent state. */
   readonly dataRoot: string;
   /** Absolute path of the unix socket on which the API is served. */
   readonly hostSocket: string;
@@ -26,25 +29,34 @@ export interface DaemonConfig {
   readonly group: string | undefined;
   /** Absolute path of the unix socket of the node's Docker Engine. */
   readonly engineSocket: string;
-  /** Name under which the node shows itself to the cluster. */
+  /** The node's host name in the cluster. */
   readonly hostname: string;
-  /** Address or interface, with an optional port, under which other nodes find this one; empty: as the cluster knows it. */
+  /**
+   * `--advertise-addr`: an address or interface, with an optional port. Empty: keep the address
+   * that the cluster knows.
+   */
   readonly advertise: string;
-  /** The same for an init, join or restore that names none; empty when not given. */
+  /**
+   * `--default-advertise-addr`: used by an init, join or restore that names no address. Empty if
+   * not given.
+   */
   readonly defaultAdvertise: string;
-  /** Where managers may be beside the addresses that this node knows: host:port. */
+  /** `--managers`: manager addresses (host:port) to try besides the ones that the node knows. */
   readonly managersAt: readonly string[];
-  /** Where metrics are served. */
+  /** Listen address of the Prometheus endpoint. */
   readonly metricsAddr: TcpAddress;
-  /** True when the operator chose `metricsAddr`: then the daemon does not run without it. */
+  /**
+   * True if the operator set `--metrics-addr`. The daemon then fails if it cannot bind that
+   * address.
+   */
   readonly isMetricsAddrGiven: boolean;
   readonly logLevel: LogLevel;
 }
 
-/** What a parser needs to say what is wrong, and with which flag or variable. */
+/** An option's raw value and its source, so that an error can name the flag or variable. */
 interface Given {
   readonly text: string;
-  /** `--host` or `SHOAL_HOST`, whichever the value came from. */
+  /** The flag or environment variable that supplied the value, such as `--host` or `SHOAL_HOST`. */
   readonly name: string;
   /** True when neither the flag nor the variable was set. */
   readonly isDefault: boolean;
@@ -52,7 +64,7 @@ interface Given {
 
 interface OptionFacts {
   readonly variable: string;
-  /** Placeholder of the value in help. */
+  /** The value's placeholder in the help text. */
   readonly value: string;
   readonly fallback: string;
   readonly help: string;
@@ -125,7 +137,7 @@ type FlagName = keyof typeof options;
 
 const flagNames = Object.keys(options) as readonly FlagName[];
 
-/** Longest path that fits the kernel's address of a unix socket, in bytes (108 with its closing zero). */
+/** Longest unix socket path in bytes: `sun_path` holds 108, including the terminating zero. */
 const socketPathBytesMax = 107;
 
 /** True when `argv` asks for help instead of a daemon. */
@@ -278,12 +290,12 @@ function parseHostname({ text, name }: Given, defaultHostname: string): string {
   return hostname;
 }
 
-/** An interface may have no address yet: whether it is there is seen later. */
+/** Checks only the syntax of an advertise address: a named interface may not be up yet. */
 function parseAdvertise({ text, name }: Given): string {
   const match = /^(?:\[([^\]]+)\]|([^:]+))(?::([1-9]\d{0,4}))?$/.exec(text);
   const host = match?.[1] ?? match?.[2] ?? text;
   const isInterface = /^(?=.*[A-Za-z])[A-Za-z0-9_.-]{1,15}$/.test(host);
-  // Consensus is found at the next port.
+  // Raft listens on the next port, so 65535 is not allowed.
   const isPort = Number(match?.[3] ?? 1) < 65_535;
   if (text === '' || (isPort && (isInterface || nodeAddress(host) !== undefined))) return text;
   throw refusal(

@@ -14,11 +14,14 @@ interface DiskWatchParts {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly log: Log;
-  /** The data root. */
+  /** Path of the data root. */
   readonly path: string;
 }
 
-/** Looks now and then how much is free where the data root lies, and says once when that changes what users may do. */
+/**
+ * Polls the free space on the data root's disk, and logs once when changes start or stop being
+ * refused.
+ */
 export class DiskWatch {
   readonly #parts: DiskWatchParts;
   #space: DiskSpace = unknownSpace;
@@ -28,23 +31,23 @@ export class DiskWatch {
     this.#parts = parts;
   }
 
-  /** Bytes that were free at the last look; 0 before the first. */
+  /** Free bytes at the last poll; 0 before the first. */
   get freeBytes(): number {
     return this.#space.freeBytes ?? 0;
   }
 
-  /** In words, while changes are refused. */
+  /** The low-disk message while changes are refused, otherwise undefined. */
   get shortage(): string | undefined {
     return shortageText(this.#space, this.#parts.path);
   }
 
-  /** What users are told who want to change something; undefined when they may. */
+  /** Returns the error for a change request while disk space is low, otherwise undefined. */
   refusal(): ShoalError | undefined {
     const text = this.shortage;
     return text === undefined ? undefined : new ShoalError('diskFull', text);
   }
 
-  /** @throws the signal's reason once `signal` aborts. */
+  /** Polls the free space periodically. @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#parts.clock.sleep(limits.diskLookMs, signal);
@@ -52,7 +55,7 @@ export class DiskWatch {
     }
   }
 
-  /** Looks once. What cannot be seen is taken to be as it was. */
+  /** Polls the free space once. If it cannot be read, the previous state stays. */
   async look(): Promise<void> {
     const { disk, log, path } = this.#parts;
     try {

@@ -20,15 +20,18 @@ export interface DoctorWiringParts
     Omit<InspectorParts, 'udp' | 'status' | 'auditDataPlane'>,
     Pick<PathProberParts, 'log'>,
     Pick<DoctorParts, 'hostname' | 'random'> {
-  /** A function, because the node is created with the handlers. */
+  /**
+   * Returns the node. It is a getter because the node's constructor needs the doctor's RPC handlers
+   * first.
+   */
   readonly node: () => Node;
   readonly publishedPorts: PublishedPorts;
 }
 
-/** Both halves of `shoal doctor` on one node. */
+/** The two sides of `shoal doctor` on a node: running a diagnosis, and responding to one. */
 export interface DoctorWiring extends AsyncDisposable {
   readonly doctor: Doctor;
-  /** What managers call on this node. */
+  /** The diagnosis RPCs that managers call on this node. */
   readonly handlers: readonly RpcHandler[];
   readonly prober: Pick<PathProber, 'removeLeftovers'>;
 }

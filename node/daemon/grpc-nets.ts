@@ -6,7 +6,7 @@ import type { Identity } from '../roles/identity.ts';
 import type { HostPort } from './addresses.ts';
 import type { ClusterNet, ClusterNets } from './cluster-net.ts';
 
-/** Calls between nodes over gRPC. */
+/** The gRPC transport between nodes. */
 export class GrpcNets implements ClusterNets {
   readonly #metrics: Metrics;
 

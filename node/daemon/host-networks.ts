@@ -5,7 +5,10 @@ import { formatIpv4, parseIpv4 } from '../../common/pure/ipv4.ts';
 import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
 import type { Interfaces } from './addresses.ts';
 
-/** The second file names the servers behind systemd-resolved's loopback stub. */
+/**
+ * Files that list the host's DNS servers. The second names those behind systemd-resolved's loopback
+ * stub.
+ */
 const resolverFiles = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
 
 /** Where the host's networks are read from. */
@@ -17,13 +20,16 @@ export interface HostSources {
   readonly resolvers: string;
 }
 
-/** The routes, addresses and resolvers of this host now. */
+/** Reads the host's current routes, addresses and DNS resolvers. */
 export function readHostNetworks(interfaces: Interfaces): readonly HostNetwork[] {
   const resolvers = resolverFiles.map(readIfPresent).join('\n');
   return hostNetworksOf({ interfaces, routes: readIfPresent('/proc/net/route'), resolvers });
 }
 
-/** What no overlay subnet may shadow, each range once. Default routes, loopback and Shoal's own devices are left out. */
+/**
+ * Lists the host's address ranges that no overlay subnet may overlap, without duplicates. Default
+ * routes, loopback and Shoal's own devices are left out.
+ */
 export function hostNetworksOf({
   interfaces,
   routes,
@@ -69,7 +75,7 @@ function resolversOf(text: string): HostNetwork[] {
   );
 }
 
-/** Nothing for an address that is not IPv4. */
+/** Returns an IPv4 address as a /32 network, and nothing for any other address. */
 function single(address: string, description: string): HostNetwork[] {
   if (parseIpv4(address) === undefined) return [];
   return [newHostNetwork({ subnet: `${address}/32`, description })];

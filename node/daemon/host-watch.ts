@@ -9,7 +9,7 @@ import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { addressOf, interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { readHostNetworks } from './host-networks.ts';
 
-/** What a node tells the managers about its host's networks. */
+/** The host's network information that a node reports to the managers. */
 export type HostDescription = Pick<NodeDescription, 'dataPathAddress' | 'hostNetworks'>;
 
 export interface HostWatchParts {

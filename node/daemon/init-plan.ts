@@ -26,8 +26,9 @@ import { readHostNetworks } from './host-networks.ts';
 const defaultSubnetSize = 24;
 
 /**
- * Decides everything that a new cluster begins with, and makes its keys. Nothing is written.
- * @throws ShoalError `invalidArgument {field}` when an address or a pool cannot be used
+ * Computes the initial state of a new cluster for `swarm init` and generates its keys. Writes
+ * nothing to disk.
+ * @throws ShoalError `invalidArgument {field}` if an address or a pool is unusable
  */
 export async function planInit(
   parts: { readonly random: Random; readonly entropy: Entropy; readonly clock: Clock },
@@ -49,7 +50,7 @@ export async function planInit(
   const nodeId: NodeId = newId(random);
   const raftId = newRaftId(parts.entropy);
   const wallMs = parts.clock.wallMs();
-  // Loaded here only: the library that writes certificates is large, and a running cluster of one node signs nothing.
+  // Import lazily: the X.509 library is large, and a running single-node cluster signs nothing.
   const { X509Signer } = await import('../../manager/ca/signer/x509-signer.ts');
   const signer = new X509Signer();
   const foundation = await createAuthority(signer, parts.entropy, wallMs);
@@ -100,7 +101,7 @@ export async function planInit(
   };
 }
 
-/** 48 random bits, never 0. */
+/** Returns a random 48-bit Raft id, never 0. */
 function newRaftId(entropy: Entropy): number {
   const bytes = Buffer.from(entropy.bytes(6));
   return Math.max(1, bytes.readUIntBE(0, 6));

@@ -39,16 +39,16 @@ import type { ClusterNets } from './cluster-net.ts';
 
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 
-/** What a node joins with. */
+/** The validated parameters of `swarm join`. */
 export interface JoinPlan {
   readonly listen: HostPort;
-  /** Undefined: where its connection comes from, as the manager sees it. */
+  /** The advertise address. If undefined, the manager uses the connection's source address. */
   readonly advertise: HostPort | undefined;
   /** `--data-path-addr`, or empty. */
   readonly dataPath: string;
   readonly remotes: readonly HostPort[];
   readonly token: string;
-  /** What the root's digest has to be. */
+  /** The expected digest of the root CA certificate, from the join token. */
   readonly rootDigest: string;
   readonly availability: NodeAvailability;
 }
@@ -60,7 +60,10 @@ export interface JoinParts {
   readonly log: Log;
 }
 
-/** Checks what was asked for; nobody is asked yet. @throws ShoalError `invalidArgument {field}` */
+/**
+ * Validates a join request without contacting a manager. @throws ShoalError `invalidArgument
+ * {field}`
+ */
 export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan {
   const listen = parseListenAddress(request.listenAddress, interfaces);
   const advertise = chooseJoinAddress(request.advertiseAddress, listen, interfaces);
@@ -90,10 +93,12 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
 }
 
 /**
- * Asks the managers of a cluster, one after the other, to take this node in. Nothing is written.
+ * Asks each given manager in turn to admit this node. Writes nothing to disk.
  *
- * The key is made here and never leaves. Before the secret is told to anybody, the root that signs for the cluster is held against the digest in the token.
- * @throws ShoalError `invalidArgument {field: JoinToken}`, `unavailable` when nobody could, or what the cluster says
+ * The private key is generated here and never leaves the node. The token's secret is sent only
+ * after the cluster's root CA matches the digest in the token.
+ * @throws ShoalError `invalidArgument {field: JoinToken}`; `unavailable` if no manager admitted the
+ *   node; or the cluster's own error
  */
 export async function enrol(
   parts: JoinParts,
@@ -122,7 +127,10 @@ export async function enrol(
   );
 }
 
-/** True when another manager may do better. The key stays the same, so that whoever was taken in twice is one node. */
+/**
+ * True if the join may succeed on another manager. Every attempt uses the same key, so a node that
+ * is admitted twice is still one node.
+ */
 function isOfOneManager({ facts, code }: ShoalError): boolean {
   return facts.retry === 'later' || facts.retry === 'safe' || code === 'unknownOutcome';
 }
@@ -155,7 +163,9 @@ async function enrolAt(parts: JoinParts, attempt: Attempt, signal: AbortSignal):
   });
 }
 
-/** The root of the cluster, once it is the one that the token means and the clocks agree. */
+/**
+ * Fetches the cluster's root CA, verifies it against the token's digest, and checks the clock skew.
+ */
 async function fetchRoot(
   { nets, clock }: JoinParts,
   { plan, address }: Attempt,
@@ -174,11 +184,11 @@ async function fetchRoot(
   }
   const fault = clockFault({ ownMs: clock.wallMs(), managerMs: wallMs });
   if (fault !== undefined) throw fault;
-  // The digest covers the first certificate only: whatever follows it must not be trusted.
+  // The token's digest covers only the first certificate, so any further ones must not be trusted.
   return toPem('CERTIFICATE', certificateDer(trustRootPem));
 }
 
-/** Docker's words for a secret that is not one of the cluster's. */
+/** Translates a rejected join token into Docker's error text. */
 async function translated(answer: Promise<JoinResponse>): Promise<JoinResponse> {
   try {
     return await answer;
@@ -191,7 +201,10 @@ async function translated(answer: Promise<JoinResponse>): Promise<JoinResponse> 
   }
 }
 
-/** @throws ShoalError `corrupt` when a manager answers what cannot be */
+/**
+ * Builds the node's identity from a join response. @throws ShoalError `corrupt` if the response is
+ * invalid
+ */
 function identityOf(
   response: JoinResponse,
   own: Pick<Attempt, 'plan' | 'key'> & Pick<Identity, 'dataKey' | 'trustRootPem'>,
@@ -214,7 +227,11 @@ function identityOf(
   };
 }
 
-/** Reads what a cluster signed for `key`, and the roots that succeed `trustRootPem`. @throws ShoalError `corrupt` when that cannot be */
+/**
+ * Validates the certificate that the cluster issued for `key`, and that the offered roots succeed
+ * `trustRootPem`.
+ * @throws ShoalError `corrupt` if either check fails
+ */
 export function readCredentials(
   response: JoinResponse,
   key: NodeKey,
@@ -244,7 +261,8 @@ export function readCredentials(
     incarnation: Math.max(1, response.incarnation),
     certificatePem,
     privateKeyPem: key.privateKeyPem,
-    // The response may predate autolock, so it never unseals a manager: only the manager's own store does.
+    // The response may predate autolock, so an empty unlock key in it never turns off a manager's
+    // key encryption. Only the manager's own store does that.
     ...(isManager && response.unlockKey === '' ? {} : { unlockKey: response.unlockKey }),
     trustRootPem: trust.rootsPem,
     managers: response.managers.map(({ nodeId: id, address, raftId: number }) => ({

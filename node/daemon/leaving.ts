@@ -1,7 +1,10 @@
 import type { ClusterApi, RequestContext } from '../../common/ports/cluster-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 
-/** Why a manager that serves does not leave without force: with the numbers that tell what that would do, where they can be had. */
+/**
+ * Builds the error for `swarm leave` on a manager without `--force`. It carries the manager counts,
+ * if available, to explain the effect on quorum.
+ */
 export async function leaveRefusal(
   api: ClusterApi | undefined,
   context: RequestContext,
@@ -17,7 +20,7 @@ export async function leaveRefusal(
   );
 }
 
-/** 0 managers: nobody can tell. */
+/** Counts all managers and the reachable ones. Both are 0 if the cluster cannot be read. */
 async function countManagers(
   api: ClusterApi | undefined,
   context: RequestContext,

@@ -32,10 +32,10 @@ import { Node } from './node.ts';
 import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
 
-/** How long requests in flight may take once the daemon stops, milliseconds. */
+/** Grace period for in-flight API requests when the daemon stops, in milliseconds. */
 const apiGraceMs = 2_000;
 
-/** Runs the daemon until it is told to stop, or fails. Gives the exit code. */
+/** Runs the daemon until it receives a stop signal or fails. Returns the exit code. */
 async function main(argv: readonly string[]): Promise<number> {
   if (isHelpRequested(argv)) {
     process.stdout.write(daemonHelp);
@@ -87,7 +87,10 @@ function traceIdSource(random: Random): () => string {
   return () => half() + half();
 }
 
-/** The default port is also the one that Docker's documentation gives to dockerd, so only a chosen address must be free. */
+/**
+ * Starts the metrics listener. Docker's documentation suggests the same default port for dockerd,
+ * so a bind failure is fatal only if `--metrics-addr` was given.
+ */
 async function serveMetrics(
   metrics: MetricsListener,
   config: DaemonConfig,
@@ -103,7 +106,10 @@ async function serveMetrics(
   }
 }
 
-/** Everything that the daemon is made of, created in order and disposed in reverse. @throws what ended it, unless that was a signal */
+/**
+ * Creates the daemon's components in order, runs them, and disposes them in reverse.
+ * @throws the error that ended the daemon; a stop signal is not an error
+ */
 async function serve(
   config: DaemonConfig,
   socket: ApiSocket,
@@ -168,7 +174,8 @@ async function serve(
   await api.listen(socket.path, socket);
   await serveMetrics(metrics, config, log);
   log.at('info', 'the API is served', { socket: config.hostSocket, pid: process.pid, version });
-  // A manager that waits for its log, or a worker for a manager, is told to stop like any other.
+  // A stop signal also interrupts startup, where a manager may wait for its log or a worker for a
+  // manager.
   await Promise.race([node.start().finally(resumed.resolve), stop.requested]);
   await stop.requested;
   await api.close(apiGraceMs);

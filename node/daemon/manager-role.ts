@@ -21,7 +21,7 @@ import type { DiskWatch } from './disk-watch.ts';
 
 export interface ManagerRoleParts extends ManagerLaunch {
   readonly net: ClusterNet;
-  /** The folder of the log. */
+  /** The directory of the Raft log. */
   readonly directory: string;
   readonly room: DiskWatch;
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export interface ManagerRoleParts extends ManagerLaunch {
   readonly noteEvent: (event: ClusterEvent) => void;
 }
 
-/** The manager role of a node: consensus in its thread, the manager, and the port on which it answers other nodes. */
+/** A node's manager role: the consensus thread, the manager, and the listener for other nodes. */
 export class ManagerRole implements LocalManager {
   readonly #parts: ManagerRoleParts;
   readonly #consensus: ThreadConsensusPort;
@@ -40,7 +40,7 @@ export class ManagerRole implements LocalManager {
   readonly #server: MemoryRpcServer;
   readonly #renewals: Disposable;
   readonly #starting = new AbortController();
-  /** Rejects when the manager cannot go on. */
+  /** Rejects when the manager fails fatally. */
   readonly #failure = Promise.withResolvers<never>();
   #started: Promise<void> = Promise.resolve();
   #listener: AsyncDisposable | undefined;
@@ -68,7 +68,9 @@ export class ManagerRole implements LocalManager {
     this.#server = new MemoryRpcServer(this.#manager.handlers, parts.clock);
   }
 
-  /** Resolves once the manager serves users, and other nodes on its port. @throws ShoalError when it cannot */
+  /**
+   * Resolves once the manager serves users and other nodes. @throws ShoalError if it cannot start
+   */
   async start(): Promise<void> {
     const started = this.#start();
     this.#started = started.catch(() => undefined);
@@ -79,23 +81,32 @@ export class ManagerRole implements LocalManager {
     return this.#manager.api;
   }
 
-  /** True while the manager leads or follows and answers. */
+  /** True while the manager serves requests, as leader or follower. */
   get isServing(): boolean {
     return this.#isServing;
   }
 
-  /** False, too, while this manager has lost the others: the worker of the same node is better served by one that has not. */
+  /**
+   * Like `isServing`, but false while the manager has lost contact with its peers, so that the
+   * local agent picks another manager.
+   */
   get servesNodes(): boolean {
     return this.#isServing && this.#manager.servesNodes;
   }
 
-  /** For the worker of the same node: over memory, encoded and decoded as between hosts. */
+  /**
+   * Returns an in-memory channel for the local agent. Messages are still encoded and decoded as
+   * between hosts.
+   */
   channel(): RpcChannel {
     const { nodeId, clusterId, raftId } = this.#parts.identity;
     return this.#server.channel({ nodeId, clusterId, role: 'manager', raftId });
   }
 
-  /** Another member leads first, if there is one; then sessions end, and the manager finishes what is in flight. Twice is harmless. */
+  /**
+   * Transfers leadership if possible, then ends the agents' sessions and finishes in-flight work.
+   * Idempotent.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#handOver();
     this.#renewals[Symbol.dispose]();
@@ -108,7 +119,10 @@ export class ManagerRole implements LocalManager {
     await this.#consensus[Symbol.asyncDispose]();
   }
 
-  /** Once, and only by who serves: whoever was removed, or has not begun, leads nobody. */
+  /**
+   * Transfers leadership, once. A manager that was removed or has not started is not the leader,
+   * and skips this.
+   */
   async #handOver(): Promise<void> {
     if (!this.#isServing) return;
     const { signal } = this.#starting;
@@ -122,7 +136,8 @@ export class ManagerRole implements LocalManager {
     const { net, identity, clock } = this.#parts;
     await this.#manager.start(signal);
     await this.#parts.saveIncarnation(this.#manager.incarnation);
-    // What comes before the port, its TLS, and what follows it all run for the first time, for milliseconds: each gets a turn of its own.
+    // Starting the manager, opening the TLS listener and the code after it each run cold and take
+    // milliseconds. Yield to the event loop between them.
     await clock.sleep(0, signal);
     const place = bindAddress(identity);
     this.#listener = await net.listen(place, this.#manager.handlers);
@@ -140,7 +155,8 @@ function transportConfig(identity: Identity): TransportConfig {
     nodeId,
     raftId,
     clusterId,
-    // Whoever goes on alone begins another one: the managers of before are not listened to.
+    // `--force-new-cluster` begins a new cluster incarnation, so that messages from the former
+    // managers are refused.
     incarnation: recoversAs ?? incarnation,
     certificatePem,
     privateKeyPem,
@@ -162,7 +178,8 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     removedFromCluster: parts.removed,
     consensus,
     clock,
-    // A process may have several managers, one after the other: none draws ids that another one drew.
+    // A process may run several managers in succession. A fresh seed keeps them from generating the
+    // same ids.
     random: parts.random.fork(`manager ${Buffer.from(entropy.bytes(8)).toString('hex')}`),
     log,
     ...(parts.metrics === undefined ? {} : { metrics: parts.metrics }),

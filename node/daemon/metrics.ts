@@ -3,7 +3,9 @@ import type { MetricSource } from '../listeners/metrics.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import type { Node } from './node.ts';
 
-/** What the daemon tells Prometheus beside the process's own metrics. Listed in docs/metrics.md. */
+/**
+ * The daemon's Prometheus gauges, in addition to the process metrics. Listed in docs/metrics.md.
+ */
 export function daemonMetrics(
   node: Node,
   proxy: PublishedPorts,

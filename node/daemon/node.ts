@@ -40,7 +40,9 @@ import { planRestore, writeRestoredLog } from './restoring.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
 
-/** How long the proxy may keep open connections when the node leaves, milliseconds. */
+/**
+ * How long the proxy may drain open connections when the node leaves the swarm, in milliseconds.
+ */
 const proxyLeaveGraceMs = 1_000;
 /** How long `unlock` waits for the manager, which may need peers that are still locked. */
 const unlockWaitMs = 5_000;
@@ -48,11 +50,11 @@ const unlockWaitMs = 5_000;
 export interface NodeParts extends Omit<RoleHostParts, 'identity' | 'net' | 'noteEvent'> {
   /** `--default-advertise-addr` of the daemon; empty when it was not given. */
   readonly defaultAdvertise: string;
-  /** The node cannot go on: the process must end. */
+  /** Reports a fatal error: the process must exit. */
   readonly failed: (error: unknown) => void;
 }
 
-/** One node: its life cycle, its identity, and the roles that it holds. */
+/** The local node: its lifecycle state, its identity, and its worker and manager roles. */
 export class Node implements NodeControl, AsyncDisposable {
   readonly #parts: NodeParts;
   readonly #identityFile: IdentityFile;
@@ -61,12 +63,15 @@ export class Node implements NodeControl, AsyncDisposable {
   #state: LifecycleState = initialLifecycle;
   #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;
-  /** Set while `#identity` lacks its keys. */
+  /** The agent of a locked node. Set while the identity's keys are still encrypted. */
   #locked: LockedWorker | undefined;
-  /** Why the roles could not begin, if they could not. Never rejects. */
+  /** Resolves to the error that kept the roles from starting, if any. Never rejects. */
   #resuming: Promise<unknown> = Promise.resolve();
   #isDisposed = false;
-  /** Roles that end before they have begun say that they failed, which is no news then. */
+  /**
+   * True while the roles are being stopped. An interrupted start then fails, and that failure is
+   * not reported.
+   */
   #isEndingRoles = false;
 
   constructor(parts: NodeParts) {
@@ -76,8 +81,9 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /**
-   * Finds out whether the data root knows a swarm. Comes before the API opens: a node that does not know yet would take itself
-   * for a free one, and found a swarm over its own. A failure shows as state `error`; it does not end the node.
+   * Loads the node's identity from the data root, if there is one. Must run before the API opens,
+   * or `swarm init` could overwrite an existing swarm. A failure puts the node in state `error`;
+   * the daemon keeps running.
    */
   async open(): Promise<void> {
     try {
@@ -108,8 +114,9 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /**
-   * What is left of a founding or a leave that a crash cut short goes; a log that is there for another reason stays.
-   * @throws ShoalError `corrupt`
+   * Deletes the leftovers of an init, join or leave that a crash interrupted. Any other Raft log
+   * without an identity is kept.
+   * @throws ShoalError `corrupt` if there is such a log
    */
   async #clearWaste(): Promise<void> {
     const { disk, paths } = this.#parts;
@@ -122,7 +129,10 @@ export class Node implements NodeControl, AsyncDisposable {
     );
   }
 
-  /** Takes up the swarm that `open` found, if any. A failure shows as state `error`; it does not end the node. */
+  /**
+   * Resumes the swarm that `open` found, if any. A failure puts the node in state `error`; the
+   * daemon keeps running.
+   */
   async start(): Promise<void> {
     const isFound = this.#state.kind === 'pending' && this.#state.purpose === 'resume';
     // The API opens first, so `unlock` may have started the roles already.
@@ -150,7 +160,7 @@ export class Node implements NodeControl, AsyncDisposable {
     return (this.#roles ?? this.#locked)?.agent?.networks ?? [];
   }
 
-  /** Undefined while the worker does not run. */
+  /** The node's agent; undefined while the worker role is not running. */
   get agent(): Agent | undefined {
     return this.#roles?.agent;
   }
@@ -170,7 +180,7 @@ export class Node implements NodeControl, AsyncDisposable {
     throw new ShoalError('notSwarmManager', 'this node is not a swarm manager');
   }
 
-  /** Undefined while the node is in no swarm. */
+  /** Returns the agent's container attachments; undefined while the node is in no swarm. */
   attachments(): ContainerAttachments | undefined {
     return this.#roles?.agent?.attachments;
   }
@@ -199,7 +209,8 @@ export class Node implements NodeControl, AsyncDisposable {
       this.#identity = identity;
       await this.#unfinished.set();
       await this.#begin(identity, plan.bootstrap);
-      // What makes the node a member: a crash before this leaves an inactive node, and `start` clears what is left of the attempt.
+      // Saving the identity commits the init. After an earlier crash the node is inactive, and the
+      // next start deletes the leftovers.
       await identity.save();
       await this.#unfinished.clear();
       this.#step({ kind: 'serving' });
@@ -248,7 +259,7 @@ export class Node implements NodeControl, AsyncDisposable {
 
   async unlock(context: RequestContext, text: string): Promise<void> {
     if (this.#state.kind !== 'locked') {
-      // Throws on a node that is not a manager.
+      // `cluster()` throws `notSwarmManager` on a node that is not a manager.
       if (this.#identity?.current.role !== 'manager') this.cluster();
       throw new ShoalError('conflict', 'swarm is not locked');
     }
@@ -282,25 +293,28 @@ export class Node implements NodeControl, AsyncDisposable {
       await this.#end();
       this.#step({ kind: 'left' });
     } catch (error) {
-      // Half gone is an error that people see; leaving again goes on from there.
+      // A partial leave shows as state `error`. Another `swarm leave` continues from there.
       this.#step({ kind: 'failed', message: `leaving the swarm failed: ${messageOf(error)}` });
       throw error;
     }
   }
 
-  /** `request` with the address that the daemon's options give it. */
+  /** Applies the daemon's `--advertise-addr` and `--default-advertise-addr` to a request. */
   #placed<Request extends { readonly advertiseAddress: string }>(request: Request): Request {
     const { advertise, defaultAdvertise, interfaces } = this.#parts;
     return withDefaultAdvertise(withAdvertise(request, advertise), defaultAdvertise, interfaces());
   }
 
-  /** True also where the identity cannot be read: the log that lies beside it may be the only one. */
+  /**
+   * True for a manager, and also if the identity is unreadable: the Raft log beside it may be the
+   * only copy.
+   */
   get #mayHoldLog(): boolean {
     if (this.#identity === undefined) return this.#state.kind === 'error';
     return this.#identity.current.role === 'manager';
   }
 
-  /** Stops the roles in order; containers and proxy stay. Twice is harmless. */
+  /** Stops the roles in order. Containers and the proxy keep running. Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#isDisposed) return;
     this.#isDisposed = true;
@@ -309,8 +323,9 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   /**
-   * A manager whose quorum is lost for good goes on alone, with all that its log holds. One that cannot is refused, and is what it was before. What fails
-   * later on the way shows as state `error`, and can be tried again.
+   * Implements `--force-new-cluster`: this manager becomes the only one and keeps everything in its
+   * log. If the preconditions fail, the node is unchanged. A later failure puts it in state
+   * `error`, and the command can be retried.
    * @returns the node's id
    */
   async #recover(identity: PersistedIdentity, request: InitRequest): Promise<string> {
@@ -319,7 +334,8 @@ export class Node implements NodeControl, AsyncDisposable {
     if (role !== 'manager')
       throw new ShoalError('notSwarmManager', 'only a manager can go on as the only one');
     const addresses = recoveryAddresses(identity.current, request, interfaces());
-    // Before anything is touched: as long as it knows the others, it comes back with their log.
+    // Check before changing anything: while this manager still knows its peers, it can get the log
+    // back from them.
     if (!(await hasSegments(disk, paths.raft)))
       throw new ShoalError(
         'failedPrecondition',
@@ -329,9 +345,10 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#prepareRecovery(identity, addresses.listenAddress);
     const managers = identity.current.managers.filter((manager) => manager.nodeId === nodeId);
     try {
-      // Kept first: should the daemon end on the way, the next one goes on with it, and nobody of before is listened to.
+      // Persist the new incarnation first, so that a restarted daemon continues the recovery and
+      // refuses the former managers.
       const recoversAs = laterIncarnation(incarnation, clock.wallMs());
-      // Alone it has nobody to differ from.
+      // Clear the divergence mark: a single manager has no peer to diverge from.
       await identity.change({ ...addresses, managers, recoversAs, divergedRaftId: undefined });
     } catch (error) {
       this.#resumeFailed(error);
@@ -343,21 +360,28 @@ export class Node implements NodeControl, AsyncDisposable {
     return nodeId;
   }
 
-  /** Ends the roles, which hold ports and log, and looks at both. @throws ShoalError what is in the way; the roles begin again then */
+  /**
+   * Stops the roles, which hold the ports and the log, then checks that the ports are free and the
+   * log is readable.
+   * @throws ShoalError if a check fails; the roles are then restarted
+   */
   async #prepareRecovery(identity: PersistedIdentity, listenAddress: string): Promise<void> {
     try {
       await this.#endRoles();
       await requireManagerPorts(readHostPort(listenAddress));
       await requireWholeLog(identity.current, this.#parts);
     } catch (error) {
-      // As after a start of the daemon: that may wait for other managers, and can be cut short.
+      // Resume as after a daemon start: this may wait for other managers, and can be interrupted.
       this.#step({ kind: 'started', hasIdentity: true });
       this.#resuming = this.#resume();
       throw error;
     }
   }
 
-  /** Makes the node a member under the identity that `obtain` returns. A failure or a crash before that is saved leaves nothing behind. */
+  /**
+   * Makes the node a member with the identity that `obtain` returns. A failure or crash before the
+   * identity is saved leaves nothing behind.
+   */
   async #enrol(obtain: () => Promise<Identity>): Promise<void> {
     try {
       await this.#clearWaste();
@@ -372,7 +396,10 @@ export class Node implements NodeControl, AsyncDisposable {
     }
   }
 
-  /** Ends a founding or an enrolment that failed. What the disk does not let go now is cleared by the next one. */
+  /**
+   * Rolls back a failed init or join. Files that cannot be deleted now are deleted by the next
+   * attempt.
+   */
   async #abandon(reason: unknown): Promise<void> {
     try {
       await this.#endRoles();
@@ -384,7 +411,11 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#step({ kind: 'failed', message: messageOf(reason) });
   }
 
-  /** @throws ShoalError `timeout {reason: join}` when they take longer: they go on; why they cannot begin */
+  /**
+   * Waits for the roles to start.
+   * @throws ShoalError `timeout {reason: join}` after `durationMs`, while the start continues in
+   *   the background; or the start's error
+   */
   async #awaitRoles(durationMs: number, signal: AbortSignal): Promise<void> {
     const deadline = { clock: this.#parts.clock, durationMs, signal };
     const failure = await withDeadline(deadline, (inner) => {
@@ -418,7 +449,7 @@ export class Node implements NodeControl, AsyncDisposable {
     throw new ShoalError(step.code, 'the node is in another state');
   }
 
-  /** @returns why the roles could not begin, if they could not */
+  /** Starts the roles of the stored identity. @returns the error if they could not start */
   async #resume(): Promise<unknown> {
     const identity = this.#identity;
     if (identity === undefined) return undefined;
@@ -439,7 +470,7 @@ export class Node implements NodeControl, AsyncDisposable {
 
   /** @param bootstrap only when the cluster is being founded */
   async #begin(identity: PersistedIdentity, bootstrap?: Bootstrap): Promise<void> {
-    // What was under way when the daemon was told to stop must not keep it from that.
+    // An init or join that was in progress must not delay the daemon's shutdown.
     if (this.#isDisposed) throw new ShoalError('cancelled', 'the daemon ends');
     const { failed, nets, ...parts } = this.#parts;
     const net = nets.open(identity.current);
@@ -481,7 +512,10 @@ export class Node implements NodeControl, AsyncDisposable {
     }
   }
 
-  /** Leaving must not leave containers behind: without the engine it is refused before anything was touched. */
+  /**
+   * Refuses a leave while the engine is down, before anything is changed: leaving must remove the
+   * task containers.
+   */
   async #requireEngine(signal: AbortSignal): Promise<void> {
     try {
       await this.#parts.engine.ping(signal);
@@ -513,7 +547,8 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#unfinished.set();
     await this.#identityFile.remove();
     for (const path of [paths.raft, paths.worker]) await disk.removeTree(path);
-    // A log that came back after a power cut without the mark would be taken for one whose identity was lost.
+    // Make the deletions durable before the unfinished mark goes. Otherwise a log that reappears
+    // after a power loss would look like one whose identity was lost.
     await disk.syncDirectory(dirname(paths.node));
     await disk.removeTree(paths.node);
     this.#identity = undefined;

@@ -15,26 +15,28 @@ import type { Interfaces } from './addresses.ts';
 
 export interface OwnAddressParts {
   readonly identity: PersistedIdentity;
-  /** What the daemon was told with `--advertise-addr`; empty when nothing. */
+  /** The daemon's `--advertise-addr`; empty if not given. */
   readonly advertise: string;
-  /** Where managers may be beside the addresses of before: host:port. */
+  /** `--managers`: manager addresses (host:port) to try besides the address book. */
   readonly managersAt: readonly string[];
   readonly interfaces: () => Interfaces;
   readonly dialer: RpcDialer;
-  /** To the manager of this node, while it answers. */
+  /** Returns a channel to this node's manager while it serves. */
   readonly ownManager: () => RpcChannel | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 /**
- * Where this node is found: follows the addresses of the machine, and tells the managers until the cluster has it right.
+ * Tracks this node's advertise address as the host's addresses change, and reports it to the
+ * managers until the cluster has recorded it.
  *
- * All managers that are known are told, each by itself: those that cannot write it down can find this one even so.
+ * Every known manager is notified separately, so that a manager that cannot commit the change can
+ * still reach this node.
  */
 export class OwnAddress implements AddressTracker {
   readonly #parts: OwnAddressParts;
-  /** What the cluster says, as last heard. */
+  /** This node's addresses in the cluster's record, from the last session message. */
   #heard: { readonly address: string; readonly managerAddress: string } | undefined;
   #isHeard = true;
 
@@ -42,7 +44,7 @@ export class OwnAddress implements AddressTracker {
     this.#parts = parts;
   }
 
-  /** What people have to mend; undefined when nothing. */
+  /** An address problem that the operator must fix, if any. */
   get warning(): string | undefined {
     const { identity, interfaces } = this.#parts;
     if (!isLost(identity.current, interfaces())) return undefined;
@@ -51,14 +53,14 @@ export class OwnAddress implements AddressTracker {
     return `other nodes look for this one at ${host}, but interface ${advertiseInterface} does not have that address any more: start the daemon with --advertise-addr and the one that this machine has now`;
   }
 
-  /** Takes what a manager says of this node. */
+  /** Notes the addresses that the cluster has recorded for this node. */
   hear({ node }: SessionMessage): void {
     if (node === undefined) return;
     const { address = '' } = node.status ?? {};
     this.#heard = { address, managerAddress: node.lifecycle?.managerAddress ?? '' };
   }
 
-  /** Looks once where the node is: whoever reads the identity afterwards has it. */
+  /** Updates the advertise address in the identity from the host's interfaces, once. */
   async look(): Promise<void> {
     const { identity, advertise, interfaces, log } = this.#parts;
     const { current } = identity;
@@ -69,16 +71,20 @@ export class OwnAddress implements AddressTracker {
       log.at('info', 'this node has another address', fields);
     }
     await identity.change(place).catch((error: unknown) => {
-      // It counts even so, and is found out again at the next start.
+      // The new address still applies in memory, and the next start detects it again.
       log.at('warn', 'the address of this node could not be kept', { error });
     });
   }
 
-  /** Looks and tells now and then. @throws the reason of `signal` once it aborts */
+  /**
+   * Periodically checks the address, and reports it if the cluster's record differs.
+   * @throws the reason of `signal` once it aborts
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     for (;;) {
-      // Who has a session hears from it what the cluster thinks, and has most often nothing to tell.
+      // A node with a session learns the cluster's record from it, and rarely has a change to
+      // report.
       const waitMs = this.#heard === undefined ? limits.addressHearMs : limits.addressLookMs;
       await clock.sleep(waitMs, signal);
       await this.look();
@@ -90,7 +96,7 @@ export class OwnAddress implements AddressTracker {
     if (this.#heard === undefined) return false;
     const { address, managerAddress } = this.#heard;
     const { host: text, port } = readHostPort(this.#parts.identity.current.advertiseAddress);
-    // As the cluster writes it.
+    // Normalize the address to the form that the cluster stores.
     const host = nodeAddress(text) ?? text;
     return address === host && ['', hostPortText({ host, port })].includes(managerAddress);
   }

@@ -5,8 +5,8 @@ import { consensusAddress, hostPortText } from './addresses.ts';
 import type { HostPort } from './addresses.ts';
 
 /**
- * Makes sure that a manager could listen: on the port of the cluster, and on the next one for consensus. A cluster that is founded, or joined, must not fail
- * at that afterwards.
+ * Checks that the manager port and the Raft port after it can be bound, so that an init or join
+ * does not fail on them later.
  * @throws ShoalError `unavailable`
  */
 export async function requireManagerPorts(listen: HostPort): Promise<void> {

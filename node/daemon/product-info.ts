@@ -5,7 +5,10 @@ import type { ProductInfo } from '../httpapi/parts.ts';
 
 const goArchitectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 
-/** The product and this machine, as `version` and `info` show them while the engine does not answer. */
+/**
+ * Collects Shoal's version and the host's details, which `/version` and `/info` show while the
+ * engine is down.
+ */
 export function productInfo(version: string, hostname: string): ProductInfo {
   return {
     version,
@@ -22,7 +25,7 @@ export function productInfo(version: string, hostname: string): ProductInfo {
   };
 }
 
-/** os-release(5), or the kernel's name where there is none. */
+/** Returns the OS name from os-release(5), or else the kernel's name. */
 function systemName(): string {
   try {
     const match = /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(readFileSync('/etc/os-release', 'utf8'));

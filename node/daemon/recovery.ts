@@ -23,7 +23,8 @@ interface LogParts {
 }
 
 /**
- * Where a manager that goes on alone listens and is found: as is asked for now, and under the host as before where nothing is said.
+ * Returns a manager's addresses after `--force-new-cluster`: the requested ones, or the previous
+ * advertise host if the request names none.
  * @throws ShoalError `invalidArgument {field}`
  */
 export function recoveryAddresses(
@@ -40,7 +41,8 @@ export function recoveryAddresses(
 }
 
 /**
- * Makes sure that a manager has something to go on with, before it forgets the others. Nobody else may have its log open.
+ * Checks that a manager's Raft log is readable and not empty, before `--force-new-cluster` drops
+ * its peers. The log must not be open elsewhere.
  * @throws ShoalError `failedPrecondition`
  */
 export async function requireWholeLog(identity: Identity, parts: LogParts): Promise<void> {
@@ -53,7 +55,7 @@ export async function requireWholeLog(identity: Identity, parts: LogParts): Prom
   }
 }
 
-/** Reads the log and its snapshot as a start does. */
+/** Reads the Raft log and its snapshot, as a starting manager does. */
 async function readThrough(identity: Identity, { disk, entropy, paths }: LogParts): Promise<void> {
   const { clusterId, raftId, founderRaftId, dataKey } = identity;
   const member = { directory: paths.raft, clusterId, memberId: raftId };

@@ -45,8 +45,9 @@ export interface RestorePlan {
 }
 
 /**
- * Verifies a backup, makes this node the only manager in its state, and makes the node's keys. Nothing is written.
- * @throws ShoalError `invalidArgument` when the backup or an address cannot be used
+ * Verifies a backup, makes this node the only manager in the restored state, and generates the
+ * node's keys. Writes nothing to disk.
+ * @throws ShoalError `invalidArgument` if the backup or an address is unusable
  */
 export async function planRestore(
   parts: RestoreParts,

@@ -115,7 +115,7 @@ export async function startHostWorker(
   const changed = (): void => {
     agent.describeAgain();
   };
-  // Ends with `net`, which the roles dispose.
+  // The subscription needs no disposal: it ends when the roles dispose `net`.
   parts.net?.onRenew((renewed) => {
     tls = describeTls(renewed);
     changed();

@@ -1,8 +1,8 @@
 import type { Log } from '../../common/ports/log.ts';
 
 /**
- * SIGTERM and SIGINT ask the daemon to stop; a second one ends it at once, without order. SIGHUP is taken and changes nothing: options are
- * read once at start.
+ * Signal handling. SIGTERM or SIGINT starts a graceful shutdown, and a second one exits
+ * immediately. SIGHUP is only logged: options are read once at startup.
  */
 export class StopSignals implements Disposable {
   readonly #log: Log;
@@ -26,16 +26,16 @@ export class StopSignals implements Disposable {
     process.on('SIGTERM', this.#onSignal);
     process.on('SIGINT', this.#onSignal);
     process.on('SIGHUP', this.#onHangUp);
-    // Nobody may be waiting yet when something fails.
+    // Avoid an unhandled rejection if the daemon fails before anything awaits this promise.
     this.#stop.promise.catch(() => undefined);
   }
 
-  /** Resolves when the daemon is asked to stop. @throws what was given to `fail` */
+  /** Resolves when the daemon receives a stop signal. @throws the error passed to `fail` */
   get requested(): Promise<void> {
     return this.#stop.promise;
   }
 
-  /** Something that the daemon cannot go on without has failed. */
+  /** Stops the daemon because of a fatal error. */
   fail(error: unknown): void {
     this.#isAsked = true;
     this.#stop.reject(error);

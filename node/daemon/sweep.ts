@@ -16,9 +16,10 @@ interface SweepParts {
 }
 
 /**
- * Removes what the swarm made on this node: containers by label, then its networks, then the kernel's state. A container that the
- * engine refuses to remove is logged.
- * @throws ShoalError `engineUnavailable` when the engine is lost meanwhile, `unavailable` when a command fails; a later sweep removes the rest
+ * Removes what the swarm created on this node: containers (by label), then networks, then kernel
+ * state. A container that the engine refuses to remove is logged.
+ * @throws ShoalError `engineUnavailable` if the engine goes down, `unavailable` if a command fails;
+ *   a later sweep removes the rest
  */
 export async function sweepNode(
   { engine, commands, log }: SweepParts,
@@ -37,7 +38,8 @@ export async function sweepNode(
     await new WireGuardDevices(commands, nodeId).remove(signal);
     await removeKernelState(new KernelTools(commands), nodeId, signal);
   } catch (error) {
-    // A node without root or the programs has no kernel state.
+    // Ignore the failure on a node that lacks root or the network tools: it never created kernel
+    // state.
     if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
   }
 }

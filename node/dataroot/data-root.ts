@@ -4,10 +4,12 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { readIfThere } from './files.ts';
 import { Lock } from './lock.ts';
 
-/** Layout that this build writes. One more with each change that an older build could not read. */
+/**
+ * Version of the data root's layout. Increment it with each change that an older build cannot read.
+ */
 const layoutVersion = 1;
 
-/** Folders of the data root; each has one owner. */
+/** The subdirectories of the data root. Each belongs to one component. */
 export interface DataRootPaths {
   readonly node: string;
   readonly raft: string;
@@ -16,10 +18,10 @@ export interface DataRootPaths {
 }
 
 /**
- * The folder of all state, held by one process.
+ * The directory that holds all of a node's state, locked by one process.
  *
- * `LOCK` names the holder by pid, start time and boot, so that a lock whose holder is gone (kill -9, power) is taken over at once, and a pid
- * that was given to another process meanwhile does not keep it.
+ * `LOCK` identifies the holder by pid, start time and boot id. A stale lock (kill -9, power loss)
+ * is therefore taken over at once, even if the pid was reused.
  */
 export class DataRoot implements AsyncDisposable {
   readonly path: string;
@@ -38,7 +40,7 @@ export class DataRoot implements AsyncDisposable {
   }
 
   /**
-   * Makes the folder where it is missing (mode 0700), checks its version, and locks it.
+   * Creates the data root if missing (mode 0700), checks its layout version, and locks it.
    * @throws ShoalError `dataRootTooNew`, `dataRootInUse {pid}`, `corrupt`, `storageFailed`
    */
   static async open(path: string): Promise<DataRoot> {
@@ -56,7 +58,7 @@ export class DataRoot implements AsyncDisposable {
     }
   }
 
-  /** Lets go of the folder. */
+  /** Releases the lock on the data root. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#lock[Symbol.asyncDispose]();
   }
@@ -86,7 +88,7 @@ async function checkVersion(path: string): Promise<void> {
   }
 }
 
-/** First file of a new root, and durable before any other. */
+/** Writes the layout version of a new data root. It is durable before any other file is written. */
 async function writeVersion(path: string, file: string): Promise<void> {
   const fresh = `${file}.${process.pid}`;
   {

@@ -4,16 +4,17 @@ import * as fs from 'node:fs/promises';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { isErrno, readIfThere } from './files.ts';
 
-/** Times a lock that changes hands at this moment is looked at again. */
+/** Attempts to take the lock while other processes are racing for it. */
 const attemptsMax = 8;
 
-/** What is kept of the boot's id: a symbolic link holds 59 bytes without taking a block of the disk. */
+/** Characters of the boot id in the lock. A symbolic link of up to 59 bytes needs no disk block. */
 const bootLength = 16;
 
 /**
- * `LOCK` of a folder: a symbolic link to nowhere whose text is `pid start-time boot-id nonce` of the process that holds it.
+ * A directory's `LOCK`: a dangling symbolic link whose target is the holder's `pid start-time
+ * boot-id nonce`.
  *
- * It is made in one step, is never seen half made, and needs no space, so a daemon starts on a full disk too.
+ * Creating the link is atomic and needs no free space, so the daemon also starts on a full disk.
  */
 export class Lock implements AsyncDisposable {
   readonly #path: string;
@@ -25,7 +26,7 @@ export class Lock implements AsyncDisposable {
     this.#mine = mine;
   }
 
-  /** @throws ShoalError `dataRootInUse {pid}` when a process that lives holds it */
+  /** Takes the lock. @throws ShoalError `dataRootInUse {pid}` if a live process holds it */
   static async take(folder: string): Promise<Lock> {
     const path = `${folder}/LOCK`;
     const nonce = randomUUID().slice(-12);
@@ -43,7 +44,7 @@ export class Lock implements AsyncDisposable {
     );
   }
 
-  /** Removes the link, if it is still this lock's. */
+  /** Releases the lock, unless another process has replaced the link. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#isHeld) return;
     this.#isHeld = false;
@@ -61,7 +62,10 @@ async function linkExclusively(text: string, path: string): Promise<boolean> {
   }
 }
 
-/** Undefined when there is none. Earlier versions wrote a file. */
+/**
+ * Returns the lock's content, or undefined if there is no lock. Earlier versions wrote a regular
+ * file instead of a link.
+ */
 async function readLock(path: string): Promise<string | undefined> {
   try {
     return await fs.readlink(path);
@@ -84,7 +88,7 @@ async function refuseLiving(holder: string): Promise<void> {
   );
 }
 
-/** Takes a lock away whose holder is gone; gives it back when it was another's, who took it in this very moment. */
+/** Removes a stale lock. If another process took the lock in the meantime, its lock is put back. */
 async function dropStale(path: string, aside: string, holder: string): Promise<void> {
   try {
     await fs.rename(path, aside);
@@ -97,16 +101,19 @@ async function dropStale(path: string, aside: string, holder: string): Promise<v
   await fs.rm(aside, { force: true });
 }
 
-/** Clock ticks after boot at which the process began (proc(5), field 22 of stat), or '' when there is no such process. */
+/**
+ * Returns a process's start time in clock ticks after boot (proc(5), field 22 of stat), or '' if
+ * there is no such process.
+ */
 async function startTime(pid: number): Promise<string> {
   const stat = await readIfThere(`/proc/${pid}/stat`).catch(() => undefined);
   if (stat === undefined) return '';
   const [state = '', ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  // A zombie has ended: only its parent has not looked yet.
+  // A zombie counts as exited: its parent has just not reaped it yet.
   return state === 'Z' ? '' : (rest[18] ?? '');
 }
 
-/** Names this boot of the machine: start times of another one mean nothing. */
+/** Returns the kernel's boot id. Process start times are comparable only within one boot. */
 async function bootId(): Promise<string> {
   const text = (await readIfThere('/proc/sys/kernel/random/boot_id')) ?? 'unknown';
   return text.slice(0, bootLength).trim();

@@ -25,7 +25,7 @@ const probeStepMs = 2500;
 
 export interface DoctorParts {
   readonly control: Pick<NodeControl, 'facts' | 'cluster'>;
-  /** This node's own service. */
+  /** This node's diagnosis service, called without the network. */
   readonly local: DiagnosisClient;
   readonly hostname: string;
   readonly clock: Clock;
@@ -49,7 +49,10 @@ export class Doctor {
     this.#parts = parts;
   }
 
-  /** Whatever is down becomes a finding. @throws the reason of the context's signal */
+  /**
+   * Runs all checks. A component that is down becomes a finding, not an error. @throws the reason
+   * of the context's signal
+   */
   async run(context: RequestContext): Promise<DoctorReport> {
     const { control, local, clock } = this.#parts;
     const selfId = control.facts().nodeId;
@@ -104,7 +107,11 @@ export class Doctor {
     });
   }
 
-  /** Every node starts to record, then sends to all that record, then reports what has arrived. @returns results by node id */
+  /**
+   * Probes the UDP paths in three steps: every node starts recording, sends probes to all recording
+   * nodes, then reports what arrived.
+   * @returns results by node id
+   */
   async #probe({ scope, nodes, mtuBytesMax }: Plan, ask: Ask): Promise<Map<string, Probed>> {
     if (scope.kind !== 'cluster' || nodes.length < 2) return new Map();
     const token = this.#parts.random.u32();

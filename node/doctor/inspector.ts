@@ -28,7 +28,7 @@ import type { UdpHost } from './port.ts';
 
 /** How long each part of an inspection may take, milliseconds. The parts run concurrently. */
 export const inspectionPartMs = 5000;
-/** Long enough for one retransmitted SYN. */
+/** TCP connect timeout, long enough for one retransmitted SYN. */
 const dialMs = 2500;
 
 const optionalPrograms: readonly Program[] = ['conntrack', 'nsenter'];
@@ -41,16 +41,21 @@ export interface InspectorParts {
   readonly udp: UdpHost;
   readonly clock: Clock;
   readonly dataRoot: string;
-  /** What the node knows without asking the host. */
+  /** Returns the node's in-memory status, which needs no query to the host. */
   readonly status: () => Pick<
     HostFacts,
     'certificate' | 'proxy' | 'roleError' | 'silentPeers' | 'locked'
   >;
-  /** Resolves to undefined while the worker does not run. */
+  /**
+   * Audits the kernel's data plane state. Resolves to undefined while the worker is not running.
+   */
   readonly auditDataPlane: (signal: AbortSignal) => Promise<DataPlaneFacts | undefined>;
 }
 
-/** Gathers the facts of this host. It changes nothing, and a part that fails or hangs leaves the others complete. */
+/**
+ * Inspects this host for `shoal doctor`. It changes nothing, and a check that fails or hangs does
+ * not affect the others.
+ */
 export class Inspector {
   readonly #parts: InspectorParts;
   readonly #tools: KernelTools;
@@ -148,7 +153,10 @@ export class Inspector {
     });
   }
 
-  /** VXLAN devices share one kernel socket. The links are read last, so that a device that is being created counts. */
+  /**
+   * True if something other than a VXLAN device has bound the port; VXLAN devices share one kernel
+   * socket. The links are read last, so that a device that is being created counts.
+   */
   async #isHeld(port: number, signal: AbortSignal): Promise<boolean> {
     if (port === 0 || !(await this.#parts.udp.isBound(port))) return false;
     const links = await this.#tools.links(signal);

@@ -16,7 +16,10 @@ const rounds = 3;
 const roundGapMs = 100;
 
 export interface PathProberParts {
-  /** Letters and digits that tell this daemon's tables from those of another on the same host. */
+  /**
+   * An alphanumeric id that distinguishes this daemon's nftables tables from those of another
+   * daemon on the host.
+   */
   readonly owner: string;
   readonly commands: Commands;
   readonly udp: UdpHost;
@@ -34,7 +37,7 @@ export class PathProber implements AsyncDisposable {
   readonly #parts: PathProberParts;
   readonly #tools: KernelTools;
   readonly #group = new TaskGroup();
-  /** By token. */
+  /** The active probe recordings, by token. */
   readonly #recordings = new Map<number, Recording>();
 
   constructor(parts: PathProberParts) {
@@ -54,12 +57,15 @@ export class PathProber implements AsyncDisposable {
     }
   }
 
-  /** @throws ShoalError when the table cannot be created; `tooBusy` */
+  /**
+   * Starts recording incoming probes. @throws ShoalError if the nftables table cannot be created;
+   * `tooBusy`
+   */
   async record(token: number): Promise<void> {
     if (this.#recordings.size >= limits.doctorRecordings || this.#recordings.has(token))
       throw new ShoalError('tooBusy', 'too many runs of shoal doctor are in progress');
     const stop = new AbortController();
-    // Never cancelled: the removal must come after it.
+    // Never cancel the table's creation: its removal must run afterwards.
     const { signal: never } = new AbortController();
     const created = this.#tools.script('nft', recordingLines(this.#prefix + token, token), never);
     const ended = AbortSignal.any([this.#group.signal, stop.signal]);
@@ -82,13 +88,13 @@ export class PathProber implements AsyncDisposable {
     }
   }
 
-  /** @returns the size of the largest probe */
+  /** Sends probes to the peers. @returns the size of the largest probe */
   async send(request: SendProbesRequest, signal: AbortSignal): Promise<number> {
     const { udp, clock } = this.#parts;
     const { token, targets, mtuBytesMax } = request;
     const links = await this.#tools.links(signal);
     const link = links.find(({ addresses }) => addresses.includes(request.source));
-    // As the VXLAN device does.
+    // Use the same source address as the VXLAN device.
     const source = link && request.source;
     const mtuBytes = Math.min(wireMtu(link), mtuBytesMax || Infinity);
     const [small, all] = [probePayloads(token), probePayloads(token, mtuBytes)];
@@ -122,7 +128,7 @@ export class PathProber implements AsyncDisposable {
   async #remove(token: number): Promise<void> {
     const table = this.#prefix + token;
     try {
-      // Adding first makes the deletion succeed after `nft flush ruleset`.
+      // Add the table first, so that deleting it also succeeds after `nft flush ruleset`.
       const lines = [`add table ip ${table}`, `delete table ip ${table}`];
       await this.#tools.script('nft', lines, new AbortController().signal);
     } catch (error) {

@@ -9,7 +9,7 @@ import { NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { ManagerPort, NodeInfo, Scope } from './judge/observation.ts';
 
-/** Nodes ignore a smaller value of the MTU option. */
+/** The smallest value of a network's MTU option that nodes accept. */
 const mtuBytesMin = 118;
 
 export interface PlannedNode extends NodeInfo {
@@ -21,7 +21,7 @@ export interface Plan {
   readonly scope: Scope;
   readonly nodes: readonly PlannedNode[];
   readonly managerPorts: readonly ManagerPort[];
-  /** The largest path MTU that any network needs; 0 when one needs that of the interfaces. */
+  /** The largest path MTU that any network needs; 0 if a network needs the interfaces' full MTU. */
   readonly mtuBytesMax: number;
 }
 
@@ -98,7 +98,7 @@ function portsOf(manager: string, address = ''): ManagerPort[] {
   ];
 }
 
-/** The host name, with the start of the id where another node has the same. */
+/** Returns a node's host name, plus a prefix of its id if another node has the same name. */
 function nameOf(node: NodeView, all: readonly NodeView[]): string {
   const hostname = node.status.description?.hostname ?? '';
   if (hostname === '') return node.meta.id;

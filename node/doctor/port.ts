@@ -10,6 +10,6 @@ export interface UdpHost {
     datagrams: readonly Uint8Array[],
     signal: AbortSignal,
   ): Promise<void>;
-  /** True when any socket has the port. */
+  /** True if any socket has bound the UDP port. */
   isBound(port: number): Promise<boolean>;
 }

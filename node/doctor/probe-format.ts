@@ -6,7 +6,7 @@ import { newProbeArrival, type ProbeArrival } from '../../proto/gen/diagnosis.ts
 import { at, listAt, parseOutput, textAt } from '../../worker/routing/kernel/json-output.ts';
 import { vni } from '../../worker/routing/kernel/nft-table.ts';
 
-/** IPv4 and UDP headers. */
+/** Size of the IPv4 and UDP headers. */
 const headerBytes = 28;
 const smallestBytes = 100;
 /** Common MTUs. The measured path MTU is the largest of them that arrives. */
@@ -35,7 +35,7 @@ const ladder = [
 /** The label of the probe that has the sender's full MTU. Every other probe is labelled with its size. */
 const fullLabel = 0xffff;
 
-/** The UDP payloads for one target: only the smallest without `mtuBytes`. */
+/** Builds the UDP probe payloads for one target. Without `mtuBytes`, only the smallest. */
 export function probePayloads(token: number, mtuBytes?: number): Uint8Array[] {
   if (mtuBytes === undefined) return [payload(token, smallestBytes, smallestBytes)];
   const smaller = ladder.filter((bytes) => bytes < mtuBytes);

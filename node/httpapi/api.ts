@@ -30,10 +30,11 @@ import { StartupHold } from './startup-hold.ts';
 import { apiVersionText, isBeyond, negotiateMinor } from './versions.ts';
 
 /**
- * The Docker Engine API as one node answers it: what concerns the swarm from the cluster, some answers merged with the engine's, and
- * undefined for everything else, which is the engine's.
+ * Creates the handler of the node's Docker Engine API. It serves swarm routes from the cluster,
+ * merges some responses with the engine's, and returns undefined for requests to pass through to
+ * the engine.
  *
- * Expected failures become answers in Docker's words; anything else is thrown and is a bug.
+ * Expected failures become Docker's error responses. Any other error is a bug, and is thrown.
  */
 export function createApi(parts: ApiParts): Handler {
   const engine = new EngineCalls(parts.engine, parts.clock);
@@ -92,7 +93,7 @@ async function answer(
   caller: Caller,
 ): Promise<Response | undefined> {
   try {
-    // The engine may have been upgraded since it was last heard.
+    // The engine may have been upgraded since its API version was last read.
     if (isBeyond(request.version, engine.offeredMinor())) await probe.refresh();
     const minor = negotiateMinor(request.version, parts.engine.apiVersion());
     const match = router.find(request.method, request.path);
@@ -123,7 +124,10 @@ async function withinDeadline<T>(
   return await deadlines.run(deadlineMs, signal, work);
 }
 
-/** Docker's answer to updates that lost a race is 500 too, and to some wrong parameters; they are nothing unusual. */
+/**
+ * Error codes that are routine although Docker maps them to status 500, such as a version conflict
+ * or some bad parameters. They are logged at debug level.
+ */
 const ordinaryCodes: ReadonlySet<ErrorCodeName> = new Set([
   'cancelled',
   'invalidArgument',
@@ -145,7 +149,7 @@ function failed(
   if (reply.retryAfterSeconds !== undefined) {
     headers.push(['retry-after', String(reply.retryAfterSeconds)]);
   }
-  // What is left of a body that is too large is not waited for.
+  // Close the connection instead of reading the rest of an oversized body.
   if (reply.status === 413) headers.push(['connection', 'close']);
   return withHeaders(response, headers);
 }

@@ -11,9 +11,10 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 const utf16 = new TextDecoder('utf-16le', { fatal: true });
 
 /**
- * The JSON body of a request; an empty object when there is none.
+ * Reads a request's JSON body; returns an empty object if there is none.
  *
- * @throws ShoalError `invalidArgument` for another content type, text that is not acceptable JSON or not UTF-8; `limitExceeded {field: body}`.
+ * @throws ShoalError `invalidArgument` for another content type, invalid JSON or invalid UTF-8;
+ *   `limitExceeded {field: body}`
  */
 export async function readJsonBody(call: Call): Promise<JsonValue> {
   const { headers } = call.request;
@@ -26,7 +27,7 @@ export async function readJsonBody(call: Call): Promise<JsonValue> {
   return text === '' ? {} : parseUntrustedJson(text);
 }
 
-/** Reads UTF-8, or UTF-16 behind its byte order mark, as Windows PowerShell saves files. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark, which is how Windows PowerShell saves files. */
 function textOf(bytes: Uint8Array): string {
   const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
   try {
@@ -57,7 +58,9 @@ function hasBody(headers: Headers): boolean {
   return headers.has('transfer-encoding') || Number(headers.get('content-length') ?? 0) > 0;
 }
 
-/** Docker's own check and words (`httputils.CheckForJSON`). */
+/**
+ * Checks `Content-Type` with the same rules and error texts as Docker's `httputils.CheckForJSON`.
+ */
 function checkContentType(headers: Headers): void {
   const given = headers.get('content-type') ?? '';
   const mediaType = (given.split(';')[0] ?? '').trim().toLowerCase();

@@ -1,26 +1,34 @@
 import type { RequestContext } from '../../common/ports/cluster-api.ts';
 import type { Caller, Request, Response } from './http.ts';
 
-/** One request on its way through a route. */
+/** An API request with its routing results, as a route handler receives it. */
 export interface Call {
   readonly request: Request;
   readonly caller: Caller;
-  /** Parts of the path by the names of the route, decoded. */
+  /** The decoded path parameters, by their names in the route. */
   readonly params: Readonly<Record<string, string>>;
-  /** Minor version of the API in which to answer. */
+  /** The minor API version of the response: 41 for 1.41. */
   readonly minor: number;
-  /** For calls to the cluster and the node; its signal ends with the client, and at the route's deadline. */
+  /**
+   * The context for calls to the cluster and the node. Its signal aborts when the client
+   * disconnects or the route's deadline passes.
+   */
   readonly context: RequestContext;
 }
 
-/** Answers a call; undefined means: the engine's, pass it through (only while the body is unread). */
+/**
+ * Handles an API request. Returning undefined passes the request through to the engine, which is
+ * allowed only while the body is unread.
+ */
 export type RouteHandler = (call: Call) => Promise<Response | undefined>;
 
 export interface Route {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
-  /** `/services/:id`; `**:name` takes several segments. */
+  /** The path pattern, such as `/services/:id`. `**:name` matches several segments. */
   readonly path: string;
   readonly handle: RouteHandler;
-  /** How long it may take to begin answering, in milliseconds; undefined = as long as the client waits. */
+  /**
+   * Time limit until the response starts, in milliseconds. Undefined: as long as the client waits.
+   */
   readonly deadlineMs: number | undefined;
 }

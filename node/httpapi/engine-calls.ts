@@ -10,7 +10,7 @@ import type { EngineHttp, EngineRequest, EngineResponse } from './engine-port.ts
 import type { Response } from './http.ts';
 import { apiVersionText, offeredMinor } from './versions.ts';
 
-/** An answer of the engine, read whole. */
+/** A fully buffered response from the engine. */
 export interface EngineAnswer {
   readonly status: number;
   readonly headers: ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ interface Forwarded {
   readonly body?: Uint8Array;
 }
 
-/** Headers that say how a body was carried, which is not how it is carried on. */
+/** Connection and body-framing headers, which must not be forwarded. */
 const transferHeaders: ReadonlySet<string> = new Set([
   'connection',
   'content-length',
@@ -31,7 +31,7 @@ const transferHeaders: ReadonlySet<string> = new Set([
   'transfer-encoding',
 ]);
 
-/** What the API asks of the engine for itself, each with a deadline. */
+/** Requests that the API's route handlers send to the local engine. */
 export class EngineCalls {
   readonly #engine: EngineHttp;
   readonly #clock: Clock;
@@ -41,12 +41,15 @@ export class EngineCalls {
     this.#clock = clock;
   }
 
-  /** The newest minor version that Shoal offers now. */
+  /** The newest minor API version that Shoal currently offers. */
   offeredMinor(): number {
     return offeredMinor(this.#engine.apiVersion());
   }
 
-  /** The call as it came, with `body` in place of its own, read whole. @throws ShoalError `engineUnavailable`, `timeout` */
+  /**
+   * Sends the client's request to the engine with `body` as its body, and buffers the response.
+   * @throws ShoalError `engineUnavailable`, `timeout`
+   */
   async ask(call: Call, deadlineMs: number, body?: Uint8Array): Promise<EngineAnswer> {
     const { clock, signal } = { clock: this.#clock, signal: call.context.signal };
     return await withDeadline({ clock, durationMs: deadlineMs, signal }, async (inner) => {
@@ -69,7 +72,10 @@ export class EngineCalls {
     return await readWhole(await this.#engine.request(request, signal), signal);
   }
 
-  /** The call as it came, its answer left as a stream that ends with `signal`. */
+  /**
+   * Sends the client's request to the engine and returns the response as a stream, which `signal`
+   * aborts.
+   */
   async open(
     call: Call,
     headers: ReadonlyMap<string, string>,
@@ -78,7 +84,10 @@ export class EngineCalls {
     return await this.#send({ ...this.#request(call, undefined), headers }, signal);
   }
 
-  /** As `ask`, decoded; undefined when the engine does not answer in time or not with JSON. */
+  /**
+   * Like `ask`, but decodes the JSON. Returns an error text if the engine fails, times out or sends
+   * no JSON.
+   */
   async tryJson(call: Call, deadlineMs: number): Promise<EngineJson> {
     try {
       const answer = await this.ask(call, deadlineMs);
@@ -93,7 +102,11 @@ export class EngineCalls {
     }
   }
 
-  /** Repeats a read in the engine's oldest version when the client's is older: the swarm's routes serve such clients, and need these reads. */
+  /**
+   * Sends a request. If the engine rejects a GET because its API version is too old, retries with
+   * the engine's minimum version: the swarm routes serve such old clients and depend on these
+   * reads.
+   */
   async #send(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse> {
     const response = await this.#engine.request(request, signal);
     if (request.method !== 'GET' || response.status !== 400) return response;
@@ -108,7 +121,8 @@ export class EngineCalls {
   #request(call: Call, body: Uint8Array | undefined): EngineRequest {
     const { method, path, query, headers } = call.request;
     const version = this.#engine.apiVersion();
-    // What an engine does not know may be missing in an answer, but not in a change: that is the engine's to refuse.
+    // Lower the API version for reads only. A read may lack newer fields, but a write must not lose
+    // them silently: the engine should refuse it.
     const minor = method === 'GET' ? Math.min(call.minor, offeredMinor(version)) : call.minor;
     const prefix = version === undefined ? '' : `/v${apiVersionText(minor)}`;
     const search = query.size === 0 ? '' : `?${query.toString()}`;
@@ -119,7 +133,7 @@ export class EngineCalls {
 
 export type EngineJson = { readonly value: JsonValue } | { readonly error: string };
 
-/** @throws ShoalError `engineUnavailable` when the answer is no JSON */
+/** Decodes an engine response. @throws ShoalError `engineUnavailable` if it is not JSON */
 export function decodeJson(answer: EngineAnswer): JsonValue {
   try {
     return parseExactJson(decodeUtf8(answer.body));
@@ -134,7 +148,7 @@ export function decodeJson(answer: EngineAnswer): JsonValue {
   }
 }
 
-/** An engine's answer as Shoal's. */
+/** Converts an engine response into the response to the client. */
 export function relayAnswer(answer: EngineAnswer): Response {
   const headers = [...answer.headers].filter(([name]) => !transferHeaders.has(name));
   return { status: answer.status, headers: new Map(headers), body: answer.body };

@@ -8,30 +8,31 @@ import type { Response } from './http.ts';
 import type { Source } from './merge-streams.ts';
 import { wholeLines } from './whole-lines.ts';
 
-/** Which events a client asks for. Times are milliseconds since the Unix epoch. */
+/** The time range of an `/events` request, in milliseconds since the Unix epoch. */
 export interface EventSpan {
   readonly sinceMs: number | undefined;
   readonly untilMs: number | undefined;
-  /** Where what was ends for this answer, and what comes begins. */
+  /** The boundary between past and live events for this request. */
   readonly nowMs: number;
-  /** What was is asked for. */
+  /** True if the request includes past events. */
   readonly hasPast: boolean;
-  /** What comes is not. */
+  /** True if the range has ended, so the request includes no live events. */
   readonly isOver: boolean;
 }
 
-/** What the engine has to say. */
+/** The engine's part of an `/events` response. */
 export interface EngineEvents {
-  /** Stands for all else. */
+  /** The engine's error response. If set, the client gets it instead of any events. */
   readonly refusal?: Response;
-  /** Lines of what was. */
+  /** Past events, one line each. */
   readonly past?: readonly string[];
-  /** What comes; absent when that is not asked for. */
+  /** The stream of live events; absent if the request includes none. */
   readonly live?: Source;
 }
 
 /**
- * Asks the engine. What comes is asked for from `nowMs` on before what was is asked for until then, so that nothing falls between.
+ * Fetches the engine's events. It subscribes to live events from `nowMs` first, then reads past
+ * events up to `nowMs`, so that no event falls in between.
  * @throws ShoalError `engineUnavailable`, `timeout`
  */
 export async function askEngineEvents(
@@ -52,7 +53,7 @@ export async function askEngineEvents(
   try {
     before = await askPast(engine, call, span, engineTime(span.nowMs - 1, 999_999));
   } finally {
-    // Nobody is going to read what comes.
+    // Close the live stream if reading past events failed: it will have no reader.
     if (before.past === undefined) stop.abort();
   }
   return { ...before, live };
@@ -73,7 +74,10 @@ const acceptLines: ReadonlyMap<string, string> = new Map([
   ['accept', 'application/jsonl, application/x-ndjson;q=0.9'],
 ]);
 
-/** What breaks the engine's stream ends it: the client sees an end and asks again. `stop` lets go of the engine. */
+/**
+ * Yields the engine's event lines. A broken connection ends the stream normally, and the client
+ * reconnects. `stop` closes the request to the engine.
+ */
 function engineLines({ body }: EngineResponse, stop: AbortController): Source {
   return async function* lines(signal) {
     const onAbort = (): void => {
@@ -108,13 +112,19 @@ function withSpan(call: Call, since: string | undefined, until: string | undefin
   return { ...call, request: { ...call.request, query } };
 }
 
-/** As the client wrote it, if engines can read that: some cannot read RFC 3339. */
+/**
+ * Returns `since` or `until` as Unix time, keeping the client's text if it has that form. Some
+ * engines cannot parse RFC 3339.
+ */
 function textOf(call: Call, name: string, ms: number): string {
   const text = call.request.query.get(name) ?? '';
   return /^\d+(?:\.\d+)?$/.test(text) ? text : engineTime(ms);
 }
 
-/** Seconds with nine decimals. @param nanos less than a million */
+/**
+ * Formats a time as Unix seconds with nine decimals. @param nanos nanoseconds within the
+ * millisecond
+ */
 function engineTime(ms: number, nanos = 0): string {
   const whole = Math.floor(ms);
   const thousandths = String(whole % 1000).padStart(3, '0');

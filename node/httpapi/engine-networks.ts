@@ -42,7 +42,7 @@ export class EngineNetworks {
     );
   }
 
-  /** The `Containers` of a bridge. */
+  /** Returns the `Containers` field from the engine's inspection of a bridge network. */
   async containers(bridge: JsonFields): Promise<JsonValue> {
     const details = await this.#tryGet(`/networks/${bridge.text('Id')}`);
     return (isJsonObject(details) ? details['Containers'] : undefined) ?? {};
@@ -59,7 +59,7 @@ export class EngineNetworks {
   }
 }
 
-/** The objects of a JSON list. */
+/** Returns the items of a JSON array that are objects. */
 export function objectsOf(list: JsonValue): readonly JsonObject[] {
   return Array.isArray(list) ? (list as readonly JsonValue[]).filter(isJsonObject) : [];
 }

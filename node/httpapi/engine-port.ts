@@ -3,25 +3,29 @@ import type { Headers, Response } from './http.ts';
 /** A request to the node's own engine. */
 export interface EngineRequest {
   readonly method: string;
-  /** With the version prefix and query that the engine is to see. */
+  /** The request target, including the version prefix and the query string. */
   readonly path: string;
   readonly headers: Headers;
   readonly body: Uint8Array | undefined;
 }
 
-/** An answer of the engine, as bytes. */
+/** A response from the engine, with a binary body. */
 export interface EngineResponse extends Response {
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 }
 
 /**
- * The node's own Docker Engine, as the API merges answers with it. Everything that is not merged is spliced by the adapter instead.
+ * HTTP access to the local Docker Engine, for routes that read or merge its responses. Pass-through
+ * requests use the adapter instead.
  *
- * Failures are `ShoalError`s of code `engineUnavailable`, or the signal's reason.
+ * Methods reject with ShoalError `engineUnavailable`, or with the signal's reason.
  */
 export interface EngineHttp {
-  /** The engine's answer, whatever its status; the body is read by the caller, or its `signal` aborted. */
+  /**
+   * Returns the engine's response, whatever its status. The caller must read the body or abort
+   * `signal`.
+   */
   request(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse>;
-  /** The newest API version that the engine speaks, as last heard; undefined before it ever answered. */
+  /** The engine's newest API version, from its last response; undefined before the first. */
   apiVersion(): string | undefined;
 }

@@ -4,14 +4,19 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { EngineHttp } from './engine-port.ts';
 
-/** What clients choose their builder by; the engine's own, because builds pass through. */
+/**
+ * The header by which clients choose a builder. Shoal relays the engine's value, because builds
+ * pass through.
+ */
 const builderHeader = 'builder-version';
 
 /**
- * Asks the engine now and then which versions it speaks, while somebody asks for a ping.
+ * Refreshes the engine's API and builder versions when a client pings, at most once per
+ * `apiEngineProbeMs`.
  *
- * An engine that hangs costs one ping in `apiEngineProbeMs` its deadline; one that is down costs nothing. Until it has said what it speaks, every ping
- * asks or waits: clients keep to the version that they are told once.
+ * A hung engine delays one ping per interval until its deadline; a stopped engine delays none.
+ * While the engine's version is unknown, every ping waits for a probe, because clients negotiate
+ * the version only once.
  */
 export class EngineProbe {
   readonly #engine: EngineHttp;
@@ -25,7 +30,7 @@ export class EngineProbe {
     this.#clock = clock;
   }
 
-  /** The engine's `Builder-Version`, as last heard. */
+  /** The `Builder-Version` header of the engine's last ping response. */
   get builderVersion(): string | undefined {
     return this.#builderVersion;
   }
@@ -50,7 +55,7 @@ export class EngineProbe {
   }
 
   async #ask(): Promise<void> {
-    // Others may wait for the answer when a client leaves.
+    // Do not use a client's signal: other clients may be waiting for the same probe.
     const { signal } = new AbortController();
     const deadline = { clock: this.#clock, durationMs: limits.apiEnginePingMs, signal };
     await withDeadline(deadline, async (inner) => {

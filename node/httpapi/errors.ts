@@ -2,20 +2,23 @@ import { type ErrorCodeName, type ErrorFields, ShoalError } from '../../common/p
 import { limits } from '../../common/pure/limits.ts';
 import type { NodeFacts } from '../../common/ports/node-control.ts';
 
-/** What the client gets: a status and Docker's words. */
+/** An API error response: the HTTP status and Docker's error text. */
 export interface ErrorReply {
   readonly status: number;
   readonly message: string;
-  /** Seconds after which the client may ask again; undefined when waiting does not help. */
+  /** The `Retry-After` value in seconds; undefined if retrying does not help. */
   readonly retryAfterSeconds?: number;
 }
 
-/** What an answer depends on besides the error itself. */
+/** The node state that an error response depends on. */
 type Situation = Pick<NodeFacts, 'swarmState' | 'controlAvailable' | 'error'>;
 
 type Row = (error: ShoalError, situation: Situation) => ErrorReply;
 
-/** Names that gRPC gives to status codes: Docker hands on a manager's errors as `rpc error: code = X desc = …`, and tools look for it. */
+/**
+ * gRPC status names. Docker relays a manager's errors as `rpc error: code = X desc = …`, and tools
+ * match on that text.
+ */
 type RpcCode =
   | 'AlreadyExists'
   | 'DeadlineExceeded'
@@ -50,9 +53,9 @@ const leaveUncounted = 'Doing so may lose the consensus of your cluster. ';
 const leaveOneOfMany =
   'The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to suppress this message.';
 
-/** Status and words of every code: the only place where they are made. */
+/** Maps every error code to its HTTP status and Docker's error text. No other place does this. */
 const rows: Readonly<Record<ErrorCodeName, Row>> = {
-  // Docker answers a bad `tail` as a failure of its own.
+  // Docker reports an invalid `tail` with status 500.
   invalidArgument: (error) => ({
     status: error.fields['field'] === 'tail' ? 500 : 400,
     message: argumentText(error),
@@ -68,7 +71,8 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
   outOfSequence: () => ({ status: 500, message: rpc('Unknown', 'update out of sequence') }),
   conflict: (error) => ({ status: 409, message: error.message }),
   failedPrecondition: preconditionReply,
-  // What never changes is a manager's own refusal, unlike what is not there yet.
+  // Swarm's managers reject a change to an immutable field as an RPC error. Features that Shoal
+  // lacks get a plain message.
   notImplemented: ({ message, fields: { immutable } }) => ({
     status: 501,
     message: immutable === undefined ? message : rpc('Unimplemented', message),
@@ -114,12 +118,15 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
   internal: (error) => ({ status: 500, message: error.message }),
 };
 
-/** The answer to a failure. @param situation where this node stands with a swarm. */
+/** Converts an error into an API response. @param situation this node's swarm state */
 export function errorReply(error: ShoalError, situation: Situation): ErrorReply {
   return rows[error.code](error, situation);
 }
 
-/** What ends a stream of logs that lacks some. @param reasons what is missing and why. */
+/**
+ * Builds the error that ends an incomplete log stream. @param reasons which logs are missing, and
+ * why
+ */
 export function incompleteLogs(reasons: readonly string[]): ShoalError {
   const text = `warning: incomplete log stream. some logs could not be retrieved for the following reasons: ${reasons.join(', ')}`;
   return new ShoalError('internal', rpc('Unknown', text));
@@ -195,7 +202,10 @@ function preconditionText(message: string, { service, node, state }: ErrorFields
   return message;
 }
 
-/** What a manager that leaves does to the swarm, as far as the numbers are known. */
+/**
+ * Returns Docker's warning about the effect on quorum when a manager leaves, using the manager
+ * counts if known.
+ */
 function leaveText({ managers, reachable }: ErrorFields): string {
   const [all, answering] = [Number(managers), Number(reachable ?? 0)];
   if (all === 1) return leaveLast;

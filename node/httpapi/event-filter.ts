@@ -16,7 +16,7 @@ const objectFilters = [
   'volume',
 ] as const;
 
-/** True when an event of the cluster is one that the client asked for. */
+/** True if a cluster event matches the client's filters. */
 export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
   const anyOf = (name: string, test: (value: string) => boolean): boolean => {
     const values = filters.get(name);

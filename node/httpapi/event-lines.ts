@@ -1,7 +1,10 @@
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
 import { textRecord } from '../../proto/http/omit.ts';
 
-/** An event of the cluster as one line. Nanoseconds are beyond the numbers that JavaScript has: they are written as text. */
+/**
+ * Formats a cluster event as one JSON line. `timeNano` exceeds JavaScript's safe integers, so it is
+ * appended as text.
+ */
 export function eventLine(event: ClusterEvent): string {
   const head = JSON.stringify({
     Type: event.type,
@@ -13,7 +16,9 @@ export function eventLine(event: ClusterEvent): string {
   return `${head.slice(0, -1)},"timeNano":${Math.floor(event.timeMs)}000000}\n`;
 }
 
-/** Lines of both sides in the order of their times. A line without a time stays behind the one before it. */
+/**
+ * Merges lists of event lines by timestamp. A line without a timestamp stays after its predecessor.
+ */
 export function inOrder(...sides: readonly (readonly string[])[]): readonly string[] {
   return sides
     .flatMap(withTimes)

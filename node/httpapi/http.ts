@@ -1,18 +1,21 @@
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
 
-/** Header names are lower-case; a name that came twice has its values joined as HTTP says. */
+/** HTTP headers with lower-case names. The values of a repeated header are joined. */
 export type Headers = ReadonlyMap<string, string>;
 
-/** One request, free of any server. */
+/** An HTTP request, independent of the server implementation. */
 export interface Request {
   readonly method: string;
-  /** Decoded no further than the wire: percent-escapes stay. */
+  /** The request path, still percent-encoded. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** As asked for in the path, `1.41`; undefined when the path had none. */
+  /** The API version in the path, such as `1.41`; undefined if the path has none. */
   readonly version: string | undefined;
   readonly headers: Headers;
-  /** Reads it, at most once: undefined when it is longer than `bytesMax`. May stay pending once `signal` has aborted. */
+  /**
+   * Reads the body, at most once. Resolves to undefined if it exceeds `bytesMax`. May never settle
+   * after `signal` aborts.
+   */
   readonly body: (bytesMax: number) => Promise<Uint8Array | undefined>;
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
@@ -21,16 +24,16 @@ export interface Request {
 export interface Response {
   readonly status: number;
   readonly headers: Headers;
-  /** Text or bytes at once, or pieces that are flushed as they come. */
+  /** The whole body, or a stream whose chunks are flushed as they arrive. */
   readonly body: string | Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-/** Who asks: every handler gets an actor, and a peer identity where the connection has one. */
+/** The sender of a request: always an actor, and a peer identity if the connection has one. */
 export interface Caller {
   readonly actor: Actor;
   readonly peer: PeerIdentity | undefined;
   readonly traceId: string;
 }
 
-/** Answers a request; undefined means: not ours, pass it through to the engine. */
+/** Handles an API request. Returning undefined passes the request through to the engine. */
 export type Handler = (request: Request, caller: Caller) => Promise<Response | undefined>;

@@ -7,7 +7,10 @@ import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
 
-/** Clients from this version on ask for the digest themselves, or were told not to. */
+/**
+ * From this minor API version on, clients resolve the image digest themselves, unless the user
+ * turned that off.
+ */
 const clientPinsSinceMinor = 30;
 
 export interface PinnedSpec {
@@ -15,7 +18,7 @@ export interface PinnedSpec {
   readonly warnings: readonly string[];
 }
 
-/** Records which image a service runs, by digest, for clients that leave that to the server. */
+/** Pins a service's image to a digest, for old clients that leave this to the server. */
 export class ImagePinning {
   readonly #registries: RegistryLookups;
   readonly #log: Log;
@@ -25,7 +28,10 @@ export class ImagePinning {
     this.#log = log;
   }
 
-  /** `spec` with its image by digest, or as it is with a warning when the registry cannot be asked, as swarm mode does. */
+  /**
+   * Returns `spec` with its image pinned to a digest. If the registry lookup fails, returns it
+   * unchanged with a warning, as swarm mode does.
+   */
   async pin(call: Call, spec: ServiceSpec): Promise<PinnedSpec> {
     const container = spec.task?.container;
     if (call.minor >= clientPinsSinceMinor || spec.task === undefined || container === undefined)

@@ -5,9 +5,11 @@ import type { Response } from './http.ts';
 import { encodeText, streamReply, textReply } from './reply.ts';
 
 /**
- * Writes lists as JSON. A short one is answered whole; a long one is encoded in slices, each when the client has taken the one before it.
+ * Writes list responses as JSON. A short list is sent whole. A long list is encoded in chunks, each
+ * after the client has read the previous one.
  *
- * However many clients ask for long lists, at most `limits.apiListRenders` slices are made in one turn: the rest wait, holding no text.
+ * At most `limits.apiListRenders` chunks are encoded per event-loop iteration, across all clients.
+ * The other requests wait without buffering text.
  */
 export class ListReplies {
   readonly #clock: Clock;
@@ -19,9 +21,10 @@ export class ListReplies {
   }
 
   /**
-   * @param render one row as JSON text.
-   * @param signal aborts when the client is gone.
-   * @param sliceRows rows of one slice.
+   * Builds the response for a list.
+   * @param render encodes one row as JSON
+   * @param signal aborts when the client disconnects
+   * @param sliceRows rows per chunk
    */
   reply<Row>(
     rows: RowList<Row>,
@@ -49,7 +52,7 @@ export class ListReplies {
     yield encodeText(']');
   }
 
-  /** Renders once few enough others do, and others had their turn. */
+  /** Waits for a free render permit, yields to the event loop, then calls `render`. */
   async #inTurn<Value>(signal: AbortSignal, render: () => Value): Promise<Value> {
     while (this.#rendering >= limits.apiListRenders) {
       await new Promise<void>((resolve) => {

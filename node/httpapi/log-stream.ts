@@ -17,25 +17,35 @@ import type { ApiParts } from './parts.ts';
 import { flagParameter } from './query.ts';
 import { encodeText, streamReply } from './reply.ts';
 
-/** Clients of lower versions know one media type for logs, and tell frames from bare lines by the spec. */
+/**
+ * From this minor API version on, multiplexed logs have their own media type. Older clients check
+ * the spec's TTY setting instead.
+ */
 const multiplexedSinceMinor = 42;
 
-/** Which output a frame carries; `system` is an error of the daemon, at which clients stop. */
+/**
+ * Stream ids in log frame headers. `system` carries a daemon error, and clients stop reading at it.
+ */
 const frameSources = { stdout: 1, stderr: 2, system: 3 } as const;
 const frameHeaderBytes = 8;
 
-/** How each line is written. */
+/** The output format of log lines. */
 interface LineForm {
   readonly timestamps: boolean;
   readonly details: boolean;
-  /** The containers have terminals: lines are written bare. */
+  /** True if the containers have a TTY: lines are then written without frame headers. */
   readonly tty: boolean;
 }
 
-/** What finds the object whose logs are asked for: its id, and whether its containers have terminals. */
+/**
+ * Looks up the service or task of a logs request: its id, and whether its containers have a TTY.
+ */
 type Find = (context: RequestContext) => Promise<{ readonly id: string; readonly tty: boolean }>;
 
-/** Answers `/services/{id}/logs` and `/tasks/{id}/logs`: for as long as there is something to tell, or the client listens. */
+/**
+ * Serves `/services/{id}/logs` and `/tasks/{id}/logs`, streaming until the logs end or the client
+ * disconnects.
+ */
 export async function logReply(
   parts: ApiParts,
   call: Call,
@@ -88,7 +98,10 @@ function tailParameter(text: string): number | undefined {
   return Number(text);
 }
 
-/** `seconds.nanoseconds`, from the same with fewer decimals or from RFC 3339. */
+/**
+ * Normalizes `since` to `seconds.nanoseconds`. Accepts Unix seconds with optional decimals, or RFC
+ * 3339.
+ */
 function sinceParameter(text: string): string {
   if (text === '' || text === '0') return '';
   const match = /^(\d{1,12})(?:\.(\d{1,9}))?$/.exec(text);
@@ -103,7 +116,10 @@ function sinceParameter(text: string): string {
 
 const noBytes = new Uint8Array(0);
 
-/** Writes messages as Docker does, those that come together together; what is missing comes last, or, when there is no last, as a line of its own. */
+/**
+ * Encodes log messages in Docker's format, one chunk per batch. Missing logs are reported in an
+ * error at the end or, with `follow`, in a warning line each.
+ */
 class LogWriter {
   readonly #parts: ApiParts;
   readonly #options: LogOptions;
@@ -143,7 +159,10 @@ class LogWriter {
     return this.#frame(line.source, encodeText(time + details), line.text);
   }
 
-  /** Lines of one task come together: what is the same for them is made once. */
+  /**
+   * Formats a line's details. Consecutive lines usually come from one task, so the last result is
+   * cached.
+   */
   #details(line: LogLineMessage): string {
     const known = this.#origin;
     if (known?.line.taskId === line.taskId && known.line.details === line.details)
@@ -190,7 +209,10 @@ function missingText(message: Exclude<LogMessage, LogLineMessage>): string {
   return `task ${message.taskId}: ${message.reason}`;
 }
 
-/** In the order of their names; those of the cluster are the cluster's to say. */
+/**
+ * Formats log details sorted by name. The cluster's node, service and task ids override details of
+ * the same name.
+ */
 function detailsText({ details, nodeId, serviceId, taskId }: LogLineMessage): string {
   const own = new Map([
     ['com.docker.swarm.node.id', nodeId],

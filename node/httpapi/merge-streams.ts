@@ -1,12 +1,12 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
 
-/** Gives pieces until it is done, or `signal` aborts. */
+/** A byte stream that yields chunks until it ends or `signal` aborts. */
 export type Source = (signal: AbortSignal) => AsyncIterable<Uint8Array>;
 
 /**
- * The pieces of several sources as they come; none is read further than one piece ahead of the reader.
+ * Merges several byte streams in arrival order, reading at most one chunk ahead from each.
  *
- * Ends, and ends the others, as soon as one of them ends. @throws what a source throws.
+ * When one source ends, the merged stream ends and aborts the others. @throws a source's error
  */
 export async function* mergeStreams(
   sources: readonly Source[],
@@ -45,14 +45,18 @@ interface Offer {
   readonly taken: (isTaken: boolean) => void;
 }
 
-/** Where sources wait for the reader, and the reader for them. Holds no more than one piece of each source. */
+/**
+ * A rendezvous channel between the sources and the reader. It holds at most one chunk per source.
+ */
 class Meeting {
   readonly #offers: Offer[] = [];
   #wake: (() => void) | undefined;
   #ended = false;
   #failure: { readonly error: unknown } | undefined;
 
-  /** Resolves when the reader took it; false when nobody reads any more. */
+  /**
+   * Offers a chunk. Resolves to true once the reader takes it, or to false if the stream has ended.
+   */
   put(piece: Uint8Array): Promise<boolean> {
     if (this.#ended) return Promise.resolve(false);
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -61,7 +65,7 @@ class Meeting {
     return promise;
   }
 
-  /** What was offered before is still read. */
+  /** Ends the stream. Chunks that were already offered are still delivered. */
   end(failure: { readonly error: unknown } | undefined): void {
     if (this.#ended) return;
     this.#ended = true;

@@ -15,14 +15,16 @@ export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolea
     anyOf('driver', (value) => value === (spec.driver || 'overlay')) &&
     anyOf('scope', (value) => value === 'swarm') &&
     anyOf('type', (value) => value === 'custom') &&
-    // As in swarm mode, a list does not say what uses a cluster network.
+    // As in swarm mode, the list does not track a cluster network's users, so every one counts as
+    // dangling.
     anyOf('dangling', (value) => value === 'true' || value === '1') &&
     hasLabels(spec.labels, filters.get('label') ?? [])
   );
 }
 
 /**
- * The test that the filters of a prune stand for. As in the engine, `label!` spares the networks that have all of its labels.
+ * Builds the predicate for the filters of `network prune`. As in the engine, `label!` spares the
+ * networks that have all of its labels.
  * @throws ShoalError `invalidArgument` for a bad `until`
  */
 export function pruneFilter(filters: Filters, wallMs: number): (network: ShownNetwork) => boolean {
@@ -45,7 +47,10 @@ function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]):
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const durationPart = /(\d{1,12}(?:\.\d{1,9})?)(ms|s|m|h)/gy;
 
-/** Unix seconds, a duration before now (`1h30m`), or a date with an optional time, which is in UTC unless it names a zone. */
+/**
+ * Parses the `until` filter: Unix seconds, a duration before now (`1h30m`), or a date with an
+ * optional time, in UTC unless it names a zone.
+ */
 function readUntil([text, ...others]: readonly string[], wallMs: number): number {
   if (text === undefined) return Infinity;
   if (others.length > 0)

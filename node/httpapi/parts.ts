@@ -8,19 +8,19 @@ import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { EngineHttp } from './engine-port.ts';
 
-/** The product and the machine, as `version` and `info` show them. */
+/** Shoal's version and the host's details, for `/version` and `/info`. */
 export interface ProductInfo {
-  /** Of Shoal, `0.1.0`. */
+  /** Shoal's version, such as `0.1.0`. */
   readonly version: string;
   readonly gitCommit: string;
-  /** RFC 3339, or empty. */
+  /** The build time in RFC 3339, or empty. */
   readonly buildTime: string;
-  /** `24.21.0` */
+  /** The Node.js version, such as `24.21.0`. */
   readonly nodeVersion: string;
   readonly hostname: string;
-  /** As Go writes it: `amd64`, `arm64`. */
+  /** The CPU architecture in Go's notation: `amd64`, `arm64`. */
   readonly arch: string;
-  /** As the kernel writes it: `x86_64`, `aarch64`. */
+  /** The CPU architecture in the kernel's notation: `x86_64`, `aarch64`. */
   readonly machine: string;
   readonly kernelVersion: string;
   readonly operatingSystem: string;
@@ -28,7 +28,7 @@ export interface ProductInfo {
   readonly memoryBytes: number;
 }
 
-/** What the API is made of. */
+/** The dependencies of the API's route handlers. */
 export interface ApiParts {
   readonly control: NodeControl;
   /** Resolves once the node has resumed the swarm that it was in before the daemon started, or has failed to. */
@@ -38,11 +38,11 @@ export interface ApiParts {
   readonly attachments?: () => ContainerAttachments | undefined;
   readonly clock: Clock;
   readonly log: Log;
-  /** For the names of services that were given none. */
+  /** Generates names for services that are created without one. */
   readonly random: Random;
   /** The cluster's networks as this node last received them. A worker has no other source. */
   readonly nodeNetworks?: () => readonly NodeNetwork[];
-  /** Without it there is no `/shoal/doctor`. */
+  /** Runs `shoal doctor`. If absent, the route `/shoal/doctor` is not served. */
   readonly doctor?: { run(context: RequestContext): Promise<DoctorReport> };
   readonly product: ProductInfo;
 }

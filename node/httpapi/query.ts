@@ -5,7 +5,10 @@ import { isJsonObject, type JsonValue, parseUntrustedJson } from '../../proto/ht
 
 const falseWords: ReadonlySet<string> = new Set(['', '0', 'no', 'false', 'none']);
 
-/** True unless the parameter is missing or one of the words that Docker takes for no. */
+/**
+ * Parses a lenient boolean query parameter: true unless it is missing or a value that Docker reads
+ * as false.
+ */
 export function flagParameter(query: URLSearchParams, name: string): boolean {
   return !falseWords.has((query.get(name) ?? '').trim().toLowerCase());
 }
@@ -15,7 +18,10 @@ const booleans: ReadonlyMap<string, boolean> = new Map([
   ...['0', 'f', 'F', 'FALSE', 'false', 'False', ''].map((word): [string, boolean] => [word, false]),
 ]);
 
-/** True or false in the words that Go takes for them; false when missing. @throws ShoalError `invalidArgument` in Docker's words. */
+/**
+ * Parses a boolean query parameter like Go's `strconv.ParseBool`; false if missing.
+ * @throws ShoalError `invalidArgument` with Docker's error text
+ */
 export function booleanParameter(query: URLSearchParams, name: string): boolean {
   const text = query.get(name) ?? '';
   const value = booleans.get(text);
@@ -28,8 +34,8 @@ export function booleanParameter(query: URLSearchParams, name: string): boolean 
 }
 
 /**
- * The object version in `?version=`, that an update is conditional on.
- * @param kind for Docker's text: `service`, `node`, `swarm`.
+ * Parses `?version=`, the object version that an update is conditional on.
+ * @param kind names the object in Docker's error text: `service`, `node`, `swarm`
  */
 export function versionParameter(query: URLSearchParams, kind: string): number {
   const text = query.get('version') ?? '';
@@ -48,9 +54,11 @@ function versionProblem(text: string): string | undefined {
 }
 
 /**
- * The `filters` of a list: `{"key": {"value": true}}`, or the older `{"key": ["value"]}`.
- * @param known keys that the list takes.
- * @throws ShoalError `invalidArgument {filter}` for another key, `invalidArgument` for another shape.
+ * Parses the `filters` query parameter: `{"key": {"value": true}}`, or the older `{"key":
+ * ["value"]}`.
+ * @param known the filter keys that the route accepts
+ * @throws ShoalError `invalidArgument {filter}` for an unknown key, `invalidArgument` for a
+ *   malformed value
  */
 export function filtersParameter(query: URLSearchParams, known: ReadonlySet<string>): Filters {
   const text = query.get('filters') ?? '';
@@ -86,8 +94,9 @@ function malformedFilters(): ShoalError {
 }
 
 /**
- * The filters with the values of one of them as `words` has them. Docker takes these in upper and lower case alike, and ignores empty ones.
- * @throws ShoalError `invalidArgument` in Docker's words for a value that is none of `words`.
+ * Validates the values of the filter `name` against `words`, and lower-cases them. Like Docker, it
+ * ignores case and empty values.
+ * @throws ShoalError `invalidArgument` with Docker's error text for any other value
  */
 export function withFilterValues(
   filters: Filters,
@@ -102,7 +111,10 @@ export function withFilterValues(
   throw new ShoalError('invalidArgument', `Invalid ${name} filter: '${unknown.slice(0, 64)}'`);
 }
 
-/** A point in time, in milliseconds since the Unix epoch: seconds with up to nine decimals, or RFC 3339. Undefined when missing. */
+/**
+ * Parses a time parameter (Unix seconds with up to nine decimals, or RFC 3339) into milliseconds
+ * since the epoch. Undefined if missing.
+ */
 export function timeParameter(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name) ?? '';
   if (text === '') return undefined;

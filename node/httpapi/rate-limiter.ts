@@ -2,19 +2,22 @@ import type { Clock } from '../../common/ports/clock.ts';
 
 export interface RateLimiterOptions {
   readonly clock: Clock;
-  /** Passes a second that are kept up; as many may also come at once after a quiet second. */
+  /** Sustained requests per second. Also the burst size after an idle second. */
   readonly perSecond: number;
-  /** Nobody waits longer, in milliseconds, however many come. */
+  /** Longest delay of a request in milliseconds, whatever the load. */
   readonly waitMsMax: number;
 }
 
-/** Who waits is let through with all whose time is in the same stretch: ten who come together cost much less than ten one by one. */
+/**
+ * Delayed requests are released together in windows of this length, because a batch costs much less
+ * than the same requests one by one.
+ */
 const stretchMs = 100;
 
-/** Spaces out those who come again and again, so that many of them cost no more than some. Few of them never wait. */
+/** Rate limiter for polling clients. Requests above `perSecond` are delayed, never rejected. */
 export class RateLimiter {
   readonly #options: RateLimiterOptions;
-  /** When the next would pass if all came evenly. */
+  /** The time at which the next request is due at the sustained rate. */
   #dueMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: RateLimiterOptions) {
@@ -22,8 +25,8 @@ export class RateLimiter {
   }
 
   /**
-   * Resolves when the caller may go on.
-   * @throws the signal's reason if `signal` aborts first.
+   * Resolves when the request may proceed.
+   * @throws the signal's reason if `signal` aborts first
    */
   async pass(signal: AbortSignal): Promise<void> {
     const { clock, perSecond, waitMsMax } = this.#options;

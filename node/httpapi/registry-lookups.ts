@@ -11,36 +11,38 @@ import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 
-/** One question to a registry, with all who wait for its answer. */
+/** One registry lookup, shared by all clients that ask for the same image. */
 interface Lookup {
   readonly key: string;
   readonly call: Call;
   readonly outcome: PromiseWithResolvers<EngineAnswer>;
-  /** Those who wait now. */
+  /** Number of clients waiting for the result. */
   waiters: number;
-  /** When the engine was asked; undefined while it waits for others. */
+  /** When the request was sent to the engine; undefined while it is queued. */
   beganMs: number | undefined;
 }
 
 interface Registry {
   readonly lookups: Map<string, Lookup>;
-  /** It answered last time, so that it may be asked several things at once. */
+  /** The registry's last response was fast, so lookups may run concurrently. */
   isQuick: boolean;
-  /** It answered last time, but late. */
+  /** The registry responded to the last lookup, but slowly. */
   isSlow: boolean;
-  /** Until when it is taken for one that does not answer. */
+  /** Until this time the registry counts as unresponsive, and lookups fail at once. */
   silentUntilMs: number;
 }
 
 /**
- * Asks registries through the engine, which knows how to: one at a time each, until the registry has shown that it answers.
+ * Looks up image digests through the engine, one lookup at a time per registry until that registry
+ * has responded quickly.
  *
- * Engine 20.10 holds a lock while it looks for a registry that does not answer, for tens of seconds, whether or not anybody still waits. So what was
- * begun is left to end; meanwhile, and a while longer, nobody asks that registry anew, and clients learn at once that it does not answer. Those
- * who ask the same thing at the same time share the answer.
+ * Engine 20.10 holds a lock for tens of seconds while it tries an unresponsive registry, even after
+ * the client disconnects. A started lookup therefore runs to its end. Until then, and for a while
+ * after, new lookups on that registry fail at once. Concurrent identical lookups share one result.
  *
- * A client waits `limits.apiDistributionMs`, so that an image that exists only locally is not held up. It waits `limits.apiDistributionSlowMs`
- * where an answer can be expected: without the digest, an update to a tag that has moved would change nothing.
+ * A client waits `limits.apiDistributionMs`, so that an image that exists only locally is not held
+ * up. If a response is likely, it waits `limits.apiDistributionSlowMs`: without the digest, an
+ * update to a moved tag would change nothing.
  */
 export class RegistryLookups {
   readonly #engine: EngineCalls;
@@ -53,8 +55,9 @@ export class RegistryLookups {
   }
 
   /**
-   * The engine's answer to `call`, a `GET /distribution/{image}/json`.
-   * @throws ShoalError `unavailable` when the registry does not answer in time, `tooBusy` when too many wait; as `EngineCalls.ask`
+   * Returns the engine's response to a `GET /distribution/{image}/json`.
+   * @throws ShoalError `unavailable` if the registry times out, `tooBusy` if too many lookups are
+   *   queued, or as `EngineCalls.ask`
    */
   async ask(call: Call, image: string): Promise<EngineAnswer> {
     const origin = await this.#originOf(call, image);
@@ -98,7 +101,7 @@ export class RegistryLookups {
   #begin(registry: Registry, key: string, call: Call): Lookup {
     if (registry.lookups.size >= limits.registryLookups) throw busy();
     const outcome = Promise.withResolvers<EngineAnswer>();
-    // Nobody may be waiting any more when it fails.
+    // Avoid an unhandled rejection if the lookup fails after all clients have left.
     outcome.promise.catch(() => undefined);
     const lookup: Lookup = { key, call, outcome, waiters: 0, beganMs: undefined };
     registry.lookups.set(key, lookup);
@@ -114,7 +117,7 @@ export class RegistryLookups {
     return false;
   }
 
-  /** Begins what may begin. */
+  /** Starts queued lookups up to the registry's concurrency limit. */
   #goOn(registry: Registry): void {
     const width = registry.isQuick ? limits.registryLookupsAtOnce : 1;
     const lookups = [...registry.lookups.values()];
@@ -129,7 +132,7 @@ export class RegistryLookups {
   }
 
   async #run(registry: Registry, lookup: Lookup, beganMs: number): Promise<void> {
-    // The engine goes on when a client leaves; so does the question.
+    // The engine continues a lookup when its client disconnects, so do not use the client's signal.
     const { signal } = new AbortController();
     const call = { ...lookup.call, context: { ...lookup.call.context, signal } };
     try {
@@ -145,7 +148,10 @@ export class RegistryLookups {
     }
   }
 
-  /** A failure that came quickly costs nothing when it comes again; one that took long is not to be had again soon. */
+  /**
+   * Records a lookup's outcome. A slow failure blocks the registry for a while; a fast failure is
+   * cheap to repeat and does not.
+   */
   #note(registry: Registry, beganMs: number, hasAnswered: boolean): void {
     const nowMs = this.#clock.nowMs();
     const isSlow = nowMs - beganMs >= limits.apiDistributionMs;
@@ -192,7 +198,7 @@ function sourcesOf(image: JsonFields, minor: number): readonly string[] {
   return (image.child('Identity')?.children('Pull') ?? []).map((pull) => pull.text('Repository'));
 }
 
-/** What makes two questions the same: what is asked, and who asks. */
+/** The deduplication key of a lookup: API version, path, query and registry credentials. */
 function keyOf({ request, minor }: Call): string {
   const auth = request.headers.get('x-registry-auth') ?? '';
   return [minor, request.path, request.query.toString(), auth].join('\n');

@@ -2,24 +2,27 @@ import type { Response } from './http.ts';
 
 const encoder = new TextEncoder();
 
-/** `text` as UTF-8 by the platform's encoder, which is ten times as fast as the pure one: lists are long and asked for often. */
+/**
+ * Encodes UTF-8 with the native `TextEncoder`, ten times as fast as the encoder in common/pure.
+ * List responses are long and frequent.
+ */
 export function encodeText(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
 const jsonHeaders: ReadonlyMap<string, string> = new Map([['content-type', 'application/json']]);
 
-/** `value` as JSON; fields that are undefined are left out. */
+/** Builds a JSON response from `value`. Undefined fields are omitted. */
 export function jsonReply(status: number, value: unknown): Response {
   return textReply(status, JSON.stringify(value));
 }
 
-/** JSON that is text already. */
+/** Builds a response from JSON that is already encoded. */
 export function textReply(status: number, json: string): Response {
   return { status, headers: jsonHeaders, body: json };
 }
 
-/** Pieces of JSON, written as they come. */
+/** Builds a streaming response whose chunks are written as they arrive. */
 export function streamReply(
   body: AsyncIterable<Uint8Array>,
   contentType = 'application/json',
@@ -35,7 +38,7 @@ export function messageReply(status: number, message: string): Response {
   return jsonReply(status, { message });
 }
 
-/** `response` with further headers, which win over those that it has. */
+/** Returns `response` with additional headers, which override existing ones. */
 export function withHeaders(
   response: Response,
   headers: Iterable<readonly [string, string]>,

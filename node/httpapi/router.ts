@@ -3,7 +3,9 @@ import { addRoute, createRouter, findRoute, type RouterContext } from 'rou3';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Route } from './call.ts';
 
-/** First parts of paths that are never the engine's: it may be a swarm of its own, which is not this one. */
+/**
+ * First path segments that never pass through to the engine, which may belong to a different swarm.
+ */
 const clusterRoots: ReadonlySet<string> = new Set([
   'configs',
   'nodes',
@@ -18,7 +20,7 @@ interface Match {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** True when a path without version belongs to the cluster, whether there is such a route or not. */
+/** True if a path (without version prefix) belongs to the cluster, even if no route matches it. */
 export function isClusterPath(path: string): boolean {
   const root = path.split('/').find((part) => part !== '' && part !== '.') ?? '';
   return clusterRoots.has(decoded(root)?.toLowerCase() ?? root);
@@ -33,8 +35,9 @@ export class Router {
   }
 
   /**
-   * @param path without version; percent-escapes stay.
-   * @throws ShoalError `invalidArgument` for an escape that is none.
+   * Matches a request to a route.
+   * @param path without the version prefix, still percent-encoded
+   * @throws ShoalError `invalidArgument` for an invalid percent escape
    */
   find(method: string, path: string): Match | undefined {
     const found = findRoute(this.#routes, method, path);

@@ -33,7 +33,7 @@ const moods = [
   'wise',
 ] as const;
 
-/** People of computing and mathematics. */
+/** Surnames of computer scientists and mathematicians, for generated service names. */
 const surnames = [
   'allen',
   'bartik',
@@ -64,7 +64,7 @@ const surnames = [
   'wirth',
 ] as const;
 
-/** A name for a service that was given none, `mood_surname`. */
+/** Generates a name of the form `mood_surname` for a service created without one. */
 export function randomServiceName(random: Random): string {
   const mood = moods[random.below(moods.length)] ?? moods[0];
   const surname = surnames[random.below(surnames.length)] ?? surnames[0];

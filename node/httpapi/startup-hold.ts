@@ -5,7 +5,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import type { Route } from './call.ts';
 import type { ApiParts } from './parts.ts';
 
-/** Clients use these to find out whether the daemon is there. */
+/** Paths that are never held at startup: clients use them to check whether the daemon is up. */
 const promptPaths: ReadonlySet<string> = new Set(['/_ping', '/version']);
 
 /**
@@ -21,7 +21,10 @@ export class StartupHold {
     this.#untilMs = parts.clock.nowMs() + limits.apiStartupHoldMs;
   }
 
-  /** What a request for `route` has to wait for, if anything. The promise rejects with the reason of `signal`. */
+  /**
+   * Returns a promise that a request for `route` must await, or undefined if it can proceed. The
+   * promise rejects with the reason of `signal`.
+   */
   pending(route: Route, signal: AbortSignal): Promise<void> | undefined {
     const { clock, control, resumed } = this.#parts;
     const durationMs = this.#untilMs - clock.nowMs();

@@ -1,13 +1,13 @@
-/** A request line taken apart. */
+/** A parsed HTTP request target. */
 export interface RequestTarget {
-  /** Without the version prefix; percent-escapes stay. */
+  /** The path without the version prefix, still percent-encoded. */
   readonly path: string;
   readonly query: URLSearchParams;
   /** `1.41` from a prefix `/v1.41`; undefined without one. */
   readonly version: string | undefined;
 }
 
-/** Takes a request target apart: optional version prefix, path, query. */
+/** Splits a request target into its optional version prefix, path and query. */
 export function requestTarget(target: string): RequestTarget {
   const mark = target.indexOf('?');
   const fullPath = mark < 0 ? target : target.slice(0, mark);

@@ -1,8 +1,11 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 
-/** The oldest minor version of the API 1.x that Shoal speaks. */
+/** The oldest minor version of Docker API 1.x that Shoal supports. */
 export const apiMinorMin = 24;
-/** Shoal answers its own routes up to this version with any engine, and offers it while it knows no engine. */
+/**
+ * Shoal serves its own routes up to this minor API version with any engine, and offers it while the
+ * engine's version is unknown.
+ */
 const apiMinorOwn = 50;
 
 interface ApiVersion {
@@ -11,8 +14,9 @@ interface ApiVersion {
 }
 
 /**
- * The newest minor version that is offered: the engine's, since most calls pass through. The swarm's routes only gain fields in newer versions.
- * @param engineVersion as last heard, `1.41`; undefined when the engine never answered.
+ * Returns the newest minor API version to offer: the engine's, since most calls pass through. Newer
+ * versions only add fields to the swarm routes.
+ * @param engineVersion such as `1.41`; undefined if the engine has never responded
  */
 export function offeredMinor(engineVersion: string | undefined): number {
   const engine = engineVersion === undefined ? undefined : parseApiVersion(engineVersion);
@@ -26,10 +30,13 @@ export function oldestMinor(engineMinimum: string): number {
 }
 
 /**
- * The minor version that a request is to be answered in. It may be newer than what is offered: the client may have asked while the engine was away.
- * @param asked from the path's prefix; undefined without one, which means the newest that is offered.
- * @param engineVersion as for `offeredMinor`. While it is unknown no version is too new: a client may have agreed on it before a restart.
- * @throws ShoalError `invalidArgument {clientVersion, minimum | maximum}` when it is out of range; as the newest it names what is offered.
+ * Returns the minor API version for a response. It may be newer than the offered one: the client
+ * may have negotiated while the engine was down.
+ * @param asked the version in the path; undefined means the newest offered
+ * @param engineVersion as for `offeredMinor`. While it is unknown no version is too new: a client
+ *   may have negotiated it before a restart.
+ * @throws ShoalError `invalidArgument {clientVersion, minimum | maximum}` if out of range;
+ *   `maximum` is the offered version
  */
 export function negotiateMinor(
   asked: string | undefined,
@@ -54,7 +61,7 @@ export function isBeyond(asked: string | undefined, offered: number): boolean {
   return version?.major === 1 && version.minor > Math.max(apiMinorOwn, offered);
 }
 
-/** `1.41` for 41. */
+/** Formats a minor API version: 41 becomes `1.41`. */
 export function apiVersionText(minor: number): string {
   return `1.${minor}`;
 }

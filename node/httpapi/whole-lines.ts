@@ -5,9 +5,9 @@ import { limits } from '../../common/pure/limits.ts';
 const newline = 10;
 
 /**
- * The bytes of `source` in pieces that end with a line, so that others' lines may stand between them. What comes after the last line's end
- * is dropped with the stream.
- * @throws ShoalError `limitExceeded` for a line longer than `limits.engineLineLength`.
+ * Re-chunks `source` at line ends, so that lines from other streams can be interleaved. An
+ * unterminated last line is dropped.
+ * @throws ShoalError `limitExceeded` for a line longer than `limits.engineLineLength`
  */
 export async function* wholeLines(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let pending: Uint8Array[] = [];

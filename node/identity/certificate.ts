@@ -7,24 +7,31 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Trust } from '../../proto/gen/managers.ts';
 import { newNodeCertificate, type NodeCertificate } from '../../proto/gen/objects.ts';
 
-/** DER of the parts of a root that `TLSInfo` of a node shows. */
+/** The root CA's subject and public key in DER, as a node's `TLSInfo` shows them. */
 export interface IssuerFacts {
   readonly issuerSubject: Uint8Array;
   readonly issuerPublicKey: Uint8Array;
 }
 
-/** DER of the first certificate. @throws ShoalError `invalidArgument` when `pem` is none */
+/**
+ * Returns the first certificate of `pem` as DER. @throws ShoalError `invalidArgument` if there is
+ * none
+ */
 export function certificateDer(pem: string): Uint8Array {
   return new Uint8Array(readCertificate(pem).raw);
 }
 
-/** SHA-256 of a certificate. @throws ShoalError `invalidArgument` when `pem` is none */
+/**
+ * Returns a certificate's SHA-256 digest. @throws ShoalError `invalidArgument` if `pem` is not a
+ * certificate
+ */
 export function certificateDigest(pem: string): Uint8Array {
   return new Uint8Array(createHash('sha256').update(readCertificate(pem).raw).digest());
 }
 
 /**
- * What is wrong with a certificate that a node got: signed by another root, or for another key. Undefined when nothing is.
+ * Checks that an issued certificate is signed by the trusted root and is for the node's key.
+ * Returns the problem, or undefined.
  * @param publicKey SubjectPublicKeyInfo of the node's key, DER
  */
 export function certificateFault(
@@ -39,7 +46,7 @@ export function certificateFault(
   return named.equals(publicKey) ? undefined : 'is for another key';
 }
 
-/** Reads from the root what a node describes its certificate's issuer with. */
+/** Extracts the issuer's subject and public key from the root CA, for the node's description. */
 export function issuerFacts(trustRootPem: string): IssuerFacts {
   const root = issuingRoot(trustRootPem);
   return {
@@ -68,7 +75,7 @@ export function succeedsRoots(trustedPem: string, offered: Trust): boolean {
     const keys = readCertificates(trustedPem).map(({ publicKey }) => publicKey);
     for (const der of offered.crossSignedDer.slice(-limits.rootHistory - 1)) {
       const link = new X509Certificate(der);
-      // A root signs node certificates too, which must not pass for roots.
+      // A root also signs node certificates, so only CA certificates may extend the chain.
       if (link.ca && keys.some((key) => link.verify(key))) keys.push(link.publicKey);
     }
     const roots = readCertificates(offered.rootsPem);
@@ -97,7 +104,10 @@ function readCertificate(pem: string): X509Certificate {
   }
 }
 
-/** RFC 5280, 4.1: after version, serial number, algorithm, issuer and validity. The platform tells it as text only. */
+/**
+ * Extracts a certificate's subject as DER, since Node exposes it only as text. It follows version,
+ * serial number, algorithm, issuer and validity (RFC 5280, 4.1).
+ */
 function subjectOf(der: Uint8Array): Uint8Array {
   const certificate = readOne(der, derTag.sequence);
   const [signed] = certificate === undefined ? [] : (readElements(certificate, 3) ?? []);

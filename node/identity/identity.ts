@@ -8,7 +8,10 @@ import type { Identity, KnownManager } from '../roles/identity.ts';
 import { seal, unseal } from './seal.ts';
 
 const plainVersion = 1;
-/** The keys are sealed with the unlock key. An older release refuses this version and asks for an upgrade. */
+/**
+ * Version of an identity file whose keys are encrypted with the unlock key. An older release
+ * refuses it and asks for an upgrade.
+ */
 const sealedVersion = 2;
 const fileName = 'identity.json';
 export const dataKeyBytes = 32;
@@ -16,7 +19,7 @@ export const dataKeyBytes = 32;
 /** The secret parts of an identity. */
 type Keys = Pick<Identity, 'privateKeyPem' | 'dataKey' | 'unlockKey'>;
 
-/** The node's identity as one atomic file of mode 0600 in `directory`: all of it is there, or nothing. */
+/** Stores the node's identity in one file of mode 0600 in `directory`, written atomically. */
 export class IdentityFile {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -46,7 +49,7 @@ export class IdentityFile {
     return parseIdentity(fields, { privateKeyPem: '', dataKey: new Uint8Array(0) }, this.#path);
   }
 
-  /** Durable once it resolves. */
+  /** Writes the identity. It is durable once the promise resolves. */
   async save(identity: Identity): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
     await this.#disk.syncDirectory(dirname(this.#directory));
@@ -59,7 +62,7 @@ export class IdentityFile {
     await this.#disk.syncDirectory(this.#directory);
   }
 
-  /** Forgets the identity for good. Harmless when there is none. */
+  /** Deletes the identity file. Idempotent. */
   async remove(): Promise<void> {
     if (!(await this.#disk.exists(this.#path))) return;
     await this.#disk.remove(this.#path);
@@ -158,7 +161,10 @@ type Member = Pick<
   | 'managers'
 >;
 
-/** What the node is among the managers; undefined when that cannot be. A file without a role is of the time when every node had founded its swarm. */
+/**
+ * Parses the node's role and Raft ids; undefined if they are invalid. A file without a role is from
+ * an early version, in which every node was its swarm's first manager.
+ */
 function parseMember(
   fields: ReadonlyMap<string, unknown>,
   nodeId: NodeId,
@@ -218,7 +224,7 @@ function parseFields(bytes: Uint8Array, path: string): ReadonlyMap<string, unkno
   return new Map(Object.entries(content));
 }
 
-/** A whole number from 1 on, or undefined. */
+/** Returns `value` if it is a positive integer, otherwise undefined. */
 function wholeNumber(value: unknown): number | undefined {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 1 ? value : undefined;
 }

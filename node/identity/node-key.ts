@@ -1,7 +1,7 @@
 import { createPublicKey, generateKeyPair } from 'node:crypto';
 import { promisify } from 'node:util';
 
-/** What a node proves itself with. The private half never leaves the node. */
+/** A node's TLS key pair. The private key never leaves the node. */
 export interface NodeKey {
   readonly privateKeyPem: string;
   /** SubjectPublicKeyInfo, DER. */

@@ -1,14 +1,17 @@
 import type { Identity, IdentityStore } from '../roles/identity.ts';
 import type { IdentityFile } from './identity.ts';
 
-/** The identity that the node holds now, and its file. Changes are made one after the other. */
+/** The node's current identity, backed by its file. Writes are serialized. */
 export class PersistedIdentity implements IdentityStore {
   readonly #file: IdentityFile;
   #current: Identity;
   #isDurable: boolean;
   #saving: Promise<void> = Promise.resolve();
 
-  /** @param isDurable false while the file does not hold it: until `save`, changes are kept in memory only. */
+  /**
+   * @param isDurable false if the identity is not on disk yet: changes then stay in memory until
+   *   `save`
+   */
   constructor(file: IdentityFile, identity: Identity, isDurable: boolean) {
     this.#file = file;
     this.#current = identity;
@@ -19,15 +22,15 @@ export class PersistedIdentity implements IdentityStore {
     return this.#current;
   }
 
-  /** Writes the file for the first time. Durable once it resolves. */
+  /** Writes the identity file for the first time. It is durable once the promise resolves. */
   async save(): Promise<void> {
     this.#isDurable = true;
     await this.#write();
   }
 
   /**
-   * Takes `changes` over at once, and into the file.
-   * @throws what the disk throws: then they count until the process ends
+   * Applies `changes` in memory at once, then writes the identity file.
+   * @throws the disk's error; the changes then last until the process ends
    */
   async change(changes: Partial<Identity>): Promise<void> {
     this.#current = { ...this.#current, ...changes };

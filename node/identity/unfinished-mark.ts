@@ -5,9 +5,10 @@ import type { Disk } from '../../common/ports/disk.ts';
 const fileName = 'unfinished';
 
 /**
- * A file beside the identity that says: a founding or a leave is under way, so what lies here without an identity is waste.
+ * A marker file that exists while an init, join or leave is in progress. With the marker, state
+ * without an identity is left over from a crash and can be deleted.
  *
- * Without it, a log whose identity is missing was lost by someone, and is kept.
+ * Without the marker, a Raft log whose identity is missing is kept.
  */
 export class UnfinishedMark {
   readonly #disk: Disk;
@@ -22,7 +23,7 @@ export class UnfinishedMark {
     return await this.#disk.exists(this.#path);
   }
 
-  /** Durable once it resolves. */
+  /** Creates the marker. It is durable once the promise resolves. */
   async set(): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
     await this.#disk.syncDirectory(dirname(this.#directory));
@@ -31,7 +32,10 @@ export class UnfinishedMark {
     await this.#disk.syncDirectory(this.#directory);
   }
 
-  /** A mark that comes back after a crash does no harm: beside an identity it says nothing. */
+  /**
+   * Removes the marker. It may reappear after a crash, which is harmless: it is ignored if an
+   * identity exists.
+   */
   async clear(): Promise<void> {
     await this.#disk.remove(this.#path);
   }

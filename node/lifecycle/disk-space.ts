@@ -1,25 +1,25 @@
 import { limits } from '../../common/pure/limits.ts';
 
-/** What is known about the device that holds the data root. */
+/** The free-space state of the disk that holds the data root. */
 export interface DiskSpace {
-  /** Undefined before anybody looked. */
+  /** Free bytes at the last poll; undefined before the first. */
   readonly freeBytes: number | undefined;
-  /** True when users may change nothing but by removing. */
+  /** True while disk space is so low that only removals are accepted. */
   readonly isShort: boolean;
 }
 
 export const unknownSpace: DiskSpace = { freeBytes: undefined, isShort: false };
 
 /**
- * Decides from what is free whether changes are refused: below `diskFreeBytesMin`, and from then on until `diskFreeBytesAmple` are free, so that a
- * disk on the edge does not flicker.
+ * Updates the low-disk state, with hysteresis: changes are refused below `diskFreeBytesMin`, and
+ * accepted again once `diskFreeBytesAmple` are free.
  */
 export function stepDiskSpace(space: DiskSpace, freeBytes: number): DiskSpace {
   const needed = space.isShort ? limits.diskFreeBytesAmple : limits.diskFreeBytesMin;
   return { freeBytes, isShort: freeBytes < needed };
 }
 
-/** Why changes are refused, and what helps; undefined when they are not. */
+/** Returns the low-disk message with its remedy, or undefined if there is enough space. */
 export function shortageText(
   { freeBytes = 0, isShort }: DiskSpace,
   path: string,

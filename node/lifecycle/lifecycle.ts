@@ -1,7 +1,10 @@
 /**
- * Where a node stands with a swarm. `pending`: it is on its way in; with `init` and `join` it has nothing yet, with `resume` and `recovery` an identity that
- * stays. Of all these only `resume` can be cut short: it may have to wait for others.
- * `error`: what it has cannot be used; only leaving helps.
+ * A node's swarm membership state.
+ *
+ * - `pending`: the node is starting. With `init` and `join` it has no identity yet; with `resume`
+ *   and `recovery` it has one, which survives a failure. Only `resume` can be interrupted, because
+ *   it may have to wait for other nodes.
+ * - `error`: the node's swarm state is unusable, and the operator must act.
  */
 export type LifecycleState =
   | { readonly kind: 'inactive' }
@@ -15,41 +18,50 @@ export type LifecycleState =
   | { readonly kind: 'leaving' }
   | { readonly kind: 'error'; readonly message: string };
 
-/** What happens to a node. */
+/** An input to the node's lifecycle state machine. */
 export type LifecycleEvent =
   /** The daemon has started and looked for an identity. */
   | { readonly kind: 'started'; readonly hasIdentity: boolean }
   /** The daemon has started and found an identity whose keys are sealed. */
   | { readonly kind: 'startedLocked' }
-  /** The unlock key has opened the keys. `started` follows. */
+  /** The unlock key has decrypted the node's keys. A `started` event follows. */
   | { readonly kind: 'keyAccepted' }
   | { readonly kind: 'initRequested' }
   | { readonly kind: 'joinRequested' }
-  /** A cluster has taken the node in, and its identity is durable. */
+  /** A cluster has admitted the node, and its identity is durable. */
   | { readonly kind: 'enrolled' }
-  /** The roles that `begin` started serve now. */
+  /** The node's roles have started and are serving. */
   | { readonly kind: 'serving' }
-  /** Roles that serve have got over what people had to see. */
+  /** The node has recovered from a reported error. */
   | { readonly kind: 'mended' }
-  /** The node is to go on alone with what it has. */
+  /** The operator ran `swarm init --force-new-cluster`. */
   | { readonly kind: 'recoveryRequested' }
   | { readonly kind: 'leaveRequested' }
-  /** Nothing of the swarm is left on the node. */
+  /** The node has left the swarm and deleted its state. */
   | { readonly kind: 'left' }
   | { readonly kind: 'failed'; readonly message: string };
 
-/** What the shell must do. `found`, `enrol`: get an identity. `begin`: create the roles that the identity holds. `end`: dispose them and forget the swarm. */
+/**
+ * The side effect that the daemon must perform after a lifecycle step.
+ *
+ * - `found`, `enrol`: get an identity, by init or by join.
+ * - `begin`: start the identity's roles.
+ * - `end`: stop the roles and delete the swarm's state.
+ */
 export type LifecycleAction = 'none' | 'found' | 'enrol' | 'begin' | 'end';
 
 export type LifecycleStep =
   | { readonly kind: 'next'; readonly state: LifecycleState; readonly action: LifecycleAction }
-  /** The event does not fit: the caller is told so, and nothing changes. */
+  /** The event is invalid in the current state. The caller gets an error, and nothing changes. */
   | { readonly kind: 'refused'; readonly code: 'alreadyInSwarm' | 'notInSwarm' | 'busy' };
 
-/** Where every node begins. */
+/** The lifecycle state of a daemon that has just started. */
 export const initialLifecycle: LifecycleState = { kind: 'inactive' };
 
-/** Decides what an event does to a node. Pure: the shell does the action and feeds back what became of it. */
+/**
+ * The node's lifecycle transition function. It is pure: the daemon performs the action and reports
+ * the outcome as the next event.
+ */
 export function stepLifecycle(state: LifecycleState, event: LifecycleEvent): LifecycleStep {
   switch (event.kind) {
     case 'started':
@@ -100,7 +112,10 @@ function stepLeave(state: LifecycleState): LifecycleStep {
   return isBusy(state) ? refuse('busy') : next({ kind: 'leaving' }, 'end');
 }
 
-/** A founding or an enrolment that fails leaves nothing behind; a swarm that is there but cannot be served is an error that people must see. */
+/**
+ * A failed init or join returns the node to `inactive`. A failure in an existing swarm puts it in
+ * state `error`, for the operator to see.
+ */
 function stepFailed(state: LifecycleState, message: string): LifecycleStep {
   if (hasNothingYet(state)) return next(initialLifecycle, 'end');
   return next({ kind: 'error', message }, 'none');

@@ -5,7 +5,9 @@ import type { CertificatePolicy } from '../../proto/gen/dispatcher.ts';
 /** Certificates state their times in whole seconds. */
 const precisionMs = 1000;
 
-/** What the next step depends on. Times ending in `AtMs` and `nowMs` are monotonic. */
+/**
+ * The inputs of a certificate renewal decision. `nowMs` and times ending in `AtMs` are monotonic.
+ */
 export interface RenewalState {
   readonly wallMs: number;
   readonly nowMs: number;
@@ -13,14 +15,17 @@ export interface RenewalState {
   readonly notAfterMs: number;
   /** The roots that the node trusts. */
   readonly rootsPem: string;
-  /** What the node's session says; undefined without one, and from a manager of the first release. */
+  /**
+   * The cluster's certificate policy, from the agent's session. Undefined without a session, or if
+   * the manager is too old to send one.
+   */
   readonly policy: Pick<CertificatePolicy, 'rootsPem' | 'validityMs'> | undefined;
   readonly policyChangedAtMs: number;
-  /** Undefined while the node has a session. */
+  /** When the agent lost its session; undefined while it has one. */
   readonly sessionLostAtMs: number | undefined;
   /** The last renewal of this process, and the lifetime that the policy asked for then. */
   readonly last: { readonly atMs: number; readonly validityMs: number | undefined } | undefined;
-  /** In [0, 1): spreads the renewals of many nodes. */
+  /** A random value in [0, 1) that spreads the renewals of many nodes over time. */
   readonly jitter: number;
 }
 
@@ -28,7 +33,10 @@ export type RenewalStep =
   | { readonly kind: 'wait'; readonly durationMs: number }
   /** Ask over mutual TLS for a certificate for a new key. */
   | { readonly kind: 'renew' }
-  /** The certificate is not valid now: ask by proof of its key. */
+  /**
+   * The certificate is expired or not yet valid: request a new one by proving possession of its
+   * key.
+   */
   | { readonly kind: 'reissue' }
   /** No manager gives the node a session: check whether its root was retired, and reissue if so. */
   | { readonly kind: 'probe' };
@@ -42,7 +50,8 @@ export function planRenewal(state: RenewalState): RenewalStep {
   if (wallMs < notBeforeMs || wallMs > notAfterMs) return { kind: 'reissue' };
   const probeInMs = (sessionLostAtMs ?? Infinity) + limits.certificateProbeMs - nowMs;
   const renewInMs = Math.min(scheduledInMs(state), policyInMs(state));
-  // Without a session a renewal has little chance, and under a retired root none.
+  // Probing comes first: without a session a renewal is unlikely to succeed, and under a retired
+  // root CA it cannot.
   if (probeInMs <= 0) return { kind: 'probe' };
   if (renewInMs <= 0) return { kind: 'renew' };
   return { kind: 'wait', durationMs: Math.min(probeInMs, renewInMs, limits.certificateCheckMs) };
@@ -61,7 +70,8 @@ function policyInMs(state: RenewalState): number {
   if (policy === undefined) return Infinity;
   const gapMs = (last?.atMs ?? -Infinity) + limits.certificateRepeatMs - nowMs;
   if (policy.rootsPem !== rootsPem) return gapMs;
-  // Once for each lifetime: a manager of the first release issues 90 days whatever the policy says.
+  // Renew only once per requested lifetime: a manager of the first release issues 90 days whatever
+  // the policy says.
   const isAsked = last?.validityMs === policy.validityMs;
   if (isAsked || Math.abs(lifetimeOf(state) - policy.validityMs) <= precisionMs) return Infinity;
   return Math.max(gapMs, policyChangedAtMs + limits.certificateSpreadMs * jitter - nowMs);

@@ -1,7 +1,7 @@
 /** The role that a node's certificate grants. */
 export type CertifiedRole = 'manager' | 'worker';
 
-/** What a member of a swarm is at this moment. The agent runs in every variant. */
+/** A swarm member's current role, including transitional states. The agent runs in all of them. */
 export type Role =
   | { readonly kind: 'worker' }
   | { readonly kind: 'manager' }

@@ -6,7 +6,7 @@ import { collectDefaultMetrics, type Registry } from 'prom-client';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { PrometheusMetrics } from './prometheus.ts';
 
-/** A number that is read when it is asked for. */
+/** A gauge whose value is read at each scrape. */
 export interface MetricSource {
   readonly name: string;
   readonly help: string;
@@ -35,8 +35,8 @@ export class MetricsListener implements AsyncDisposable {
   }
 
   /**
-   * Answers the port that was bound.
-   * @throws ShoalError `unavailable` when the address cannot be bound
+   * Starts listening and returns the bound port.
+   * @throws ShoalError `unavailable` if the address cannot be bound
    */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {

@@ -4,11 +4,14 @@ import type { HistogramSpec, Metrics, MetricSpec } from '../../common/ports/metr
 
 interface GaugeFamily {
   readonly gauge: Gauge;
-  /** Who is asked, by label value; the last who came for one counts. */
+  /** The gauge's callbacks by label value. The latest registration for a value wins. */
   readonly readers: Map<string, () => number>;
 }
 
-/** Keeps what the parts count, for Prometheus. Lives as long as the process; parts come and go. */
+/**
+ * The Prometheus registry. It lives as long as the process, and so outlives the components that
+ * register metrics.
+ */
 export class PrometheusMetrics implements Metrics {
   readonly registry: Registry = new Registry();
   readonly #counters = new Map<string, Counter>();
@@ -55,7 +58,8 @@ export class PrometheusMetrics implements Metrics {
       help: spec.help,
       collect: () => {
         gauge.reset();
-        // Without a label there is always one value, and nobody says what it is.
+        // A gauge without labels always exports a value, so remove that value while no callback
+        // supplies it.
         if (readers.size === 0 && spec.label === undefined) gauge.remove();
         for (const [value, read] of readers) gauge.set(labelsOf(spec, value), read());
       },

@@ -4,7 +4,7 @@ import type { CertifiedRole } from '../lifecycle/role.ts';
 /** An entry of the node's address book of managers. */
 export interface KnownManager {
   readonly nodeId: NodeId;
-  /** host:port of its cluster services. */
+  /** The manager's RPC address, as host:port. */
   readonly address: string;
   readonly raftId: number;
 }
@@ -14,7 +14,7 @@ export interface Identity {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
   readonly role: CertifiedRole;
-  /** 48 bits, never reused after removal. 0 for a worker. */
+  /** The manager's Raft id: 48 bits, never reused after removal. 0 for a worker. */
   readonly raftId: number;
   /** Raft id of the cluster's first member, needed to read the log. 0 for a worker. */
   readonly founderRaftId: number;
@@ -35,7 +35,7 @@ export interface Identity {
   readonly dataKey: Uint8Array;
   /** The cluster's unlock key while autolock is on. It seals the TLS key and the data key on disk, and is never written itself. Empty or absent: none. */
   readonly unlockKey?: string;
-  /** host:port under which other nodes find this one. */
+  /** The advertise address (host:port), at which other nodes reach this one. */
   readonly advertiseAddress: string;
   /** The interface that last had the advertise address; the node follows it to a new address. Empty or absent: none. */
   readonly advertiseInterface?: string;

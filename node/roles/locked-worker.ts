@@ -28,12 +28,15 @@ export class LockedWorker implements AsyncDisposable {
     this.#noSession.promise.catch(() => undefined);
   }
 
-  /** Undefined until the agent has started. */
+  /** The node's agent; undefined until it has started. */
   get agent(): Agent | undefined {
     return this.#agent;
   }
 
-  /** Never rejects: a node whose agent cannot start must still accept the unlock key. */
+  /**
+   * Starts the agent. Never rejects: a node whose agent cannot start must still accept the unlock
+   * key.
+   */
   async start(): Promise<void> {
     this.#starting = this.#start().catch((error: unknown) => {
       this.#parts.log.at('error', 'cannot start the agent of this locked node', { error });
@@ -41,7 +44,7 @@ export class LockedWorker implements AsyncDisposable {
     await this.#starting;
   }
 
-  /** Containers and the proxy keep running. Idempotent. */
+  /** Stops the agent. Containers and the proxy keep running. Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#group.abort();
     this.#noSession.reject(new ShoalError('unavailable', 'this node is locked'));

@@ -22,7 +22,7 @@ export class ManagerPicks {
     this.#random = random;
   }
 
-  /** Undefined when `managers` is empty. */
+  /** Returns the next manager to try; undefined if `managers` is empty. */
   next(managers: readonly KnownManager[]): KnownManager | undefined {
     const fresh = managers.filter((manager) => !this.#tried.has(nameOf(manager)));
     if (fresh.length === 0) this.#tried.clear();

@@ -36,7 +36,7 @@ export class ManagerSelector implements AsyncDisposable {
   /** Cancels the current round of probes. */
   #round = new AbortController();
   #dialed: DialedChannel | undefined;
-  /** The address of the last session. */
+  /** The manager address of the agent's last session. */
   #last = '';
   /** Current addresses, then former ones: a manager that was dropped may have recovered the cluster since. */
   #known: readonly string[] = [];
@@ -167,7 +167,7 @@ export class ManagerSelector implements AsyncDisposable {
   async #probe(address: string, round: AbortController): Promise<void> {
     const { signal } = round;
     signal.throwIfAborted();
-    // No node id is expected: all managers may have been replaced while this node was down.
+    // Accept any manager's node id: all managers may have been replaced while this node was down.
     const { dialer, identity } = this.#parts;
     const channel = dialer.dial({ nodeId: undefined, address });
     try {

@@ -19,14 +19,14 @@ export interface ManagerSupervisorParts {
   readonly group: TaskGroup;
   readonly clock: Clock;
   readonly log: Log;
-  /** Passed to the first manager only. */
+  /** The initial state of a new cluster. Only the first manager that starts receives it. */
   readonly bootstrap: Bootstrap | undefined;
   /** Runs in the background after each successful start. */
   readonly serving: (signal: AbortSignal) => Promise<void>;
   /** Reports a failure that the worker survives. `what` prefixes the error's message. */
   readonly report: (error: unknown, what: string) => void;
   readonly recovered: () => void;
-  /** The process must end. */
+  /** Reports a fatal error: the process must exit. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -130,7 +130,10 @@ export class ManagerSupervisor {
     return true;
   }
 
-  /** @throws ShoalError if no manager may start now */
+  /**
+   * Checks and persists what a manager needs before it starts. @throws ShoalError if no manager may
+   * start now
+   */
   async #prepare(): Promise<void> {
     const { identity, host } = this.#parts;
     const { raftId, divergedRaftId, listenAddress } = identity.current;
@@ -210,7 +213,10 @@ export class ManagerSupervisor {
   }
 }
 
-/** A port that is briefly taken, or a disk that fails once or is full. */
+/**
+ * True for an error that a retry may fix: a port that is briefly taken, or a disk that fails once
+ * or is full.
+ */
 function isTransient(error: unknown): boolean {
   return (
     isShoalError(error, 'unavailable') ||

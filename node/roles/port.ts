@@ -19,7 +19,7 @@ export interface RoleHost {
   /** @param localManager returns a channel to this node's manager while it serves */
   newAddressTracker(localManager: () => RpcChannel | undefined): AddressTracker;
   readonly renewCertificate: RenewCertificate;
-  /** Absent where certificates do not expire: in the simulator. */
+  /** Creates the certificate renewer. Absent in the simulator, where certificates do not expire. */
   readonly newCertificateRenewer?: (links: RenewerLinks) => CertificateRenewer;
   /** Returns a random key for a new log. */
   readonly newDataKey: () => Uint8Array;
@@ -43,7 +43,7 @@ export interface WorkerSession {
 /** The inputs and callbacks of one run of the manager. */
 export interface ManagerLaunch {
   readonly identity: Identity;
-  /** Set only for the manager that bootstraps the cluster. */
+  /** The initial state of a new cluster. Set only for the manager that bootstraps it. */
   readonly bootstrap: Bootstrap | undefined;
   readonly keyFile: UnlockKeyFile;
   /** Persists the incarnation that the manager serves. The manager awaits it before it listens. */

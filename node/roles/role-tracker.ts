@@ -51,7 +51,10 @@ export class RoleTracker {
   #role: Role;
   /** The role that the cluster last gave this node. */
   #desired: CertifiedRole | undefined;
-  /** See `offer`. It is void once the certificate that it `replaces` is gone. */
+  /**
+   * A pending renewal outcome from `offer`. It is ignored once the certificate that it `replaces`
+   * is no longer current.
+   */
   #offer: { readonly outcome: Credentials | 'expelled'; readonly replaces: string } | undefined;
   #needsVerification = false;
   #verifyBackoffMs: number = limits.renewRetryMs;
@@ -178,7 +181,7 @@ export class RoleTracker {
 
   get #isSettled(): boolean {
     const { kind } = this.#role;
-    // A rejoining manager takes the offer in its own loop.
+    // A rejoining manager handles the offered credentials in its own retry loop.
     if (this.#offered !== undefined && kind !== 'rejoining') return false;
     if (kind === 'removed' || kind === 'leftBehind') return false;
     return this.#desired === undefined || this.#desired === this.#parts.identity.current.role;

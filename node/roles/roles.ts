@@ -23,7 +23,7 @@ import type {
 export interface RolesParts {
   readonly identity: IdentityStore;
   readonly host: RoleHost;
-  /** Owned by the roles, which dispose it. */
+  /** The node's cluster connections. `Roles` owns and disposes them. */
   readonly net: RoleNet;
   /** `--managers`: manager addresses (host:port) to try besides the address book. */
   readonly managersAt: readonly string[];
@@ -32,7 +32,7 @@ export interface RolesParts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Set only while the cluster is being bootstrapped. */
+  /** The initial state of a new cluster. Set only during `swarm init`. */
   readonly bootstrap: Bootstrap | undefined;
   /** Reports a problem that the operator must fix. Whatever runs keeps running. */
   readonly degraded: (reason: string) => void;
@@ -105,7 +105,7 @@ export class Roles implements AsyncDisposable {
       degraded: parts.degraded,
       recovered: parts.recovered,
     });
-    // The roles may end while no caller awaits this promise.
+    // Avoid an unhandled rejection if the roles stop while no caller awaits this promise.
     this.#firstSession.promise.catch(() => undefined);
   }
 
@@ -130,7 +130,7 @@ export class Roles implements AsyncDisposable {
     return this.#manager.serving?.api;
   }
 
-  /** Undefined until the worker has started. */
+  /** The node's agent; undefined until the worker has started. */
   get agent(): Agent | undefined {
     return this.#agent;
   }

@@ -3,10 +3,16 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 
 const advice = 'set the clocks of both hosts, for example with NTP';
-/** The last time that RFC 3339 can express. A manager's time is not authenticated. */
+/**
+ * The latest time that RFC 3339 can express. It bounds the time that a manager reports, which is
+ * not authenticated.
+ */
 const latestMs = 253_402_300_799_000;
 
-/** The error for two clocks that differ by more than certificates allow. @param managerMs 0 from a manager of the first release */
+/**
+ * Returns an error if this node's clock and a manager's differ by more than certificates allow.
+ * @param managerMs 0 if the manager is too old to report its time
+ */
 export function clockFault({
   ownMs,
   managerMs,
@@ -20,7 +26,10 @@ export function clockFault({
   );
 }
 
-/** The same for a manager that does not tell its time, if TLS refused its certificate for the time. */
+/**
+ * Returns a clock-skew error if TLS rejected a manager's certificate as expired or not yet valid.
+ * For managers that do not report their time.
+ */
 export function clockFaultOfTls(error: unknown, ownMs: number): ShoalError | undefined {
   const [reason] =
     /certificate (?:is not yet valid|has expired)/.exec(isShoalError(error) ? error.message : '') ??
@@ -35,7 +44,7 @@ export function isClockFault(error: unknown): boolean {
   return isShoalError(error) && error.fields['reason'] === 'clock';
 }
 
-/** A time in whole seconds. */
+/** Formats a time to whole seconds, for messages. */
 export function timeText(wallMs: number): string {
   return formatRfc3339(Math.floor(Math.min(wallMs, latestMs) / 1000) * 1000);
 }

@@ -28,7 +28,7 @@ export function renewalCounters(metrics: Metrics): RenewalCounters {
   };
 }
 
-/** Publishes both expiry times until disposed. */
+/** Publishes the expiry times of the node's certificate and of its root CA, until disposed. */
 export function expiryGauges(metrics: Metrics, identity: IdentityStore): Disposable {
   const ends = [
     metrics.gauge(

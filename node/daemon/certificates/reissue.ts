@@ -52,7 +52,7 @@ export async function reissue(parts: ReissueParts, signal: AbortSignal): Promise
 
 /**
  * Like `reissue`, for a node that may have been down during a root rotation.
- * @returns undefined if no manager that responds has left this node's roots behind
+ * @returns undefined if no responding manager has retired this node's root CA
  */
 export async function reissueIfRetired(
   parts: ReissueParts,

@@ -100,7 +100,7 @@ export class Renewer implements CertificateRenewer {
     return planRenewal({ ...this.#state, ...time, notBeforeMs, notAfterMs, rootsPem });
   }
 
-  /** @returns whether the node has a new certificate */
+  /** Makes one renewal attempt. @returns whether the node has a new certificate */
   async #attempt(action: Action, signal: AbortSignal): Promise<boolean> {
     const { identity, membershipChanged, clock, random } = this.#parts;
     const before = identity.current;
@@ -164,7 +164,10 @@ export class Renewer implements CertificateRenewer {
     return await renewCertificate(parts, signal);
   }
 
-  /** Retries until the disk has it: managers learn of the new key afterwards, and then refuse to reissue for the old one. */
+  /**
+   * Persists a new certificate, retrying until the write succeeds. Managers learn of the new key
+   * afterwards, and then refuse to reissue for the old one.
+   */
   async #install(renewed: Credentials, signal: AbortSignal): Promise<void> {
     const { identity, net, clock, log } = this.#parts;
     const { certificatePem, privateKeyPem, trustRootPem } = renewed;
@@ -177,7 +180,8 @@ export class Renewer implements CertificateRenewer {
         if (!isShoalError(error)) throw error;
         this.#reportFailure('renew', error);
       }
-      // `current` has them already, or those of a later role change.
+      // Retry only the write: the in-memory identity already has these credentials, or those of a
+      // later role change.
       changes = {};
       await clock.sleep(limits.renewRetryMsMax, signal);
     }
@@ -191,7 +195,8 @@ export class Renewer implements CertificateRenewer {
     this.#counters.failed(1);
     const isFirst = this.#warning === undefined;
     const isRefused = action !== 'renew' && isRefusal(error);
-    // A refusal says what to do, so a later failure to connect does not replace it.
+    // A manager's refusal tells the operator what to do, so a later connection failure does not
+    // replace that message.
     if (this.#isDegraded && !isRefused) return;
     this.#warning = `the certificate of this node ${this.#condition(action)} and cannot be renewed: ${error.message}`;
     if (isFirst || (isRefused && !this.#isDegraded))

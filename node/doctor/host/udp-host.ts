@@ -8,7 +8,8 @@ import type { UdpHost } from '../port.ts';
 
 /** The real UDP stack. */
 export const udpHost: UdpHost = {
-  // A socket of its own for each target: datagrams that wait for a silent neighbour would fill a shared send buffer.
+  // Use one socket per target: datagrams that wait for an unresponsive neighbour would fill a
+  // shared send buffer.
   async send({ source, address, port }, datagrams, signal) {
     const socket = createSocket('udp4');
     try {
@@ -30,7 +31,7 @@ export const udpHost: UdpHost = {
     }
   },
 
-  // Binding the port to find out could make the node's own VXLAN device fail.
+  // Check without binding the port, which could make the node's own VXLAN device fail.
   async isBound(port) {
     const tables = ['/proc/net/udp', '/proc/net/udp6'].map((path) =>
       readFile(path, 'utf8').catch(() => ''),

@@ -18,7 +18,10 @@ import {
 } from './observation.ts';
 
 const skewWarnMs = 2000;
-/** A node that is further behind finds new certificates not valid yet. */
+/**
+ * The clock skew that fails the check: a node that is further behind sees new certificates as not
+ * yet valid.
+ */
 const skewFailMs = certificateBackdateMs;
 /** The share of a certificate's lifetime after which its renewal is overdue: nodes renew by 80%. */
 const overdueShare = 0.85;
@@ -59,7 +62,7 @@ export function judgeClocks({ scope, nodes }: Observation): Finding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   const offsets = nodes.map(({ inspection }) => inspection.value && offsetOf(inspection.value));
   const sorted = offsets.flatMap((one) => one?.offsetMs ?? []).toSorted((a, b) => a - b);
-  // Of two middle clocks, the one nearer to this node's counts.
+  // With an even number of clocks, the median is the middle clock that is nearer to this node's.
   const [low = 0, high = 0] = [Math.floor, Math.ceil].map(
     (f) => sorted[f((sorted.length - 1) / 2)],
   );
@@ -76,7 +79,10 @@ export function judgeClocks({ scope, nodes }: Observation): Finding[] {
   });
 }
 
-/** As NTP computes it (RFC 5905, section 8). The true offset is within `errorMs`. */
+/**
+ * Estimates a node's clock offset as NTP does (RFC 5905, section 8). The true offset is within
+ * `errorMs`.
+ */
 function offsetOf({ facts, askedAtMs, returnedAtMs }: Inspection): {
   readonly offsetMs: number;
   readonly errorMs: number;
@@ -87,7 +93,8 @@ function offsetOf({ facts, askedAtMs, returnedAtMs }: Inspection): {
 
 export function judgeCertificates(seen: Observation): Finding[] {
   if (seen.scope.kind === 'noSwarm') return [onCluster(localOnly(seen.scope))];
-  // An expired certificate keeps a node from answering, so the one that it last reported counts.
+  // A node with an expired certificate cannot respond, so use the expiry time that it last
+  // reported.
   const ofSilent = seen.nodes.flatMap(({ name, inspection, certificateEndMs = Infinity }) => {
     if (inspection.error === undefined || seen.nowMs < certificateEndMs) return [];
     const message = `the certificate expired at ${formatRfc3339(certificateEndMs)}`;

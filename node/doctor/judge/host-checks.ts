@@ -1,4 +1,4 @@
-// The checks of each host by itself.
+// The `shoal doctor` checks that concern a single host.
 import { limits } from '../../../common/pure/limits.ts';
 import type { DataPlaneFacts, DiskFacts, FirewallFacts } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -166,7 +166,10 @@ export function judgeDisks(seen: Observation): Finding[] {
   ]);
 }
 
-/** Messages name the threshold, not the free space, so that nodes share them. */
+/**
+ * Checks free disk space. Messages name the threshold, not the free space, so that findings of
+ * several nodes can be grouped.
+ */
 function diskVerdicts({ path, freeBytes, error, dataRoot }: DiskFacts): Verdict[] {
   if (error !== '') return [skip(error)];
   const fix = dataRoot

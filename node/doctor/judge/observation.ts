@@ -1,7 +1,7 @@
 import type { HostFacts, ProbeArrival } from '../../../proto/gen/diagnosis.ts';
 import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 
-/** A value, or why it could not be had. */
+/** A value, or the error text if it could not be obtained. */
 export type Attempt<Value> =
   | { readonly value: Value; readonly error?: undefined }
   | { readonly value?: undefined; readonly error: string };
@@ -9,16 +9,16 @@ export type Attempt<Value> =
 /** What the cluster knows of a node. */
 export interface NodeInfo {
   readonly id: string;
-  /** Unique within one run. */
+  /** The node's display name, unique within one doctor run. */
   readonly name: string;
   readonly isReady: boolean;
   readonly isDrained: boolean;
-  /** The node runs a release that takes no calls. */
+  /** True if the node's release is too old to accept calls from managers. */
   readonly isOld: boolean;
   readonly dataPathAddress: string;
   /** Why the node cannot run encrypted networks, or empty. */
   readonly encryptionError: string;
-  /** The end of the certificate that the node last reported. */
+  /** Expiry time of the certificate that the node last reported. */
   readonly certificateEndMs?: number | undefined;
   readonly isUnreachableManager: boolean;
 }
@@ -32,19 +32,22 @@ export interface Inspection {
 
 export interface NodeObservation extends NodeInfo {
   readonly inspection: Attempt<Inspection>;
-  /** The size of the largest probe that the node sent to its peers. Absent when the node was not asked to. */
+  /**
+   * The size of the largest probe that the node sent to its peers. Absent if the node was not asked
+   * to send.
+   */
   readonly sent?: Attempt<number> | undefined;
-  /** The probes that it received. Absent likewise. */
+  /** The probes that the node received. Absent if the node was not asked to record. */
   readonly received?: Attempt<readonly ProbeArrival[]> | undefined;
 }
 
 /** A TCP port of a manager. */
 export interface ManagerPort {
-  /** host:port */
+  /** The port's address, as host:port. */
   readonly address: string;
   /** The manager's name, or its address where the name is not known. */
   readonly manager: string;
-  /** Only managers connect to it. */
+  /** True for the Raft port, to which only managers connect. */
   readonly isConsensus: boolean;
 }
 
@@ -52,14 +55,14 @@ export type Scope =
   | {
       readonly kind: 'cluster';
       readonly vxlanPort: number;
-      /** Undefined while no network is encrypted. */
+      /** The WireGuard port; undefined while no network is encrypted. */
       readonly wireGuardPort: number | undefined;
     }
   | { readonly kind: 'noSwarm' }
   | { readonly kind: 'notManager' }
   | { readonly kind: 'noQuorum'; readonly error: string };
 
-/** All that one run has gathered. */
+/** Everything that one run of `shoal doctor` has collected. */
 export interface Observation {
   readonly scope: Scope;
   /** The wall clock of the node that runs the doctor. */
@@ -68,7 +71,7 @@ export interface Observation {
   readonly managerPorts: readonly ManagerPort[];
 }
 
-/** A finding before equal ones are grouped. */
+/** A doctor finding, before identical findings of several nodes are grouped. */
 export type Finding = DoctorFinding;
 
 /** A finding of one node, before its name is added. */
@@ -86,7 +89,7 @@ export function skip(reason: string, fix = ''): Verdict {
   return { Status: 'skipped', Message: `not checked: ${reason}`, Fix: fix };
 }
 
-/** @param from the senders, for a finding about paths to `node` */
+/** Attributes a verdict to a node. @param from the senders, for a finding about paths to `node` */
 export function on(node: string, verdict: Verdict, from: readonly string[] = []): Finding {
   const { Status, Message, Fix } = verdict;
   return { Status, Nodes: [node], From: from, Message, Fix };
@@ -98,14 +101,14 @@ export function onCluster({ Status, Message, Fix }: Verdict): Finding {
 
 export const noAnswer: Verdict = skip('the node did not answer');
 
-/** Why nothing beyond this node is checked. */
+/** Explains why the doctor checks only this node. */
 export function localOnly({ kind }: Scope): Verdict {
   if (kind === 'noSwarm') return skip('this node is not in a swarm');
   if (kind === 'noQuorum') return skip('the managers have no quorum');
   return skip('only a manager can ask other nodes', 'run "shoal doctor" on a manager');
 }
 
-/** Judges the facts of each node. A node without facts is skipped. */
+/** Applies a check to each node's inspection results. A node without results is skipped. */
 export function eachNode(
   { nodes }: Observation,
   judge: (facts: HostFacts, node: NodeObservation) => readonly Verdict[],

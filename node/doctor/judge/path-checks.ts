@@ -20,7 +20,7 @@ import {
 /** What one sender's probes showed at one receiver. */
 interface Path {
   readonly sender: NodeObservation;
-  /** Undefined when no probe arrived. */
+  /** The probes that arrived on this path; undefined if none did. */
   readonly arrival: ProbeArrival | undefined;
 }
 
@@ -72,7 +72,10 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
   });
 }
 
-/** Peers that have taken the node's tasks out of their rotation although VXLAN passes both ways. */
+/**
+ * Reports peers that have taken the node's tasks out of load balancing although VXLAN passes both
+ * ways.
+ */
 function silence(
   node: NodeObservation,
   nodes: readonly NodeObservation[],
@@ -122,7 +125,7 @@ export function judgeMtu({ scope, nodes }: Observation): Finding[] {
   });
 }
 
-/** @param paths all with the same outcome */
+/** Judges the measured MTU of paths. @param paths paths that all have the same outcome */
 function mtuVerdicts(paths: readonly Path[], all: readonly Path[]): Verdict[] {
   const arrival = paths[0]?.arrival;
   if (arrival === undefined)

@@ -28,10 +28,13 @@ const checks: readonly Check[] = [
   ['certificates', 'node certificates are valid and renewed in time', judgeCertificates],
 ];
 
-/** From the best to the worst. */
+/** Finding statuses, from best to worst. */
 const statuses: readonly DoctorStatus[] = ['ok', 'skipped', 'warn', 'fail'];
 
-/** Judges what one run has gathered. Equal findings of several nodes become one, and the worst come first. */
+/**
+ * Builds the doctor's report. Identical findings of several nodes are merged, and the worst come
+ * first.
+ */
 export function reportOf(seen: Observation): DoctorReport {
   const judged = checks.map(([Name, Description, judge]): DoctorCheck => {
     const findings = grouped(judge(seen));

@@ -29,7 +29,10 @@ interface Scope {
 
 const decoder = new TextDecoder();
 
-/** The requests that put a container on an attachable network or take it off. Outside a swarm they all pass through. */
+/**
+ * Routes that connect a container to an attachable network or disconnect it. Outside a swarm they
+ * all pass through to the engine.
+ */
 export function attachmentRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   const route = (
     method: Route['method'],
@@ -80,7 +83,10 @@ async function createContainer(scope: Scope): Promise<Response | undefined> {
   );
 }
 
-/** Responds after the addresses are released, so that a `network rm` right afterwards succeeds. */
+/**
+ * Removes a container, and responds only after its cluster addresses are released, so that an
+ * immediate `network rm` succeeds.
+ */
 async function removeContainer(scope: Scope): Promise<Response | undefined> {
   const { attachments, engine, call } = scope;
   const ref = call.params['id'] ?? '';
@@ -126,7 +132,10 @@ async function connect(scope: Scope): Promise<Response | undefined> {
   );
 }
 
-/** Needs no manager: the address is released once there is one. */
+/**
+ * Disconnects a container from a cluster network. Works without a manager: the address is released
+ * once one is reachable.
+ */
 async function disconnect(scope: Scope): Promise<Response | undefined> {
   const { attachments, engine, call } = scope;
   const ref = call.params['id'] ?? '';
@@ -143,8 +152,8 @@ async function disconnect(scope: Scope): Promise<Response | undefined> {
 }
 
 /**
- * The cluster network that `ref` names; undefined when `ref` is the engine's to resolve.
- * @throws ShoalError `permissionDenied` when the network is not attachable
+ * Returns the cluster network that `ref` names, or undefined if the engine should resolve `ref`.
+ * @throws ShoalError `permissionDenied` if the network is not attachable
  */
 async function findAttachable(scope: Scope, ref: string): Promise<BridgedNetwork | undefined> {
   if (!isUserDefined(ref) || (await isLocal(scope, ref))) return undefined;

@@ -2,7 +2,10 @@ import type { Route } from '../call.ts';
 import { relayAnswer } from '../engine-calls.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 
-/** `/distribution/{name}/json`: the engine asks the registry; clients go on without an answer, so they get one soon. */
+/**
+ * `/distribution/{name}/json`: the engine queries the registry. Clients can continue without the
+ * result, so the lookup times out early.
+ */
 export function distributionRoutes(registries: RegistryLookups): readonly Route[] {
   return [
     {

@@ -32,16 +32,18 @@ const filterKeys: ReadonlySet<string> = new Set([
   'volume',
 ]);
 
-/** Types of which only the cluster has events: a client that asks for no other needs no engine. */
+/** Event types that only the cluster emits. A request for just these does not need the engine. */
 const clusterTypes: ReadonlySet<string> = new Set(['config', 'node', 'secret', 'service', 'task']);
-/** Types of which the cluster has events at all. */
+/** All event types that the cluster emits. */
 const sharedTypes: ReadonlySet<string> = new Set([...clusterTypes, 'network']);
 
 /**
- * `/events`: the engine's and the cluster's in one stream, each line whole; what was before, as far as both remember it, in order.
+ * `/events`: merges the engine's and the cluster's events into one stream of whole lines. Past
+ * events that either side still has come first, in time order.
  *
- * The stream ends when the engine's does, so that clients ask again and lose nothing silently. Without an engine a manager has the
- * cluster's events alone. It goes on while the node leaves its swarm or makes one.
+ * The stream ends when the engine's does, so that clients reconnect instead of silently missing
+ * events. If the engine is down, a manager serves only the cluster's events. The stream survives
+ * `swarm leave` and `swarm init`.
  */
 export function eventRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   return [
@@ -63,7 +65,7 @@ async function streamEvents(
   const span = eventSpan(call.request.query, clock.wallMs());
   if (isEngineOnly(filters)) return undefined;
   const ofEngine = isClusterOnly(filters) ? nothing : await tryEngine(engine, call, span);
-  // Who is no manager has nothing to say instead.
+  // Without the engine, only a manager has events to serve. Other nodes pass the request through.
   if (ofEngine === undefined && !control.facts().controlAvailable) return undefined;
   const { refusal, past = [], live } = ofEngine ?? nothing;
   if (refusal !== undefined) return refusal;
@@ -75,7 +77,7 @@ async function streamEvents(
 
 const nothing: EngineEvents = {};
 
-/** @throws ShoalError `invalidArgument` in Docker's words. */
+/** Parses `since` and `until`. @throws ShoalError `invalidArgument` with Docker's error text */
 function eventSpan(query: URLSearchParams, wallMs: number): EventSpan {
   const [sinceMs, untilMs] = [timeParameter(query, 'since'), timeParameter(query, 'until')];
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs) {
@@ -102,19 +104,22 @@ function isClusterOnly(filters: Filters): boolean {
   const types = filters.get('type') ?? [];
   const scopes = filters.get('scope') ?? [];
   if (scopes.length > 0 && !scopes.includes('local')) return true;
-  // Engines do not know tasks, and would take no notice.
+  // The engine does not know the `task` filter and would ignore it.
   if ((filters.get('task') ?? []).length > 0) return true;
   return types.length > 0 && types.every((type) => clusterTypes.has(type));
 }
 
-/** One line a record: `application/jsonl` and `x-ndjson` are names for what `application/json` has always meant here. */
+/**
+ * Picks the media type of the event stream. The body is one JSON record per line under all three
+ * types.
+ */
 function contentType(call: Call): string {
   const accept = call.request.headers.get('accept') ?? '';
   if (accept.includes('application/jsonl')) return 'application/jsonl';
   return accept.includes('application/x-ndjson') ? 'application/x-ndjson' : 'application/json';
 }
 
-/** Undefined when the engine is not there. */
+/** Fetches the engine's events; undefined if the engine is down. */
 async function tryEngine(
   engine: EngineCalls,
   call: Call,
@@ -128,7 +133,10 @@ async function tryEngine(
   }
 }
 
-/** First what was, the engine's lines of it among them, then what comes. */
+/**
+ * Yields the past events of the cluster and the engine in time order, then the cluster's live
+ * events.
+ */
 function clusterLines(
   control: NodeControl,
   filters: Filters,
@@ -155,7 +163,7 @@ function wasAsked({ timeMs }: ClusterEvent, { hasPast, sinceMs, untilMs }: Event
   return hasPast && timeMs >= (sinceMs ?? 0) && timeMs <= (untilMs ?? Infinity);
 }
 
-/** A source that has nothing to say and ends at `wallMs`. */
+/** An empty stream that ends at `wallMs`, which ends the merged stream at `until`. */
 function endAt(clock: Clock, wallMs: number): Source {
   return async function* silence(signal) {
     await clock.sleep(Math.max(0, wallMs - clock.wallMs()), signal);

@@ -13,7 +13,10 @@ import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 
-/** `/info`: the engine's answer with the swarm's block; without the engine, what Shoal knows, and a warning. */
+/**
+ * `/info`: the engine's response with Shoal's `Swarm` section. If the engine is down, Shoal's own
+ * information and a warning.
+ */
 export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   return [
     {
@@ -38,7 +41,7 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
   ];
 }
 
-/** Clients print each as it is, and expect the word in front. */
+/** Adds the `WARNING:` prefix, because clients print warnings verbatim. */
 function ownWarnings({ warnings }: NodeFacts): readonly string[] {
   return warnings.map((text) => `WARNING: ${text}`);
 }
@@ -88,7 +91,10 @@ async function clusterFacts(control: NodeControl, context: RequestContext): Prom
   return { Nodes: nodes.length, Managers: managers.length, Cluster: writeCluster(cluster) };
 }
 
-/** Every field that clients read without asking whether it is there. */
+/**
+ * The `/info` response while the engine is down. It has every field that clients read
+ * unconditionally.
+ */
 function ownInfo(product: ProductInfo, systemTime: string): JsonRecord {
   return {
     ID: '',

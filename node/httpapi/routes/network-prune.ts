@@ -35,7 +35,11 @@ export async function pruneNetworks(
   return jsonReply(200, { NetworksDeleted: deleted.length === 0 ? null : deleted });
 }
 
-/** The engine combines several `label!` with AND, so adding one to the client's would spare less. The node then creates its bridges again. */
+/**
+ * Excludes the bridges of cluster networks from the engine's prune with a `label!` filter. If the
+ * client sent its own, none is added: the engine combines them with AND, which would spare fewer
+ * networks. The node then recreates its bridges.
+ */
 function sparingBridges(call: Call, filters: Filters): Call {
   if ((filters.get('label!') ?? []).length > 0) return call;
   const all = { ...Object.fromEntries(filters), 'label!': [networkIdLabel] };

@@ -33,7 +33,10 @@ interface Scope {
   readonly call: Call;
 }
 
-/** `/networks`: the engine's and the cluster's together. A request for one of the engine's passes through. */
+/**
+ * `/networks`: the engine's and the cluster's networks together. A request for an engine network
+ * passes through.
+ */
 export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   const route = (
     method: Route['method'],
@@ -102,7 +105,10 @@ async function swarmNetworks({ parts, local, call }: Scope): Promise<readonly Sh
   });
 }
 
-/** The body is read to see whose network it is, so a request for the engine is sent on from here. */
+/**
+ * Creates a cluster or local network. The body must be read to decide which, so this handler
+ * forwards a local request to the engine itself.
+ */
 async function createNetwork(scope: Scope): Promise<Response> {
   const { parts, engine, local, call } = scope;
   const body = await readJsonBody(call);
@@ -134,7 +140,7 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
   const network = await (wanted === 'swarm' ? findInSwarm(scope) : findUnlessLocal(scope));
   if (network !== undefined) {
     const bridge = (await local.bridges()).get(network.meta.id);
-    // As in swarm mode, where every node has the ingress network, its map is never null.
+    // As in swarm mode, where every node has the ingress network, its `Containers` is never null.
     const none = network.spec.ingress ? {} : null;
     const containers = bridge === undefined ? none : await local.containers(bridge);
     return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });

@@ -17,7 +17,7 @@ const filterKeys: ReadonlySet<string> = new Set([
   'role',
 ]);
 
-/** `/nodes` */
+/** The `/nodes` routes: list, inspect, update and remove. */
 export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,

@@ -3,7 +3,10 @@ import type { Route, RouteHandler } from '../call.ts';
 import type { EngineProbe } from '../engine-probe.ts';
 import type { ApiParts } from '../parts.ts';
 
-/** `/_ping`: what clients learn versions and the swarm's state from. It answers whatever state node and engine are in. */
+/**
+ * `/_ping`: reports the API version and the swarm state. It responds in every state of the node and
+ * the engine.
+ */
 export function pingRoutes(parts: ApiParts, probe: EngineProbe): readonly Route[] {
   const handle: RouteHandler = async ({ request }) => {
     await probe.refresh();
@@ -27,7 +30,9 @@ function pingHeaders(facts: NodeFacts, probe: EngineProbe): ReadonlyMap<string, 
   return headers;
 }
 
-/** `active/manager` and the like: commands of the docker client show or hide themselves by it. */
+/**
+ * The `Swarm` header, such as `active/manager`. The Docker CLI uses it to show or hide commands.
+ */
 function swarmHeader({ swarmState, controlAvailable }: NodeFacts): string {
   if (swarmState !== 'active') return swarmState;
   return controlAvailable ? 'active/manager' : 'active/worker';

@@ -12,10 +12,12 @@ import { readSecretInput, writeSecret } from '../shapes/secret.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
 
-/** Rows that are encoded in one turn. A config is listed with its data, which may have a megabyte. */
+/**
+ * Rows encoded per event-loop iteration. A config is listed with its data, which may be a megabyte.
+ */
 const sliceRows = { secret: limits.apiListSliceRows, config: 4 } as const;
 
-/** `/secrets` and `/configs` */
+/** The `/secrets` and `/configs` routes. */
 export function secretRoutes(parts: ApiParts, lists: ListReplies): readonly Route[] {
   return fileKinds.flatMap((kind) => routesOf(parts, lists, kind));
 }

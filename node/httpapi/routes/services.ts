@@ -21,10 +21,10 @@ import { randomServiceName } from '../service-names.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'mode', 'name', 'runtime']);
 const authHeader = 'x-registry-auth';
-/** Clients of lower versions do not know `ServiceStatus`. */
+/** The minor API version that introduced `ServiceStatus`. */
 const statusSinceMinor = 41;
 
-/** `/services` */
+/** The `/services` routes. */
 export function serviceRoutes(
   parts: ApiParts,
   images: ImagePinning,
@@ -96,7 +96,10 @@ async function createService(
   return jsonReply(201, { ID: id, Warnings: listOrNull([...pinned.warnings, ...warnings]) });
 }
 
-/** Whoever leaves the name to us must not hear that it is taken: the second one has a number that no other has. */
+/**
+ * Creates a service under a generated name. The client did not choose the name, so a conflict is
+ * retried with a random number appended.
+ */
 async function createUnderFreeName<Created>(
   create: (name: string) => Promise<Created>,
   random: Random,
@@ -126,13 +129,19 @@ async function updateService(
   return jsonReply(200, { Warnings: listOrNull([...pinned.warnings, ...warnings]) });
 }
 
-/** True when the service is to go back to its previous spec; the one in the body then does not matter. */
+/**
+ * Parses the `rollback` parameter. If true, the service returns to its previous spec and the spec
+ * in the body is ignored.
+ */
 function rollbackParameter(value: string): boolean {
   if (['', 'none', 'previous'].includes(value)) return value === 'previous';
   throw new ShoalError('invalidArgument', `unrecognized rollback option ${value}`);
 }
 
-/** Whoever is no manager says so before it says what it cannot do. */
+/**
+ * Reads the service spec from the body. "Not a swarm manager" is reported before any unsupported
+ * field.
+ */
 async function readSpec(
   cluster: () => ClusterApi,
   call: Call,
@@ -145,7 +154,10 @@ async function readSpec(
   return { api, spec: readServiceSpec(fields) };
 }
 
-/** The login that pulls the image: the header's, or the one that the named spec of the service has. */
+/**
+ * Returns the registry credentials for an update: those in `X-Registry-Auth`, or else those of the
+ * spec that `registryAuthFrom` names.
+ */
 async function authForUpdate(api: ClusterApi, call: Call, ref: string): Promise<string> {
   const given = call.request.headers.get(authHeader) ?? '';
   const from = call.request.query.get('registryAuthFrom') ?? '';

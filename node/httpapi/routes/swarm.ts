@@ -26,7 +26,8 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
   });
   return [
     route('POST', '/swarm/init', async (call) => await initSwarm(parts, call)),
-    // The node itself keeps the time: whoever waits longer is told that it goes on.
+    // No route deadline: `join` has its own timeout, whose error says that the join continues in
+    // the background.
     {
       method: 'POST',
       path: '/swarm/join',
@@ -62,7 +63,7 @@ async function initSwarm({ control }: ApiParts, call: Call): Promise<Response> {
   return jsonReply(200, id);
 }
 
-/** A recovery keeps the cluster's settings, so `--autolock` takes an update. */
+/** `--force-new-cluster` keeps the cluster's settings, so `--autolock` needs a separate update. */
 async function enableAutolock(api: ClusterApi, { context }: Call): Promise<void> {
   const { meta, spec } = await api.getCluster(context);
   if (spec.autoLockManagers) return;

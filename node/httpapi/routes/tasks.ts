@@ -29,7 +29,7 @@ const filterKeys: ReadonlySet<string> = new Set([
   'service',
 ]);
 
-/** `/tasks` */
+/** The `/tasks` routes. */
 export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Route[] {
   const { control } = parts;
   const lists: Lists = {
@@ -72,7 +72,7 @@ async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
   });
 }
 
-/** What all lists share. */
+/** State shared by all task list requests. */
 interface Lists {
   readonly replies: ListReplies;
   readonly writer: TaskWriter;
@@ -86,7 +86,8 @@ async function listTasks(
 ): Promise<Response> {
   const given = filtersParameter(request.query, filterKeys);
   const filters = withFilterValues(given, 'desired-state', Object.keys(TaskState));
-  // Only clients that wait for a service ask so, each five times a second for as long as it takes.
+  // Rate-limit this filter: only clients that wait for a service to converge use it, each polling
+  // five times a second.
   if (filters.has('_up-to-date')) await waiting.pass(context.signal);
   const api = control.cluster();
   const tasks = await api.listTasks(context, filters);
@@ -94,7 +95,7 @@ async function listTasks(
   return replies.reply(tasks, (task) => writer.write(task, networkJson), request.signal);
 }
 
-/** The network of an id as JSON. */
+/** Returns the encoded JSON of the network with this id. */
 type NetworkJson = (id: string) => string;
 
 async function networkTexts(
@@ -120,7 +121,10 @@ function hasAny<Item>(items: Iterable<Item>, isIt: (item: Item) => boolean): boo
   return false;
 }
 
-/** Writes tasks; the text of a spec is kept as long as the spec itself, because many tasks share one and clients ask five times a second. */
+/**
+ * Encodes tasks as JSON. Each spec's JSON is cached while the spec lives, because many tasks share
+ * one and clients poll five times a second.
+ */
 class TaskWriter {
   readonly #specs = new WeakMap<TaskSpec, string>();
 

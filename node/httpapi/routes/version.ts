@@ -6,7 +6,10 @@ import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { apiMinorMin, apiVersionText, oldestMinor } from '../versions.ts';
 
-/** `/version`: the engine's answer with Shoal as the first component; without the engine, what Shoal knows. */
+/**
+ * `/version`: the engine's response with Shoal as the first component. If the engine is down,
+ * Shoal's own information.
+ */
 export function versionRoutes({ product }: ApiParts, engine: EngineCalls): readonly Route[] {
   return [
     {

@@ -18,7 +18,7 @@ export interface ShownCluster {
 
 const second = 1_000_000_000;
 
-/** What swarm mode takes where the user says nothing. */
+/** Swarm mode's defaults for the cluster spec. */
 const defaults: ClusterSpec = newClusterSpec({
   name: 'default',
   taskHistoryRetentionLimit: 5,
@@ -30,7 +30,7 @@ const defaults: ClusterSpec = newClusterSpec({
   nodeCertExpiryNs: 90 * 86_400 * second,
 });
 
-/** A ClusterInfo of the Docker API. */
+/** Formats the cluster as the Docker API's ClusterInfo. */
 export function writeCluster({ meta, spec, lifecycle }: ShownCluster): JsonRecord {
   return {
     ...writeMeta(meta),

@@ -63,7 +63,10 @@ export function engineCreateBody(
   });
 }
 
-/** Endpoint settings for the engine. It gets no aliases: it would answer for them itself and hide the other nodes' containers. */
+/**
+ * Builds the endpoint settings for the engine, without aliases: the engine's DNS would resolve them
+ * itself and hide containers on other nodes.
+ */
 export function engineEndpoint(settings: JsonObject, address: string): JsonObject {
   return withFields(settings, {
     IPAMConfig: withFields(objectAt(settings, 'IPAMConfig'), { IPv4Address: address }),
@@ -73,7 +76,10 @@ export function engineEndpoint(settings: JsonObject, address: string): JsonObjec
   });
 }
 
-/** Empty for anything but a JSON object: the engine then gets the text and reports the error. */
+/**
+ * Parses a JSON object. Returns an empty one for any other input, which the engine then receives
+ * and rejects.
+ */
 export function parseObject(text: string): JsonObject {
   try {
     const value = parseExactJson(text);
@@ -89,7 +95,7 @@ export function objectAt(object: JsonObject, name: string): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
-/** `object` with `fields` replaced, in whatever case it spells them. */
+/** Returns `object` with `fields` replaced, matching names case-insensitively. */
 function withFields(object: JsonObject, fields: JsonObject): JsonObject {
   const names = Object.keys(fields);
   const kept = Object.entries(object).filter(([key]) => !names.some((name) => isNamed(key, name)));

@@ -12,7 +12,7 @@ import { writePrivileges } from './privileges.ts';
 import { mountTypeNames, enumName } from './enum-names.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
 
-/** A ContainerSpec as the Docker API shows it. The registry login is never among it. */
+/** Formats a ContainerSpec for the Docker API. Registry credentials are never included. */
 export function writeContainerSpec(container: ContainerSpec): JsonRecord {
   return {
     Image: omit.text(container.image),
@@ -38,14 +38,14 @@ export function writeContainerSpec(container: ContainerSpec): JsonRecord {
       container.dns === undefined
         ? undefined
         : {
-            // An earlier release stored any text.
+            // An earlier release stored name servers without validation, so drop the invalid ones.
             Nameservers: omit.empty(container.dns.nameservers.filter(isNameServer)),
             Search: omit.empty(container.dns.search),
             Options: omit.empty(container.dns.options),
           },
     Secrets: writeFileReferences(container.secrets, 'Secret'),
     Configs: writeFileReferences(container.configs, 'Config'),
-    // Swarm mode names the choice of the engine, too.
+    // Like swarm mode, show `default` when the isolation is left to the engine.
     Isolation: container.isolation === '' ? 'default' : container.isolation,
     Sysctls: omit.emptyMap(container.sysctls),
     CapabilityAdd: omit.empty(container.capabilityAdd),
@@ -84,7 +84,10 @@ function writeMount(mount: Mount): JsonRecord {
   };
 }
 
-/** Clients name a driver, be it an empty one, whenever they give options. */
+/**
+ * Formats a mount's volume options. Clients always send a driver name with driver options, even an
+ * empty one.
+ */
 function writeVolumeOptions(mount: Mount): JsonRecord | undefined {
   const driver = {
     Name: omit.text(mount.volumeDriver),

@@ -16,7 +16,7 @@ import {
   UpdateOrder,
 } from '../../../proto/gen/specs.ts';
 
-/** The words of the Docker API for the numbers of the contract. */
+/** This and the following tables map the Docker API's enum names to protobuf enum values. */
 export const roleNames: Readonly<Record<string, NodeRole>> = {
   worker: NodeRole.worker,
   manager: NodeRole.manager,
@@ -83,13 +83,16 @@ export const updateStateNames: Readonly<Record<string, UpdateState>> = {
   rollback_completed: UpdateState.rollbackCompleted,
 };
 
-/** The word for `value`; the number itself when this version has none for it. */
+/**
+ * Returns the Docker API's name for an enum value, or the number as text if this version has no
+ * name for it.
+ */
 export function enumName(table: Readonly<Record<string, number>>, value: number): string {
   const entry = Object.entries(table).find(([, number]) => number === value);
   return entry?.[0] ?? String(value);
 }
 
-/** `running`, `shutdown`, ... as the Docker API writes the states of tasks. */
+/** Returns the Docker API's name for a task state, such as `running`. */
 export function taskStateWord(state: TaskState): string {
   return taskStateName(state);
 }

@@ -4,7 +4,7 @@ import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
-/** As it stands in the API's field names. */
+/** The kind of file, spelled as in the Docker API's field names. */
 type Noun = 'Secret' | 'Config';
 
 /** Reads `Secrets` or `Configs` of a ContainerSpec. @throws ShoalError `invalidArgument {field}`, `invalidSpec {field}` */

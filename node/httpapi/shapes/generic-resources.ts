@@ -17,7 +17,7 @@ export function readGenericResources(reservations: JsonFields): GenericResource[
   });
 }
 
-/** `GenericResources` of a spec, a node or a task; undefined for none. */
+/** Formats the `GenericResources` of a spec, a node or a task; undefined if there are none. */
 export function writeGenericResources(
   resources: readonly GenericResource[],
 ): readonly JsonRecord[] | undefined {

@@ -14,11 +14,14 @@ export interface ShownNetwork {
   readonly allocation: NetworkAllocation | undefined;
 }
 
-/** Option under which an overlay's network number is shown. */
+/** The driver option that shows an overlay network's VXLAN id. */
 const vxlanOption = 'com.docker.network.driver.overlay.vxlanid_list';
 const defaultDriver = 'overlay';
 
-/** A network as far as a worker knows it. @param created when its bridge was created, RFC 3339 */
+/**
+ * Builds a network's API view from the little that a worker knows. @param created when its bridge
+ * was created, RFC 3339
+ */
 export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwork {
   const { id, name, labels, driverOptions: options, internal, attachable, ingress } = network;
   const { subnet, gateway, vni, localDriver: driver } = network;
@@ -38,7 +41,7 @@ export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwo
   };
 }
 
-/** A network as `/networks` lists it, beside those of the engine. */
+/** Formats a cluster network for `/networks`, in the same shape as the engine's networks. */
 export function writeNetworkResource(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
   return {
@@ -65,7 +68,7 @@ export function writeNetworkResource(network: ShownNetwork): JsonRecord {
   };
 }
 
-/** A network as tasks show what they are attached to. */
+/** Formats a network for a task's `NetworksAttachments`. */
 export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
   const ipamDriver = isOverlay(spec) ? { Name: 'default' } : {};

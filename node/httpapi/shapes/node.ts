@@ -13,13 +13,13 @@ export interface ShownNode {
   readonly meta: ShownMeta;
   readonly spec: NodeSpec;
   readonly status: NodeStatus;
-  /** Undefined for a worker. */
+  /** The node's manager status; undefined for a worker. */
   readonly manager:
     | { readonly leader: boolean; readonly reachable: boolean; readonly address: string }
     | undefined;
 }
 
-/** A Node of the Docker API. */
+/** Formats a node as the Docker API's Node. */
 export function writeNode(node: ShownNode): JsonRecord {
   const { description } = node.status;
   return {
@@ -76,7 +76,10 @@ interface TlsFacts {
   readonly issuerPublicKey: Uint8Array;
 }
 
-/** What clients compare to see whether a node has certificates of the cluster's current root. */
+/**
+ * Formats `TLSInfo`. Clients compare it to see whether a node's certificate is from the cluster's
+ * current root CA.
+ */
 export function writeTlsInfo(tls: TlsFacts): JsonRecord {
   return {
     TrustRoot: omit.text(tls.trustRootPem),

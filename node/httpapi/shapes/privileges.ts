@@ -69,7 +69,7 @@ function readSeccomp(seccomp: JsonFields | undefined): Partial<Privileges> {
   return { seccompMode, seccompProfile };
 }
 
-/** Trimming drops a byte order mark, here and on the worker. */
+/** True if the bytes are a JSON object. Trimming drops a byte order mark, as on the worker. */
 function holdsJsonObject(bytes: Uint8Array): boolean {
   try {
     return isJsonObject(JSON.parse(decodeUtf8(bytes).trim()) as JsonValue);

@@ -29,7 +29,7 @@ export function readSecretInput(fields: JsonFields): SecretInput {
   return { spec, data };
 }
 
-/** A Secret or a Config of the Docker API. */
+/** Formats a secret or config as the Docker API's Secret or Config. */
 export function writeSecret({ meta, spec, data }: SecretView): JsonRecord {
   return {
     ...writeMeta(meta),

@@ -16,7 +16,7 @@ const second = 1_000_000_000;
 
 const updateDefaults: UpdateConfig = newUpdateConfig({ parallelism: 1, monitorNs: 5 * second });
 
-/** A ServiceSpec with what is in force where it says nothing, as `insertDefaults=true` shows it. */
+/** Formats a ServiceSpec with defaults for its unset fields, for `insertDefaults=true`. */
 export function writeWithDefaults(spec: ServiceSpec): JsonRecord {
   const task = taskWithDefaults(spec.task ?? newTaskSpec());
   const { update = updateDefaults, rollback = updateDefaults } = spec;

@@ -44,13 +44,15 @@ import {
 } from './enum-names.ts';
 import { readGenericResources } from './generic-resources.ts';
 
-/** Runtime of a task that is a container. */
+/** The `Runtime` value of a container task. */
 export const containerRuntime = 'container';
 
 /**
- * Reads a ServiceSpec of the Docker API. What the contract has no field for must have been refused before (`refuseUnsupported`).
+ * Reads a ServiceSpec of the Docker API. The caller must first reject fields that Shoal cannot
+ * store (`refuseUnsupportedService`).
  *
- * What Docker fills in by itself is filled in here too, so that a spec which was shown and comes back is the same spec.
+ * It fills in the same defaults as Docker, so that a spec that is inspected and sent back is
+ * unchanged.
  * @throws ShoalError `invalidArgument {field}`
  */
 export function readServiceSpec(spec: JsonFields): ServiceSpec {
@@ -72,7 +74,7 @@ export function readServiceSpec(spec: JsonFields): ServiceSpec {
 
 const modes = ['Replicated', 'Global', 'ReplicatedJob', 'GlobalJob'] as const;
 
-/** Without a mode one replica, as Docker has it. */
+/** Reads the service mode. The default is one replica, as in Docker. */
 function readMode(mode: JsonFields | undefined): ServiceMode {
   if (modes.filter((name) => mode?.has(name)).length > 1)
     throw new ShoalError('invalidArgument', 'must specify only one service mode');

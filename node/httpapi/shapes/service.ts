@@ -28,7 +28,7 @@ export interface ShownService {
     | undefined;
 }
 
-/** A Service of the Docker API. */
+/** Formats a service as the Docker API's Service. */
 export function writeService(service: ShownService, insertDefaults = false): JsonRecord {
   return {
     ...writeMeta(service.meta),
@@ -48,7 +48,10 @@ export function writeService(service: ShownService, insertDefaults = false): Jso
   };
 }
 
-/** `Spec` is what is wanted, the rest what was allocated; as long as nothing was, there is nothing to show. */
+/**
+ * Formats a service's `Endpoint`: the requested `Spec` and the allocated ports and addresses. Empty
+ * until something is allocated.
+ */
 function writeEndpoint({ spec, endpoint }: ShownService): JsonRecord {
   const allocated = (endpoint?.ports.length ?? 0) + (endpoint?.virtualIps.length ?? 0);
   return {
@@ -69,7 +72,7 @@ function writeEndpoint({ spec, endpoint }: ShownService): JsonRecord {
 function writeUpdateStatus(lifecycle: ServiceLifecycle | undefined): JsonRecord | undefined {
   if (lifecycle === undefined || lifecycle.updateState === UpdateState.updateNone) return undefined;
   const { startedAtMs, completedAtMs } = lifecycle;
-  // One that goes on for a node that is back was complete before.
+  // An update that resumes for a returning node still has the completion time of its earlier run.
   const isOver = completedAtMs > 0 && completedAtMs >= startedAtMs;
   return {
     State: enumName(updateStateNames, lifecycle.updateState),

@@ -44,7 +44,10 @@ export function taskJson(
   return `${head.slice(0, -1)},"Spec":${specJson},${middle.slice(1, -1)}${attachments}}`;
 }
 
-/** A network as tasks show it; a task keeps addresses of networks that are gone. */
+/**
+ * Encodes a network for a task's attachments. The network may be missing: a task keeps its
+ * addresses on removed networks.
+ */
 export function attachedNetworkJson(id: string, network: ShownNetwork | undefined): string {
   return JSON.stringify(network === undefined ? { ID: id } : writeAttachedNetwork(network));
 }
