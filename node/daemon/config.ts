@@ -75,7 +75,7 @@ const options = {
     variable: 'SHOAL_DATA_ROOT',
     value: 'DIR',
     fallback: '/var/lib/shoal',
-    help: 'Folder of all state. A wrong one starts an empty node: its swarm is not seen',
+    help: 'Directory of all state. With a wrong one the node starts outside its swarm',
   },
   '--host': {
     variable: 'SHOAL_HOST',
@@ -105,7 +105,7 @@ const options = {
     variable: 'SHOAL_ADVERTISE_ADDR',
     value: 'ADDR[:PORT]',
     fallback: '',
-    help: 'Address or interface where other nodes find this one, instead of the one that it joined with',
+    help: 'Address or interface to advertise, instead of the one that the node joined with',
   },
   '--default-advertise-addr': {
     variable: 'SHOAL_DEFAULT_ADVERTISE_ADDR',
@@ -117,13 +117,13 @@ const options = {
     variable: 'SHOAL_MANAGERS',
     value: 'ADDR:PORT,…',
     fallback: '',
-    help: 'Where managers are, if all of them have moved since this node heard of them',
+    help: 'Manager addresses to try, if all the addresses that this node knows have changed',
   },
   '--metrics-addr': {
     variable: 'SHOAL_METRICS_ADDR',
     value: 'ADDR:PORT',
     fallback: '127.0.0.1:9323',
-    help: 'Where Prometheus reads. Port 0 takes a free one. Anyone who reaches it can read it',
+    help: 'Address of the Prometheus endpoint, which has no authentication. Port 0 picks a free port',
   },
   '--log-level': {
     variable: 'SHOAL_LOG_LEVEL',
@@ -158,7 +158,7 @@ export const daemonHelp: string = [
   '',
   'Variables read by the launcher:',
   '  SHOAL_HEAP_MB            Limit of the heap in MiB, from 64 (default 4096)',
-  '  UV_THREADPOOL_SIZE       Threads for disk and names, 1 to 1024 (default 16)',
+  '  UV_THREADPOOL_SIZE       Threads for disk I/O and DNS, 1 to 1024 (default 16)',
   '',
   `Exit codes: 0 stopped when asked, 1 failed, ${String(configErrorExitCode)} wrong options.`,
   '',
@@ -300,7 +300,7 @@ function parseAdvertise({ text, name }: Given): string {
   if (text === '' || (isPort && (isInterface || nodeAddress(host) !== undefined))) return text;
   throw refusal(
     name,
-    `${name} "${text}" is not where other nodes can find this one; give an IP address or an interface, and a port below 65535 if it is not 2377, such as 10.0.0.1 or eth0`,
+    `${name} "${text}" is not a valid advertise address; give an IP address or an interface, and a port below 65535 if it is not 2377, such as 10.0.0.1 or eth0`,
   );
 }
 

@@ -66,10 +66,10 @@ export class DiskWatch {
       if (!hasTurned) return;
       const fields = { path, freeBytes: space.freeBytes };
       if (space.isShort) log.at('error', 'the disk is nearly full: changes are refused', fields);
-      else log.at('info', 'the disk has space again: changes are taken', fields);
+      else log.at('info', 'disk space has recovered: changes are accepted again', fields);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      if (!this.#isBlind) log.at('warn', 'free space cannot be read', { path, error });
+      if (!this.#isBlind) log.at('warn', 'cannot read the free disk space', { path, error });
       this.#isBlind = true;
     }
   }

@@ -73,7 +73,7 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
   if (request.remoteAddresses.length > limits.joinRemotes) {
     throw invalid(
       'RemoteAddrs',
-      `too many remote addresses: give up to ${String(limits.joinRemotes)}, any manager of the swarm does`,
+      `too many remote addresses: give up to ${String(limits.joinRemotes)}; any one manager of the swarm is enough`,
     );
   }
   // A pasted token may have spaces, a carriage return or a line break in it.
@@ -115,7 +115,7 @@ export async function enrol(
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || !isOfOneManager(error)) throw error;
-      parts.log.at('warn', 'a manager did not take this node in', { address, error });
+      parts.log.at('warn', 'cannot join through this manager', { address, error });
       const cause = clockFaultOfTls(error, parts.clock.wallMs()) ?? error;
       if (isClockFault(cause)) advice = '';
       failures.push(`${address} (${cause.message})`);
@@ -123,7 +123,7 @@ export async function enrol(
   }
   throw new ShoalError(
     'unavailable',
-    `no manager took this node in: ${failures.join(', ')}${advice}`,
+    `no manager accepted the join request: ${failures.join(', ')}${advice}`,
   );
 }
 
@@ -242,7 +242,7 @@ export function readCredentials(
   if (!succeedsRoots(trustRootPem, trust))
     throw new ShoalError(
       'corrupt',
-      'a manager gave a root that does not succeed that of this node',
+      'the root CA from the manager is not a successor of the root CA of this node',
     );
   const isRotating = trust.rootsPem.lastIndexOf('-----BEGIN') > 0;
   const chain = [response.certificateDer, ...(isRotating ? trust.crossSignedDer.slice(-1) : [])];
@@ -250,10 +250,10 @@ export function readCredentials(
   const isManager = role === NodeRole.manager;
   const fault =
     nodeId === '' || clusterId === '' || (isManager && (raftId === 0 || founderRaftId === 0))
-      ? 'comes without the ids that belong to it'
+      ? 'lacks a node, cluster or Raft id'
       : certificateFault(certificatePem, key.publicKey, trust.rootsPem);
   if (fault !== undefined)
-    throw new ShoalError('corrupt', `the certificate that a manager gave ${fault}`);
+    throw new ShoalError('corrupt', `the certificate from the manager ${fault}`);
   return {
     role: isManager ? 'manager' : 'worker',
     raftId: isManager ? raftId : 0,

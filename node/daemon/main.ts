@@ -58,7 +58,7 @@ async function main(argv: readonly string[]): Promise<number> {
     log.at('info', 'stopped');
     return 0;
   } catch (error) {
-    log.at('error', 'the daemon ends', { error });
+    log.at('error', 'the daemon failed; exiting', { error });
     process.stderr.write(
       `shoal daemon: ${error instanceof Error ? error.message : String(error)}\n`,
     );

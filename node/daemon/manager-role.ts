@@ -111,7 +111,7 @@ export class ManagerRole implements LocalManager {
     await this.#handOver();
     this.#renewals[Symbol.dispose]();
     this.#isServing = false;
-    this.#starting.abort(new Error('the manager role ends'));
+    this.#starting.abort(new Error('the manager role is stopping'));
     await this.#started;
     await this.#listener?.[Symbol.asyncDispose]();
     await this.#server.close();

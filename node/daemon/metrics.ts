@@ -19,7 +19,7 @@ export function daemonMetrics(
     },
     {
       name: 'shoal_node_swarm_error',
-      help: '1 while the swarm of this node cannot be served because of an error, 0 otherwise.',
+      help: '1 while the swarm state of this node is error, 0 otherwise.',
       read: () => (node.facts().swarmState === 'error' ? 1 : 0),
     },
     {

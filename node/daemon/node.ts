@@ -332,14 +332,14 @@ export class Node implements NodeControl, AsyncDisposable {
     const { nodeId, role, incarnation } = identity.current;
     const { clock, disk, interfaces, paths } = this.#parts;
     if (role !== 'manager')
-      throw new ShoalError('notSwarmManager', 'only a manager can go on as the only one');
+      throw new ShoalError('notSwarmManager', '--force-new-cluster works only on a manager');
     const addresses = recoveryAddresses(identity.current, request, interfaces());
     // Check before changing anything: while this manager still knows its peers, it can get the log
     // back from them.
     if (!(await hasSegments(disk, paths.raft)))
       throw new ShoalError(
         'failedPrecondition',
-        'the log of this manager is gone, so it cannot go on alone: run this on another manager, or wait for one, from which it gets the log by itself',
+        'the log of this manager is gone, so it cannot force a new cluster: run this on another manager, or wait until another manager is back and sends it the log',
       );
     this.#step({ kind: 'recoveryRequested' });
     await this.#prepareRecovery(identity, addresses.listenAddress);
@@ -405,7 +405,11 @@ export class Node implements NodeControl, AsyncDisposable {
       await this.#endRoles();
       await this.#forget();
     } catch (error) {
-      this.#parts.log.at('error', 'what is left of a swarm cannot be removed yet', { error });
+      this.#parts.log.at(
+        'error',
+        'cannot remove the state of the failed init or join; the next attempt retries',
+        { error },
+      );
     }
     this.#identity = undefined;
     this.#step({ kind: 'failed', message: messageOf(reason) });
@@ -427,7 +431,7 @@ export class Node implements NodeControl, AsyncDisposable {
       return Promise.race([this.#resuming, aborted]);
     }).catch((error: unknown) => {
       if (!isShoalError(error, 'timeout')) throw error;
-      throw new ShoalError('timeout', 'the node was taken in, but its roles do not serve yet', {
+      throw new ShoalError('timeout', 'the node has joined, but its roles have not started yet', {
         fields: { reason: 'join' },
         cause: error,
       });
@@ -446,7 +450,10 @@ export class Node implements NodeControl, AsyncDisposable {
         'unavailable',
         'this node is joining, leaving, unlocking or recovering a swarm; try again in a moment',
       );
-    throw new ShoalError(step.code, 'the node is in another state');
+    throw new ShoalError(
+      step.code,
+      'the request is not valid in the current swarm state of this node',
+    );
   }
 
   /** Starts the roles of the stored identity. @returns the error if they could not start */
@@ -464,14 +471,14 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   #resumeFailed(error: unknown): void {
-    this.#parts.log.at('error', 'the swarm of this node cannot be taken up', { error });
+    this.#parts.log.at('error', 'cannot resume the swarm membership of this node', { error });
     this.#step({ kind: 'failed', message: messageOf(error) });
   }
 
   /** @param bootstrap only when the cluster is being founded */
   async #begin(identity: PersistedIdentity, bootstrap?: Bootstrap): Promise<void> {
     // An init or join that was in progress must not delay the daemon's shutdown.
-    if (this.#isDisposed) throw new ShoalError('cancelled', 'the daemon ends');
+    if (this.#isDisposed) throw new ShoalError('cancelled', 'the daemon is stopping');
     const { failed, nets, ...parts } = this.#parts;
     const net = nets.open(identity.current);
     const noteEvent = (event: ClusterEvent): void => {
@@ -497,7 +504,7 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#roles = roles;
     await roles.start();
     const { nodeId, clusterId, role } = identity.current;
-    this.#parts.log.at('info', 'the swarm is served', { nodeId, clusterId, role });
+    this.#parts.log.at('info', 'this node is active in the swarm', { nodeId, clusterId, role });
   }
 
   async #endRoles(): Promise<void> {

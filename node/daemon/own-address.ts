@@ -50,7 +50,7 @@ export class OwnAddress implements AddressTracker {
     if (!isLost(identity.current, interfaces())) return undefined;
     const { advertiseAddress, advertiseInterface = '' } = identity.current;
     const { host } = readHostPort(advertiseAddress);
-    return `other nodes look for this one at ${host}, but interface ${advertiseInterface} does not have that address any more: start the daemon with --advertise-addr and the one that this machine has now`;
+    return `this node advertises ${host}, but interface ${advertiseInterface} does not have that address any more: start the daemon with --advertise-addr set to a current address of this machine`;
   }
 
   /** Notes the addresses that the cluster has recorded for this node. */
@@ -68,11 +68,11 @@ export class OwnAddress implements AddressTracker {
     if (place === undefined) return;
     if (place.advertiseAddress !== current.advertiseAddress) {
       const fields = { address: place.advertiseAddress, before: current.advertiseAddress };
-      log.at('info', 'this node has another address', fields);
+      log.at('info', 'the advertise address of this node changed', fields);
     }
     await identity.change(place).catch((error: unknown) => {
       // The new address still applies in memory, and the next start detects it again.
-      log.at('warn', 'the address of this node could not be kept', { error });
+      log.at('warn', 'cannot persist the advertise address of this node', { error });
     });
   }
 
@@ -120,7 +120,9 @@ export class OwnAddress implements AddressTracker {
     for (const error of failures) if (!isShoalError(error)) throw error;
     const isHeard = failures.length < told.length;
     if (!isHeard && this.#isHeard)
-      log.at('warn', 'no manager could note down yet where this node is', { error: failures[0] });
+      log.at('warn', 'cannot report the address of this node to any manager; retrying', {
+        error: failures[0],
+      });
     this.#isHeard = isHeard;
   }
 

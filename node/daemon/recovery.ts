@@ -50,7 +50,7 @@ export async function requireWholeLog(identity: Identity, parts: LogParts): Prom
     await readThrough(identity, parts);
   } catch (cause) {
     if (!isShoalError(cause)) throw cause;
-    const message = `this manager cannot go on alone: ${cause.message}`;
+    const message = `this manager cannot force a new cluster: ${cause.message}`;
     throw new ShoalError('failedPrecondition', message, { fields: cause.fields, cause });
   }
 }
@@ -65,7 +65,10 @@ async function readThrough(identity: Identity, { disk, entropy, paths }: LogPart
   try {
     const { mark, lastIndex } = storage.log;
     if (lastIndex === 0)
-      throw new ShoalError('failedPrecondition', 'it has not got the log of the others yet');
+      throw new ShoalError(
+        'failedPrecondition',
+        'it has not received the Raft log from the other managers yet',
+      );
     if (mark === undefined) return;
     for await (const { data } of storage.snapshots.read(mark)) freeBytes(data);
   } finally {

@@ -10,7 +10,7 @@ export class StopSignals implements Disposable {
   #isAsked = false;
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     if (this.#isAsked) {
-      this.#log.at('warn', 'told to stop twice: ending at once', { signal });
+      this.#log.at('warn', 'received a second stop signal; exiting immediately', { signal });
       process.exit(1);
     }
     this.#isAsked = true;

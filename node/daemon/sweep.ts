@@ -55,6 +55,6 @@ async function removeContainer(
   } catch (error) {
     if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
     if (error.code !== 'notFound')
-      log.at('warn', 'a container of the swarm could not be removed', { containerId: id, error });
+      log.at('warn', 'cannot remove a task container', { containerId: id, error });
   }
 }

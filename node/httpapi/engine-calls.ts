@@ -140,7 +140,7 @@ export function decodeJson(answer: EngineAnswer): JsonValue {
   } catch (cause) {
     throw new ShoalError(
       'engineUnavailable',
-      'the Docker Engine of this node answers with no JSON',
+      'the response of the Docker Engine of this node is not JSON',
       {
         cause,
       },
@@ -172,7 +172,7 @@ async function readWhole(response: EngineResponse, signal: AbortSignal): Promise
     if (isShoalError(cause)) throw cause;
     throw new ShoalError(
       'engineUnavailable',
-      'the Docker Engine of this node broke off its answer',
+      'the response of the Docker Engine of this node was cut off',
       {
         cause,
       },

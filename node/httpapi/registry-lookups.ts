@@ -209,5 +209,5 @@ function silent(): ShoalError {
 }
 
 function busy(): ShoalError {
-  return new ShoalError('tooBusy', 'too many images are looked up on registries');
+  return new ShoalError('tooBusy', 'too many registry lookups are in progress');
 }

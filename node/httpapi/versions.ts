@@ -67,7 +67,7 @@ export function apiVersionText(minor: number): string {
 }
 
 function refusal(clientVersion: string, bound: 'minimum' | 'maximum', minor: number): ShoalError {
-  return new ShoalError('invalidArgument', 'the API version is not spoken here', {
+  return new ShoalError('invalidArgument', 'unsupported API version', {
     fields: { clientVersion, [bound]: apiVersionText(minor) },
   });
 }

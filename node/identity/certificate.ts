@@ -98,7 +98,7 @@ function readCertificate(pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch (cause) {
-    throw new ShoalError('invalidArgument', 'what should be a certificate cannot be read', {
+    throw new ShoalError('invalidArgument', 'cannot parse the certificate', {
       cause,
     });
   }

@@ -27,7 +27,7 @@ export function shortageText(
   if (!isShort) return undefined;
   const needed = megabytes(limits.diskFreeBytesAmple);
   const have = megabytes(freeBytes);
-  return `no space left on the device that holds ${path}: free at least ${needed} MB (${have} MB are free now); until then changes are refused, and what runs goes on`;
+  return `no space left on the device that holds ${path}: free at least ${needed} MB (${have} MB are free now); until then changes are refused, and running tasks continue`;
 }
 
 function megabytes(bytes: number): number {

@@ -55,7 +55,8 @@ export class ManagerSelector implements AsyncDisposable {
     for (;;) {
       this.reset();
       signal.throwIfAborted();
-      if (this.#isClosed) throw new ShoalError('unavailable', 'this node leaves its managers');
+      if (this.#isClosed)
+        throw new ShoalError('unavailable', 'this node is disconnecting from its managers');
       const own = this.#parts.ownManager()?.channel();
       const addresses = this.#addresses();
       if (own !== undefined) return await this.#unlessBehind(own, addresses, signal);
@@ -205,4 +206,4 @@ async function hasCaughtUp(manager: RpcChannel, signal: AbortSignal): Promise<bo
   }
 }
 
-const roundOver = new ShoalError('cancelled', 'the managers are not asked any more');
+const roundOver = new ShoalError('cancelled', 'the probes of the managers were cancelled');

@@ -144,7 +144,7 @@ export class RoleTracker {
         { fields: { path: paths.raft } },
       );
     }
-    log.at('warn', 'the log of this manager is gone: it comes back as a new member', {
+    log.at('warn', 'the log of this manager is gone; rejoining as a new Raft member', {
       path: paths.raft,
     });
     this.#step({ kind: 'rejoinStarted' });
@@ -201,7 +201,7 @@ export class RoleTracker {
       this.removed(renewed.incarnation);
       return;
     }
-    log.at('info', 'this node has another role', { role: renewed.role, before: before.role });
+    log.at('info', 'the role of this node changed', { role: renewed.role, before: before.role });
     this.#desired = renewed.role;
     const isNewMember = renewed.role === 'manager' && renewed.raftId !== before.raftId;
     this.#step({ kind: 'switchStarted' });

@@ -148,7 +148,7 @@ export class Roles implements AsyncDisposable {
 
   async #end(): Promise<void> {
     this.#group.abort();
-    this.#firstSession.reject(new ShoalError('cancelled', 'the roles of this node end'));
+    this.#firstSession.reject(new ShoalError('cancelled', 'the roles of this node are stopping'));
     await this.#selector[Symbol.asyncDispose]();
     // Interrupts a start that is waiting for its manager.
     if (!this.#hasStarted) await this.#manager.stop();

@@ -246,7 +246,7 @@ export class Daemon {
     this.#requireLook();
     const identity = this.#identity;
     if (identity?.current.role !== 'manager')
-      throw new ShoalError('notSwarmManager', 'only a manager can go on as the only one');
+      throw new ShoalError('notSwarmManager', '--force-new-cluster works only on a manager');
     await this.#endRoles();
     const { nodeId, managers, incarnation } = identity.current;
     await identity.change({

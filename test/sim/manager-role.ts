@@ -119,7 +119,7 @@ export class SimManagerRole implements LocalManager {
       await withDeadline(deadline, (inner) => this.manager.handOver(inner));
     }
     this.isServing = false;
-    this.#starting.abort(new Error('the manager role ends'));
+    this.#starting.abort(new Error('the manager role is stopping'));
     await this.#started;
     await this.server.close();
     await this.manager[Symbol.asyncDispose]();

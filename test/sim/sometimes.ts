@@ -76,7 +76,7 @@ export const sometimes: readonly string[] = [
   'manager unlocked',
   'manager unlocked with an earlier key',
   ...ofStacks,
-  'log: the log of this manager is gone: it comes back as a new member',
+  'log: the log of this manager is gone; rejoining as a new Raft member',
   'log: this manager is to go and hands leadership over',
   'log: node is down',
   'log: removing a container without a task',

@@ -31,7 +31,8 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
           const warnings = [...warningsOf(answer.value), ...ownWarnings(facts)];
           return jsonReply(200, { ...answer.value, Swarm: swarm, Warnings: warnings });
         }
-        const reason = 'error' in answer ? answer.error : 'the engine answers with no object';
+        const reason =
+          'error' in answer ? answer.error : 'the response of the engine is not a JSON object';
         const warnings = [`WARNING: engine unavailable: ${reason}`, ...ownWarnings(facts)];
         const systemTime = formatRfc3339(parts.clock.wallMs());
         const known = ownInfo(parts.product, systemTime);

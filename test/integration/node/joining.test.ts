@@ -172,7 +172,9 @@ describe('a node that does not join stays free', () => {
     for (const address of [worker.address, free.address]) {
       const refused = await free.join([address], Manager);
       expect(refused.status).toBe(503);
-      expect(JSON.stringify(refused.json)).toContain(`no manager took this node in: ${address} (`);
+      expect(JSON.stringify(refused.json)).toContain(
+        `no manager accepted the join request: ${address} (`,
+      );
     }
     expect((await free.swarm()).LocalNodeState).toBe('inactive');
     expect((await founder.swarm()).Nodes).toBe(2);

@@ -431,7 +431,7 @@ describe('a manager that goes on alone', () => {
     const { status, json } = await recover('three');
     expect([status, (json as { message: string }).message]).toEqual([
       400,
-      expect.stringContaining('this manager cannot go on alone: the log is damaged'),
+      expect.stringContaining('this manager cannot force a new cluster: the log is damaged'),
     ]);
     await three.until('it says so again', saysSo);
     expect((await three.swarm()).RemoteManagers).toHaveLength(3);

@@ -155,7 +155,7 @@ describe('joining', () => {
     const refused = await joined('four', 'three', Worker);
     expect(refused.status).toBe(503);
     expect(refused.message).toMatch(
-      /no manager took this node in: 127\.0\.0\.43:24780 \((?:the swarm does not have a leader|no manager leads)/,
+      /no manager accepted the join request: 127\.0\.0\.43:24780 \((?:the swarm does not have a leader|no manager leads)/,
     );
     expect((await member('four').swarm()).LocalNodeState).toBe('inactive');
     await member('one').start();

@@ -106,7 +106,7 @@ describe('parseDaemonConfig', () => {
     ...['10.0.0.300', '0.0.0.0', '10.0.0.1:65535', '[::1', 'unix:///x', 'manager.example.org'].map(
       (text): [string[], string] => [
         ['--advertise-addr', text],
-        `--advertise-addr "${text}" is not where other nodes can find this one; give an IP address or an interface, and a port below 65535 if it is not 2377, such as 10.0.0.1 or eth0`,
+        `--advertise-addr "${text}" is not a valid advertise address; give an IP address or an interface, and a port below 65535 if it is not 2377, such as 10.0.0.1 or eth0`,
       ],
     ),
     [

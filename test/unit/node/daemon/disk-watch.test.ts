@@ -25,6 +25,6 @@ test('being short and having room again are each logged once, and refused as lon
   expect(watch.refusal()).toBeUndefined();
   expect(log.lines.map(({ level, message }) => [level, message])).toEqual([
     ['error', 'the disk is nearly full: changes are refused'],
-    ['info', 'the disk has room again: changes are taken'],
+    ['info', 'disk space has recovered: changes are accepted again'],
   ]);
 });

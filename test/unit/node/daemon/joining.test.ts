@@ -139,7 +139,7 @@ describe('a node does not join', () => {
     managers.skewMs = sign * 365 * 86_400_000;
     const [own, other] = [0, managers.skewMs].map((ms) => formatRfc3339(clock.wallMs() + ms));
     expect((await refusal(join())).message).toBe(
-      `no manager took this node in: m1:2377 (the clock of this node says ${own} and the manager's says ${other}: set the clocks of both hosts, for example with NTP)`,
+      `no manager accepted the join request: m1:2377 (the clock of this node says ${own} and the manager's says ${other}: set the clocks of both hosts, for example with NTP)`,
     );
     expect(managers.joined).toEqual([]);
   });
@@ -180,7 +180,7 @@ describe('a node does not join', () => {
     const error = await refusal(join({ remoteAddresses: ['gone', 'away:1'] }));
     expect(error.code).toBe('unavailable');
     expect(error.message).toContain(
-      'no manager took this node in: gone:2377 (connection refused), away:1 (connection refused)',
+      'no manager accepted the join request: gone:2377 (connection refused), away:1 (connection refused)',
     );
   });
 
@@ -200,9 +200,9 @@ describe('a node does not join', () => {
     [
       'another key',
       (other: Uint8Array) => ({ certificateDer: other }),
-      'the certificate that a manager gave is for another key',
+      'the certificate from the manager is for another key',
     ],
-    ['no id', () => ({ nodeId: '' }), 'comes without the ids that belong to it'],
+    ['no id', () => ({ nodeId: '' }), 'lacks a node, cluster or Raft id'],
     [
       'a role without its number',
       () => ({ role: NodeRole.manager, raftId: 0 }),

@@ -206,7 +206,7 @@ describe('the managers', () => {
     own.hear(said('10.0.0.1'));
     addresses = [];
     expect(own.warning).toBe(
-      'other nodes look for this one at 10.0.0.1, but interface eth0 does not have that address any more: start the daemon with --advertise-addr and the one that this machine has now',
+      'this node advertises 10.0.0.1, but interface eth0 does not have that address any more: start the daemon with --advertise-addr set to a current address of this machine',
     );
   });
 });

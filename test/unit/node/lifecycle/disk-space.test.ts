@@ -32,6 +32,6 @@ test.each([
 
 test('the words name the place, what is needed and what is there', () => {
   expect(shortageText(afterAll(3 * 1024 * 1024 + 5), '/var/lib/shoal')).toBe(
-    'no space left on the device that holds /var/lib/shoal: free at least 80 MB (3 MB are free now); until then changes are refused, and what runs goes on',
+    'no space left on the device that holds /var/lib/shoal: free at least 80 MB (3 MB are free now); until then changes are refused, and running tasks continue',
   );
 });
