@@ -1,8 +1,9 @@
 /**
- * The globals that shell code may use besides the language itself: cancellation, text, URLs and microtasks.
+ * The only globals that platform-independent ("shell") code may use besides the language itself:
+ * cancellation, text encoding, URLs and microtasks.
  *
- * Timers, wall time and anything that reaches the outside are missing on purpose: they come through ports.
- * `AbortSignal.timeout` is missing because it would be a timer.
+ * Timers, wall time and I/O are left out on purpose: that code gets them through ports.
+ * `AbortSignal.timeout` is left out because it is a timer.
  */
 
 interface AbortEvent {
@@ -16,7 +17,10 @@ interface AbortListenerOptions {
 
 interface AbortSignal {
   readonly aborted: boolean;
-  /** What `AbortController.abort` was given, or an `AbortError`. `any` in the platform; `unknown` here. */
+  /**
+   * The value passed to `AbortController.abort`, or an `AbortError`. The platform types it as
+   * `any`; here it is `unknown`.
+   */
   readonly reason: unknown;
   throwIfAborted(): void;
   addEventListener(

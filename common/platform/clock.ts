@@ -1,9 +1,9 @@
 import type { Clock } from '../ports/clock.ts';
 
-/** Longest delay that a Node timer takes; beyond it one would fire at once. */
+/** The longest delay that a Node timer accepts. A longer one would fire immediately. */
 const timerMsMax = 2_147_483_647;
 
-/** `Clock` of this machine. */
+/** The real `Clock`. */
 export class NodeClock implements Clock {
   nowMs(): number {
     return performance.now();
@@ -38,7 +38,10 @@ async function sleepOnce(durationMs: number, signal: AbortSignal): Promise<void>
   }
 }
 
-/** A timer of 0 takes a millisecond, which long work in slices would wait for in vain after each. The result calls it off. */
+/**
+ * Schedules `callback` and returns a function that cancels it. A delay of 0 avoids `setTimeout`,
+ * whose 1 ms minimum would slow down work that yields often.
+ */
 function callAfter(durationMs: number, callback: () => void): () => void {
   if (durationMs === 0) {
     const turn = setImmediate(callback);

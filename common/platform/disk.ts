@@ -27,7 +27,7 @@ const openFlags = {
 
 const durableFlags = constants.O_WRONLY | constants.O_DSYNC;
 
-/** `Disk` over the file system of this machine. `makeDirectory` makes missing parents too; a directory that exists is no error. */
+/** `Disk` on the real file system. `makeDirectory` behaves like `mkdir -p`. */
 export class NodeDisk implements Disk {
   async open(path: string, mode: 'create' | 'write' | 'read'): Promise<DiskFile> {
     const handle = await mapped(path, async () => await open(path, openFlags[mode], fileMode));
@@ -100,7 +100,10 @@ export class NodeDisk implements Disk {
 class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #handle: FileHandle;
-  /** The same file, opened once more so that a write returns when it is durable: one call instead of two, each with its way to a thread and back. */
+  /**
+   * A second handle to the file, opened for synchronous writes. A durable write then costs one
+   * thread-pool round trip instead of two (write, then sync).
+   */
   #durable: Promise<FileHandle> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -130,7 +133,7 @@ class NodeFile implements DiskFile {
 
   async writeDurably(offset: number, bytes: Uint8Array): Promise<void> {
     await mapped(this.#path, async () => {
-      // By its descriptor, as the file may have another name by now.
+      // Reopen through the descriptor, because the file may have been renamed.
       this.#durable ??= open(`/proc/self/fd/${this.#handle.fd}`, durableFlags);
       await writeAll(await this.#durable, offset, bytes);
     });
@@ -174,7 +177,7 @@ async function writeAll(handle: FileHandle, offset: number, bytes: Uint8Array): 
   }
 }
 
-/** Undefined when the name vanished between listing and looking. */
+/** Returns a directory entry's details, or undefined if it was deleted after the listing. */
 async function describe(directory: string, name: string): Promise<DiskEntry | undefined> {
   try {
     const figures = await stat(join(directory, name));
@@ -212,7 +215,7 @@ function diskError(path: string, cause: unknown): ShoalError {
   }
 }
 
-/** The same bytes without the Buffer methods, whose `slice` does not copy. */
+/** Views a Buffer as a plain Uint8Array, because Buffer's `slice` does not copy. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -3,7 +3,10 @@ import type { Logger } from 'pino';
 
 import type { Log, LogFields, LogLevel } from '../ports/log.ts';
 
-/** Lines of JSON on standard error, written synchronously: the last line before a crash is there. */
+/**
+ * Writes JSON lines to standard error, synchronously, so that the last line before a crash is not
+ * lost.
+ */
 class PinoLog implements Log {
   readonly #logger: Logger;
 
@@ -21,7 +24,10 @@ class PinoLog implements Log {
   }
 }
 
-/** The log of a process, on file descriptor 2. The result of `setLevel` counts for every log made from it. */
+/**
+ * Creates the process's log on standard error. `setLevel` also applies to every log derived from
+ * it.
+ */
 export function processLog(
   level: LogLevel,
   fields: LogFields,

@@ -10,11 +10,14 @@ import type {
 } from '../ports/net.ts';
 import { ShoalError } from '../pure/errors.ts';
 
-/** Connections that the kernel may hold for a listener before they are accepted (the kernel's own bound applies too). */
+/** The listen backlog. The kernel's `somaxconn` also limits it. */
 export const listenBacklog = 4096;
-/** A peer that vanished without a word is noticed after this and the kernel's probes. */
+/** Idle time before TCP keepalive probes, which detect a peer that vanished. */
 export const keepAliveMs = 60_000;
-/** Nobody but the owner may connect to a new unix socket; who wants more changes the mode afterwards. */
+/**
+ * The umask for a new unix socket: only its owner may connect. A caller can widen the mode
+ * afterwards.
+ */
 const unixSocketMask = 0o177;
 
 const socketOptions = {
@@ -24,7 +27,7 @@ const socketOptions = {
   keepAliveInitialDelay: keepAliveMs,
 } as const;
 
-/** Byte streams over the sockets of this machine. */
+/** `Net` on real TCP and unix sockets. */
 export class NodeNet implements Net {
   /** Unix sockets are made with mode 0600. An accepted stream reads nothing before `start`. */
   async listen(address: Address, accept: (stream: ByteStream) => void): Promise<StreamListener> {
@@ -41,7 +44,8 @@ export class NodeNet implements Net {
       throw netError(error, address);
     }
     server.removeListener('error', listening.reject);
-    // A connection that cannot be accepted (no file descriptor is left) fails alone; the listener stays.
+    // A failed accept (no file descriptors left) drops only that connection; the listener stays
+    // open.
     server.on('error', () => undefined);
     return new SocketListener(server, address);
   }
@@ -54,7 +58,7 @@ export class NodeNet implements Net {
     const target =
       address.kind === 'unix' ? { path: address.path } : { host: address.host, port: address.port };
     const socket = createConnection({ ...socketOptions, ...target });
-    // Not a byte is read before `start`, so nothing piles up here.
+    // Read nothing before `start`, so that no data is buffered here.
     socket.pause();
     let isOver = false;
     const onError = (error: Error): void => {
@@ -78,7 +82,7 @@ export class NodeNet implements Net {
   }
 }
 
-/** `Net.dial` for a network that has `connect`. */
+/** Implements `Net.dial` on top of `connect`. */
 export async function dialByConnect(
   net: Pick<Net, 'connect'>,
   address: Address,
@@ -140,7 +144,7 @@ class SocketListener implements StreamListener {
         : asked;
   }
 
-  /** The port is free at once; streams that were accepted live on. */
+  /** Releases the port at once. Accepted streams stay open. */
   close(): Promise<void> {
     if (this.#server.listening) this.#server.close();
     return Promise.resolve();
@@ -158,7 +162,7 @@ class SocketStream implements ByteStream {
   #error: Error | undefined;
   #closed = false;
 
-  /** @param known where the stream goes; read from the socket when undefined. */
+  /** @param known the remote address; read from the socket if undefined */
   constructor(socket: Socket, known: Address | undefined) {
     this.#socket = socket;
     this.#known = known;
@@ -239,7 +243,7 @@ const messages: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'connection timed out',
 };
 
-/** The `ShoalError` of code `unavailable` for a system error, which names the address. */
+/** Wraps a socket error as ShoalError `unavailable`, naming the address. */
 export function netError(error: unknown, address: Address): ShoalError {
   const code = codeOf(error);
   const where = address.kind === 'unix' ? address.path : `${address.host}:${String(address.port)}`;

@@ -1,7 +1,9 @@
 /**
- * Version of the package that this build belongs to, from its manifest: `../../package.json`, or one level higher from `build/`.
+ * Returns Shoal's version from `../../package.json`, or from one level higher when running from
+ * `build/`.
  *
- * The file system is reached without an import, which would cost a client verb more than all else that it does.
+ * It gets `node:fs` without an `import`, which would take longer than all the rest of a CLI
+ * command.
  */
 export function packageVersion(): string {
   const fs = process.getBuiltinModule('node:fs');
@@ -11,7 +13,7 @@ export function packageVersion(): string {
       const manifest: unknown = JSON.parse(text);
       if (isManifest(manifest)) return manifest.version;
     } catch {
-      // The manifest lies at the other place.
+      // No package.json here: try the other location.
     }
   }
   return 'unknown';

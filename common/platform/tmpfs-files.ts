@@ -13,7 +13,8 @@ const readableByAll = 0o004;
 const executableByAny = 0o111;
 
 /**
- * Task files in `<base>/<node id>/<task id>/files/`. Where that folder is not on a tmpfs, one is mounted on the node's folder.
+ * Stores tasks' secret and config files in `<base>/<node id>/<task id>/files/`. If that is not on a
+ * tmpfs, one is mounted on the node's directory.
  *
  * Nothing is created until a task needs a file.
  */
@@ -61,7 +62,7 @@ export class TmpfsFiles implements TaskFiles {
     return this.#inOrder('cannot be read', () => namesIn(this.#root));
   }
 
-  /** Removes the node's folder, and the tmpfs that was mounted on it. For a node that leaves. */
+  /** Removes the node's directory and any tmpfs mounted on it, when the node leaves the swarm. */
   removeAll(): Promise<void> {
     return this.#inOrder('cannot be removed', async () => {
       for (const name of await namesIn(this.#root)) await removeTree(`${this.#root}/${name}`);
@@ -72,7 +73,7 @@ export class TmpfsFiles implements TaskFiles {
   async #ensureTmpfs(): Promise<void> {
     const base = dirname(this.#root);
     await fs.mkdir(base, { recursive: true, mode: 0o700 });
-    // In /dev/shm any user could have created the folder first.
+    // Check the owner: in /dev/shm any user could have created the directory first.
     const stats = await fs.lstat(base);
     if (!stats.isDirectory() || stats.uid !== process.geteuid?.())
       throw new Error(`${base} is not a folder of the daemon's user`);
@@ -100,7 +101,10 @@ function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }
 
-/** Only root may write to /run. */
+/**
+ * Returns the base directory for task files, which depends on the user: only root may write to
+ * /run.
+ */
 function defaultBase(): string {
   return isRoot() ? '/run/shoal-secrets' : `/dev/shm/shoal-secrets-${process.geteuid?.() ?? ''}`;
 }
@@ -109,7 +113,8 @@ async function writeOne(path: string, { data, uid, gid, mode }: TaskFile): Promi
   await using file = await fs.open(path, 'wx', 0o600);
   await file.writeFile(data);
   await file.chmod(mode);
-  // Without root a file cannot be given away. With the defaults (0:0, readable by all) the owner makes no difference to a reader.
+  // Only root can chown a file. With the defaults (0:0, world-readable) the owner makes no
+  // difference to a reader, so skip it.
   if (!isRoot() && uid === 0 && gid === 0 && (mode & readableByAll) !== 0) return;
   await file.chown(uid, gid).catch((cause: unknown) => {
     const hint = isRoot() ? textOf(cause) : 'the daemon does not run as root';
@@ -172,7 +177,7 @@ function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
 
-/** For a command, the first line that it wrote to stderr. */
+/** Returns an error's message; for a failed command, the first line of its stderr. */
 function textOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const stderr = 'stderr' in error && typeof error.stderr === 'string' ? error.stderr : '';

@@ -1,6 +1,6 @@
 import type { Actor } from './identity.ts';
 
-/** Who asks, and how a request is followed through the logs. */
+/** The context of an API request: its caller, its trace id for the logs, and its abort signal. */
 export interface RequestContext {
   readonly actor: Actor;
   readonly traceId: string;
@@ -8,14 +8,20 @@ export interface RequestContext {
   readonly signal: AbortSignal;
 }
 
-/** Rows of a list at one revision. Each is made when it is read, so that a list which waits for its reader holds little more than pointers. */
+/**
+ * A list result at one store revision. Rows are built lazily, so a list that waits for a slow
+ * client holds little more than references.
+ */
 export interface RowList<Row> extends Iterable<Row> {
   readonly length: number;
   slice(start?: number, end?: number): readonly Row[];
   map<Value>(valueOf: (row: Row) => Value): Value[];
 }
 
-/** `version` is the newest spec facet's (of tasks: the newest of all). Times are milliseconds since the Unix epoch. */
+/**
+ * An object's id, version and timestamps. `version` is that of its newest spec facet (for tasks, of
+ * the newest of all facets). Times are milliseconds since the Unix epoch.
+ */
 export interface ObjectMeta {
   readonly id: string;
   readonly version: number;
@@ -23,5 +29,5 @@ export interface ObjectMeta {
   readonly updatedAtMs: number;
 }
 
-/** Values of one filter: any of them matches. All filters of a list must match. */
+/** List filters by key. An object must match every key, and any one of a key's values. */
 export type Filters = ReadonlyMap<string, readonly string[]>;

@@ -1,6 +1,6 @@
-/** Time. Only composition roots and tests create a real one. */
+/** The source of time and timers. Only entry points and tests create a real clock. */
 export interface Clock {
-  /** Milliseconds since an arbitrary epoch. Never decreases. Not wall time: see `wallMs`. */
+  /** Monotonic time in milliseconds, from an arbitrary epoch. For wall time see `wallMs`. */
   nowMs(): number;
   /** Milliseconds since the Unix epoch. May jump; only for times that people read. */
   wallMs(): number;

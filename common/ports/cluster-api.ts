@@ -40,11 +40,14 @@ export interface GivenRoot {
   readonly keyPem: string;
 }
 
-/** What an update of the cluster replaces beside the spec. A new `forceRotate` in the spec asks for a generated root. */
+/**
+ * The tokens and keys that a cluster update rotates. A new `forceRotate` in the spec asks for a
+ * generated root CA.
+ */
 export interface ClusterRotations {
   readonly workerToken?: boolean;
   readonly managerToken?: boolean;
-  /** Ignored while autolock is off. */
+  /** Rotates the unlock key. Ignored while autolock is off. */
   readonly unlockKey?: boolean;
   readonly root?: GivenRoot | undefined;
 }
@@ -54,7 +57,7 @@ export interface NodeView {
   readonly spec: NodeSpec;
   readonly status: NodeStatus;
   readonly lifecycle: NodeLifecycle;
-  /** Undefined for a worker. */
+  /** The node's manager status; undefined for a worker. */
   readonly manager:
     | { readonly leader: boolean; readonly reachable: boolean; readonly address: string }
     | undefined;
@@ -86,9 +89,12 @@ export interface TaskView {
   readonly spec: TaskSpec;
   readonly specVersion: number;
   readonly desiredState: TaskState;
-  /** With the state that follows from all facets, and the error that keeps it from running. */
+  /**
+   * The task's effective state, derived from all its facets, and the error that keeps it from
+   * running.
+   */
   readonly status: TaskStatus;
-  /** One for each network; the address is empty on a node-local network. */
+  /** The task's address on each network; empty on a node-local network. */
   readonly addresses: readonly TaskAddress[];
   readonly genericResources?: readonly GenericResource[];
 }
@@ -108,13 +114,16 @@ export interface ClusterEvent {
   readonly timeMs: number;
 }
 
-/** How a service is updated; by default to the spec that is given. */
+/** Options of a service update. */
 export interface ServiceUpdateOptions {
-  /** To its previous spec, whatever is given. `failedPrecondition {service}` when there is none. */
+  /**
+   * Rolls back to the previous spec, ignoring the given one. Fails with `failedPrecondition
+   * {service}` if there is none.
+   */
   readonly rollback: boolean;
 }
 
-/** Whose logs: of all tasks of a service, or of one task. */
+/** Selects the logs to read: those of all tasks of a service, or of one task. */
 export interface LogSelector {
   readonly kind: 'service' | 'task';
   readonly ref: string;
@@ -123,15 +132,18 @@ export interface LogSelector {
 export interface LogOptions {
   readonly stdout: boolean;
   readonly stderr: boolean;
-  /** Goes on with what comes, tasks that come included, until nothing can come any more. */
+  /** Keeps streaming new lines, including those of new tasks, until no more can arrive. */
   readonly follow: boolean;
-  /** Unix time as `seconds.nanoseconds` from which on lines count; empty = all. */
+  /** Only lines from this Unix time on, as `seconds.nanoseconds`; empty means all. */
   readonly since: string;
-  /** Lines of each task from its end; undefined = all. Tasks that come while it follows are read whole. */
+  /**
+   * Number of last lines per task; undefined means all. Tasks that start during `follow` are read
+   * in full.
+   */
   readonly tail: number | undefined;
 }
 
-/** What a message about logs is about. */
+/** The task, service and node that a log message belongs to. */
 interface LogOrigin {
   readonly serviceId: string;
   readonly taskId: string;
@@ -142,17 +154,18 @@ interface LogOrigin {
 export interface LogLineMessage extends LogOrigin {
   readonly kind: 'line';
   readonly source: 'stdout' | 'stderr';
-  /** RFC 3339 in UTC with nine decimals. */
+  /** The line's timestamp: RFC 3339 in UTC with nine decimals. */
   readonly timestamp: string;
-  /** `name=value,name=value`, URL-escaped: what the log driver notes with each line. */
+  /** The log driver's extra attributes, as URL-escaped `name=value,name=value`. */
   readonly details: string;
-  /** With its end of line; a very long line comes in pieces. */
+  /** The line, including its newline. A very long line arrives in several messages. */
   readonly text: Uint8Array;
 }
 
 /**
- * A line, or what is missing: all that one node has (`taskId` is one of its tasks), which follows when the node is back; or the rest of one task's
- * log, with the reason in words for people.
+ * A log line, or a notice of missing logs. Either a node is unavailable (`taskId` is one of its
+ * tasks; its logs follow when it returns), or the rest of one task's log is missing, with a
+ * readable reason.
  */
 export type LogMessage =
   | LogLineMessage
@@ -160,23 +173,31 @@ export type LogMessage =
   | ({ readonly kind: 'taskMissing'; readonly reason: string } & LogOrigin);
 
 /**
- * What the API asks of the cluster. Answered by a manager in this process, later by one elsewhere; a node without either throws `notSwarmManager`.
+ * The cluster operations behind the Docker API, served by the manager in this process. A node
+ * without one throws `notSwarmManager`.
  *
- * Objects are found by full id, then exact name, then unique prefix of the id (`ambiguous` when several match). Reads are linearizable,
- * but for those of networks: they show at least what was changed through the same manager, and need no leader.
- * Errors are `ShoalError`s: `notFound {kind, ref}`, `ambiguous {kind, ref, matches}`, `nameConflict {kind, name, id}`, `portConflict {port, protocol, service, id, mode}`,
- * `invalidSpec {field}`, `notImplemented {field}`, `outOfSequence`, `failedPrecondition`, `unknownOutcome`, `tooBusy`, `diskFull`, `conflict`, `timeout`, `unavailable`, `lostQuorum`.
+ * Objects are found by full id, then exact name, then unique id prefix (`ambiguous` if several
+ * match). Reads are linearizable, except those of networks: these need no leader, and reflect at
+ * least the writes made through the same manager.
  *
- * Whoever changes something hears one of three things: it is done; or `unknownOutcome`, `timeout` or `cancelled`, and it may be done or not; or another
- * error, and certainly nothing was or will be changed.
+ * Errors are `ShoalError`s: `notFound {kind, ref}`, `ambiguous {kind, ref, matches}`, `nameConflict
+ * {kind, name, id}`, `portConflict {port, protocol, service, id, mode}`, `invalidSpec {field}`,
+ * `notImplemented {field}`, `outOfSequence`, `failedPrecondition`, `unknownOutcome`, `tooBusy`,
+ * `diskFull`, `conflict`, `timeout`, `unavailable`, `lostQuorum`.
+ *
+ * A write has one of three outcomes. On success it is committed. After `unknownOutcome`, `timeout`
+ * or `cancelled` it may or may not be. After any other error it was not applied and never will be.
  */
 export interface ClusterApi {
-  /** Secrets and configs. */
+  /** The APIs for secrets and for configs. */
   readonly files: SecretApis;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;
-  /** Empty while autolock is off. The key opens this manager by the time it is returned. */
+  /**
+   * Returns the unlock key, or an empty string while autolock is off. The key already unlocks this
+   * manager when it is returned.
+   */
   getUnlockKey(context: RequestContext): Promise<string>;
   updateCluster(
     context: RequestContext,
@@ -190,11 +211,14 @@ export interface ClusterApi {
 
   listNodes(context: RequestContext, filters: Filters): Promise<RowList<NodeView>>;
   getNode(context: RequestContext, ref: string): Promise<NodeView>;
-  /** `failedPrecondition` where the last manager would be demoted, or the quorum lost. */
+  /**
+   * Updates a node's spec. Fails with `failedPrecondition` if that would demote the last manager or
+   * lose the quorum.
+   */
   updateNode(context: RequestContext, ref: string, version: number, spec: NodeSpec): Promise<void>;
   /**
-   * Of a node that is not ready, or of any with `force`; waits a little for one that was demoted. `failedPrecondition {node, state}`: it is `up`, or a
-   * `manager`.
+   * Removes a node that is not ready, or any worker with `force`. Waits briefly for a demotion to
+   * finish. Fails with `failedPrecondition {node, state}` if the node is `up` or a `manager`.
    */
   removeNode(context: RequestContext, ref: string, force: boolean): Promise<void>;
 
@@ -226,18 +250,25 @@ export interface ClusterApi {
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>>;
   getTask(context: RequestContext, ref: string): Promise<TaskView>;
 
-  /** Includes the predefined networks `host` and `bridge`. */
+  /** Lists the cluster's networks, including the predefined `host` and `bridge`. */
   listNetworks(context: RequestContext): Promise<readonly NetworkView[]>;
   getNetwork(context: RequestContext, ref: string): Promise<NetworkView>;
-  /** Resolves to the id. An overlay network has its subnet by then; `invalidSpec` says why it cannot have one. */
+  /**
+   * Creates a network and returns its id. An overlay network has its subnet by then; `invalidSpec`
+   * says why none could be allocated.
+   */
   createNetwork(context: RequestContext, spec: NetworkSpec): Promise<string>;
-  /** `failedPrecondition {network, ingress, userKind, userId}` while the network is in use. */
+  /**
+   * Removes a network. Fails with `failedPrecondition {network, ingress, userKind, userId}` while
+   * it is in use.
+   */
   removeNetwork(context: RequestContext, ref: string): Promise<void>;
 
   /**
-   * What tasks wrote, as many messages at a time as came together: lines of one task in order, those of several as they come. Tasks that have not started have written nothing. A node that is
-   * not there costs no more than its deadline. Stops reading when it is not asked for more, and lets go of all at the end of the iteration.
-   * `tooBusy` when too many read already.
+   * Streams task logs in batches. Each task's lines are in order; different tasks interleave. Tasks
+   * that have not started have no logs, and an unavailable node delays the stream only until its
+   * deadline. The stream applies backpressure, and ending the iteration releases it. Fails with
+   * `tooBusy` if there are too many readers.
    */
   logs(
     context: RequestContext,

@@ -14,7 +14,7 @@ export type Program =
 
 export interface Command {
   readonly program: Program;
-  /** Passed as they are: no shell sees them. */
+  /** The program's arguments, passed verbatim without a shell. */
   readonly args: readonly string[];
   /** Standard input. */
   readonly input?: string;

@@ -1,11 +1,11 @@
-/** What kind of thing a directory entry is. */
+/** An entry of a directory listing. */
 export interface DiskEntry {
   readonly name: string;
   readonly kind: 'file' | 'directory' | 'other';
   readonly bytes: number;
 }
 
-/** An open file. Closing twice is harmless. */
+/** An open file. Closing is idempotent. */
 export interface DiskFile extends AsyncDisposable {
   /** Reads up to `length` bytes at `offset`; fewer only at the end of the file. */
   read(offset: number, length: number): Promise<Uint8Array>;
@@ -13,9 +13,12 @@ export interface DiskFile extends AsyncDisposable {
   write(offset: number, bytes: Uint8Array): Promise<void>;
   /** Makes the file's content and length durable (fdatasync). A failure is final: never retry on this file. */
   sync(): Promise<void>;
-  /** Writes all of `bytes` at `offset`, which are durable then; what was written before need not be. A failure is final, as of `sync`. */
+  /**
+   * Writes all of `bytes` at `offset` and makes them durable, but not necessarily earlier writes. A
+   * failure is final, as for `sync`.
+   */
   writeDurably(offset: number, bytes: Uint8Array): Promise<void>;
-  /** Cuts or extends (with zeros) the file to `bytes`. */
+  /** Truncates the file to `bytes`, or extends it with zeros. */
   truncate(bytes: number): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;
@@ -30,7 +33,7 @@ export interface DiskFile extends AsyncDisposable {
 export interface Disk {
   /** `create` makes the file or fails when it exists; `write` opens an existing one to read and write; `read` only reads. */
   open(path: string, mode: 'create' | 'write' | 'read'): Promise<DiskFile>;
-  /** The whole content; `notFound` when missing. */
+  /** Reads a whole file; `notFound` if it is missing. */
   readFile(path: string): Promise<Uint8Array>;
   /** Entries of a directory, sorted by name; `notFound` when missing. */
   list(path: string): Promise<readonly DiskEntry[]>;

@@ -1,38 +1,46 @@
 import type { HostOptions } from '../pure/host-options.ts';
 
 /**
- * The Docker Engine of one node, as far as Shoal drives it.
+ * The part of the Docker Engine API that Shoal uses on a node.
  *
- * Bodies have the engine's own field names, so that its API reference explains them. What the engine gives as null is given
- * here as empty. Unknown fields are dropped, except where a type says so.
+ * Bodies use the engine's field names, so its API reference explains them. Null values become empty
+ * ones. Unknown fields are dropped, unless a type says otherwise.
  *
- * Every call ends: with its answer, with the signal's reason, or after the call's limit in `limits.engine…` with `engineUnavailable`.
- * Failures are `ShoalError`s whose message is the engine's own text:
- * - `engineUnavailable`: no connection, connection lost, or no answer in time. Whether the call took effect is not known.
+ * Every call ends with a response, with the signal's reason, or with `engineUnavailable` after its
+ * timeout in `limits.engine…`. Failures are `ShoalError`s with the engine's own message:
+ * - `engineUnavailable`: no connection, connection lost, or timeout. The call may or may not have
+ *   taken effect.
  * - `notFound`: no such container, image or network (404).
  * - `conflict`: name taken, wrong state (409).
  * - `engineRefused`: any other refusal.
+ *
  * All but the first carry the HTTP status in `fields.statusCode`.
  */
 export interface EngineApi {
-  /** The cheapest sign of life, and the newest API version that the engine speaks. */
+  /** Checks that the engine is up, and returns its newest API version. */
   ping(signal: AbortSignal): Promise<EnginePing>;
   version(signal: AbortSignal): Promise<EngineVersion>;
   info(signal: AbortSignal): Promise<EngineInfo>;
   /** Plugins from `docker plugin install`. `info` lists them only in part. */
   listPlugins(signal: AbortSignal): Promise<readonly ManagedPlugin[]>;
 
-  /** Makes a container named `name`; `conflict` when the name is taken, `notFound` when the image is missing. */
+  /**
+   * Creates a container. Fails with `conflict` if the name is taken, `notFound` if the image is
+   * missing.
+   */
   createContainer(
     name: string,
     body: ContainerCreateBody,
     signal: AbortSignal,
   ): Promise<ContainerCreated>;
-  /** `container` is an id, a unique prefix of one, or a name; so in all calls below. */
+  /** Inspects a container. Here and below, `container` is an id, a unique id prefix, or a name. */
   inspectContainer(container: string, signal: AbortSignal): Promise<ContainerDetails>;
-  /** Starting what runs is no error. */
+  /** Starts a container. Succeeds if it is already running. */
   startContainer(container: string, signal: AbortSignal): Promise<void>;
-  /** Stop signal, up to `graceSeconds` (whole, 0 = kill at once), kill; resolves when it is over. Stopping what does not run is no error. */
+  /**
+   * Sends the stop signal, and kills the container after `graceSeconds` (an integer; 0 kills at
+   * once). Resolves when it has exited. Succeeds if it is not running.
+   */
   stopContainer(container: string, graceSeconds: number, signal: AbortSignal): Promise<void>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
@@ -42,9 +50,10 @@ export interface EngineApi {
     signal: AbortSignal,
   ): Promise<void>;
   /**
-   * What the container wrote, oldest first, as many lines at a time as came together; the iteration ends when all of it was read or, following, when the container is
-   * over. Connected when it resolves. Whoever does not read stops the engine; ending the iteration ends the engine's stream.
-   * `notFound` without such a container, `engineRefused` when its log cannot be read.
+   * Streams a container's log in batches, oldest first. The iteration ends after the last line or,
+   * with `follow`, when the container exits. The promise resolves once connected. The stream
+   * applies backpressure, and ending the iteration closes it. Fails with `notFound`, or with
+   * `engineRefused` if the log cannot be read.
    */
   containerLogs(
     container: string,
@@ -57,8 +66,9 @@ export interface EngineApi {
   /** The image that the engine holds under `reference`; `notFound` when it has none. */
   inspectImage(reference: string, signal: AbortSignal): Promise<ImageDetails>;
   /**
-   * Pulls `reference` (`:latest` when it names neither tag nor digest). Ends when the image is there, throws when it will not be.
-   * @param registryAuth value of `X-Registry-Auth`, empty for none.
+   * Pulls `reference` (`:latest` if it has neither tag nor digest). Ends when the image is present;
+   * throws if the pull fails.
+   * @param registryAuth value of `X-Registry-Auth`, empty for none
    */
   pullImage(
     reference: string,
@@ -66,9 +76,12 @@ export interface EngineApi {
     signal: AbortSignal,
   ): AsyncIterable<PullProgress>;
 
-  /** Makes a network; `conflict` when the name is taken, `engineRefused` when the subnet overlaps another. */
+  /**
+   * Creates a network. Fails with `conflict` if the name is taken, `engineRefused` if the subnet
+   * overlaps another.
+   */
   createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<NetworkCreated>;
-  /** `network` is an id or a name; so in all calls below. */
+  /** Inspects a network. Here and below, `network` is an id or a name. */
   inspectNetwork(network: string, signal: AbortSignal): Promise<NetworkDetails>;
   removeNetwork(network: string, signal: AbortSignal): Promise<void>;
   connectNetwork(
@@ -77,13 +90,13 @@ export interface EngineApi {
     endpoint: EndpointSettings,
     signal: AbortSignal,
   ): Promise<void>;
-  /** Takes a container off a network, by force if need be. */
+  /** Force-disconnects a container from a network. */
   forceDisconnect(network: string, container: string, signal: AbortSignal): Promise<void>;
   listNetworks(filters: EngineFilters, signal: AbortSignal): Promise<readonly NetworkDetails[]>;
 
   /**
-   * What happens on the engine from now on, in order. Connected when `events` resolves.
-   * The iteration throws `engineUnavailable` when the stream breaks off; it never ends by itself.
+   * Streams the engine's events in order. The promise resolves once connected. The iteration never
+   * ends normally: it throws `engineUnavailable` when the stream breaks.
    */
   events(options: EventsOptions, signal: AbortSignal): Promise<AsyncIterable<EngineEvent>>;
 }
@@ -91,11 +104,11 @@ export interface EngineApi {
 /** `{ label: ['a=b'], name: ['web'] }`: each key must match, by any of its values; labels must all match. */
 export type EngineFilters = Readonly<Record<string, readonly string[]>>;
 
-/** Names and values; also the form of labels. */
+/** A map of strings, such as labels. */
 export type StringMap = Readonly<Record<string, string>>;
 
 export interface EnginePing {
-  /** `1.41`. */
+  /** The engine's newest API version, such as `1.41`. */
   readonly ApiVersion: string;
   readonly OSType: string;
 }
@@ -117,10 +130,10 @@ export interface EngineInfo {
   /** True when containers keep running while the engine restarts. */
   readonly LiveRestoreEnabled?: boolean;
   readonly OSType: string;
-  /** As the kernel names it: `x86_64`. */
+  /** The CPU architecture in the kernel's notation, such as `x86_64`. */
   readonly Architecture: string;
   readonly NCPU: number;
-  /** Bytes. */
+  /** The host's memory in bytes. */
   readonly MemTotal: number;
   /** From `node-generic-resources`. A named resource has the count 1, and a discrete one has no name. */
   readonly GenericResources?: readonly {
@@ -128,7 +141,7 @@ export interface EngineInfo {
     readonly name: string;
     readonly count: number;
   }[];
-  /** `key=value`. */
+  /** The engine's labels, each as `key=value`. */
   readonly Labels: readonly string[];
   readonly Plugins: {
     readonly Volume: readonly string[];
@@ -139,16 +152,16 @@ export interface EngineInfo {
 }
 
 export interface ManagedPlugin {
-  /** With its tag. */
+  /** The plugin's name, including its tag. */
   readonly Name: string;
   readonly Enabled: boolean;
-  /** `Types` are such as `docker.volumedriver/1.0`. */
+  /** The plugin's interface types, such as `docker.volumedriver/1.0`. */
   readonly Config: { readonly Interface: { readonly Types: readonly string[] } };
 }
 
 export interface HealthConfigBody {
   readonly Test?: readonly string[];
-  /** Nanoseconds, as all durations here. */
+  /** The check interval in nanoseconds, like all durations of a health check. */
   readonly Interval?: number;
   readonly Timeout?: number;
   readonly StartPeriod?: number;
@@ -178,7 +191,7 @@ export interface MountBody {
 
 export interface PortBinding {
   readonly HostIp?: string;
-  /** Decimal; `0` or empty = any free port. */
+  /** The host port in decimal; `0` or empty picks a free port. */
   readonly HostPort: string;
 }
 
@@ -212,7 +225,7 @@ export interface HostConfigBody extends HostOptions {
   readonly Dns?: readonly string[];
   readonly DnsSearch?: readonly string[];
   readonly DnsOptions?: readonly string[];
-  /** `name:address`. */
+  /** Extra /etc/hosts entries, each as `name:address`. */
   readonly ExtraHosts?: readonly string[];
   readonly LogConfig?: { readonly Type: string; readonly Config: StringMap };
 }
@@ -238,7 +251,9 @@ export interface ContainerCreateBody {
   readonly ExposedPorts?: Readonly<Record<string, Readonly<Record<string, never>>>>;
   readonly Healthcheck?: HealthConfigBody;
   readonly HostConfig?: HostConfigBody;
-  /** Engines before 25 take one network here; further ones are connected. */
+  /**
+   * Engines before 25 accept only one network at creation; further ones are connected afterwards.
+   */
   readonly NetworkingConfig?: {
     readonly EndpointsConfig: Readonly<Record<string, EndpointSettings>>;
   };
@@ -265,19 +280,19 @@ export interface ContainerStateDetails {
   readonly Status: ContainerStatus;
   readonly Pid: number;
   readonly ExitCode: number;
-  /** Why it could not start, or empty. */
+  /** Why the container could not start, or empty. */
   readonly Error: string;
   readonly OOMKilled: boolean;
-  /** RFC 3339; year 1 = never. */
+  /** The start time in RFC 3339; year 1 means never. */
   readonly StartedAt: string;
   readonly FinishedAt: string;
-  /** `none` without a health check. */
+  /** The container's health; `none` without a health check. */
   readonly Health: HealthStatus;
 }
 
 export interface EndpointDetails {
   readonly NetworkID: string;
-  /** Empty while the container does not run. */
+  /** The container's address on this network; empty while it is not running. */
   readonly IPAddress: string;
   readonly IPPrefixLen: number;
   readonly Gateway: string;
@@ -285,27 +300,27 @@ export interface EndpointDetails {
 
 export interface ContainerDetails {
   readonly Id: string;
-  /** With a leading slash. */
+  /** The container's name, with a leading slash. */
   readonly Name: string;
   readonly Image: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
-  /** Bound ports by `80/tcp`. */
+  /** The host port bindings, keyed by container port, such as `80/tcp`. */
   readonly Ports: Readonly<Record<string, readonly PortBinding[]>>;
-  /** By name of the network. */
+  /** The container's endpoints, by network name. */
   readonly Networks: Readonly<Record<string, EndpointDetails>>;
 }
 
 export interface RemoveContainerOptions {
-  /** Kills it first when it runs. */
+  /** Kills the container first if it is running. */
   readonly force: boolean;
-  /** Removes its anonymous volumes, too. */
+  /** Also removes the container's anonymous volumes. */
   readonly volumes: boolean;
 }
 
 export interface ContainerSummary {
   readonly Id: string;
-  /** With a leading slash each. */
+  /** The container's names, each with a leading slash. */
   readonly Names: readonly string[];
   readonly State: ContainerStatus;
   readonly Labels: StringMap;
@@ -316,52 +331,58 @@ export interface ContainerSummary {
 export interface ContainerLogsOptions {
   readonly stdout: boolean;
   readonly stderr: boolean;
-  /** Goes on with what comes, while the container runs. */
+  /** Keeps streaming new lines while the container runs. */
   readonly follow: boolean;
-  /** Unix time as `seconds.nanoseconds` from which on lines count; empty = all. */
+  /** Only lines from this Unix time on, as `seconds.nanoseconds`; empty means all. */
   readonly since: string;
-  /** Lines from the end; undefined = all. */
+  /** Number of last lines to read; undefined means all. */
   readonly tail: number | undefined;
-  /** The container has a terminal, so that all of its output is one stream. */
+  /** True if the container has a TTY, which merges stdout and stderr into one stream. */
   readonly tty: boolean;
 }
 
 export interface ContainerLogLine {
   readonly source: 'stdout' | 'stderr';
-  /** RFC 3339 in UTC with nine decimals. */
+  /** The line's timestamp: RFC 3339 in UTC with nine decimals. */
   readonly timestamp: string;
-  /** What the log driver was told to note with each line, as `name=value,name=value`, URL-escaped. */
+  /** The log driver's extra attributes, as URL-escaped `name=value,name=value`. */
   readonly details: string;
-  /** With its end of line. A line of more than 16 KiB comes in pieces, and only the last has one. */
+  /**
+   * The line, including its newline. A line over 16 KiB arrives in parts, and only the last part
+   * has the newline.
+   */
   readonly text: Uint8Array;
 }
 
 export interface ImageDetails {
   readonly Id: string;
-  /** As Go names it: `amd64`. Empty when the image does not say. */
+  /** The image's architecture in Go's notation, such as `amd64`. Empty if the image has none. */
   readonly Architecture: string;
   readonly Os: string;
   readonly RepoTags: readonly string[];
   readonly RepoDigests: readonly string[];
-  /** The repositories that it came from, where `RepoDigests` do not tell and the engine does. */
+  /**
+   * The repositories that the image was pulled from, on engines where `RepoDigests` does not show
+   * that.
+   */
   readonly PulledFrom?: readonly string[];
 }
 
-/** A line about a pull, in words for people. */
+/** A human-readable progress line of an image pull. */
 export interface PullProgress {
   readonly status: string;
   /** Layer or tag that the line is about, or empty. */
   readonly id: string;
-  /** Bytes of the layer so far, and of all of it; 0 when the line has none. */
+  /** The layer's bytes so far and in total; 0 if the line has no counts. */
   readonly current: number;
   readonly total: number;
 }
 
 export interface IpamConfig {
-  /** CIDR. */
+  /** The subnet in CIDR notation. */
   readonly Subnet: string;
   readonly Gateway: string;
-  /** CIDR from which the engine chooses addresses by itself. */
+  /** The range (CIDR) from which the engine assigns addresses itself. */
   readonly IPRange?: string;
 }
 
@@ -385,33 +406,36 @@ export interface NetworkDetails {
   readonly Name: string;
   readonly Driver: string;
   readonly Scope: string;
-  /** RFC 3339. */
+  /** The network's creation time in RFC 3339. */
   readonly Created?: string;
   readonly IPAM: { readonly Config: readonly IpamConfig[] };
   readonly Options: StringMap;
   readonly Labels: StringMap;
-  /** By container id; running containers only. A list leaves it empty. */
+  /** The network's running containers, by id. Empty in a list response. */
   readonly Containers: Readonly<
     Record<string, { readonly Name: string; readonly IPv4Address: string }>
   >;
 }
 
 export interface EventsOptions {
-  /** Milliseconds since the Unix epoch, on the engine's clock: what the engine still remembers since then comes first. */
+  /**
+   * Replays the events that the engine still has from this time on: milliseconds since the Unix
+   * epoch, on the engine's clock.
+   */
   readonly sinceMs: number;
   readonly filters: EngineFilters;
 }
 
 export interface EngineEvent {
-  /** `container`, `image`, `network`, ... */
+  /** The object type, such as `container`, `image` or `network`. */
   readonly Type: string;
-  /** `start`, `die`, `health_status: healthy`, ... */
+  /** The event's action, such as `start`, `die` or `health_status: healthy`. */
   readonly Action: string;
   readonly Actor: {
     readonly ID: string;
-    /** Labels among others; `exitCode` of `die`. */
+    /** The event's attributes, including the object's labels and, for `die`, `exitCode`. */
     readonly Attributes: StringMap;
   };
-  /** Nanoseconds since the Unix epoch, as exact as a double is (256 ns). */
+  /** Nanoseconds since the Unix epoch, with a double's precision (256 ns). */
   readonly timeNano: number;
 }

@@ -1,5 +1,5 @@
 /** Unpredictable bytes for tokens, keys, nonces, session ids and seeds. Not for jitter: that is `Random`. */
 export interface Entropy {
-  /** `length` fresh bytes that nobody can guess. */
+  /** Returns `length` cryptographically secure random bytes. */
   bytes(length: number): Uint8Array;
 }

@@ -1,19 +1,22 @@
 import type { ClusterId, NodeId } from '../pure/ids.ts';
 
-/** Who is at the other end of an RPC, read from its certificate. */
+/** The identity of an RPC peer, read from its certificate. */
 export interface PeerIdentity {
-  /** Empty for `anyone`, like the cluster's. */
+  /** The peer's node id. Like the cluster id, it is empty for the role `anyone`. */
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
-  /** `anyone` has shown no certificate. */
+  /** The peer's role. `anyone` means that it presented no certificate. */
   readonly role: 'manager' | 'worker' | 'proxy' | 'anyone';
-  /** A manager's number in consensus. */
+  /** A manager's Raft id. */
   readonly raftId?: number;
-  /** Address from which the connection comes, without a port; absent within one process. */
+  /** The connection's source address, without the port; absent for in-process calls. */
   readonly host?: string;
 }
 
-/** Who asks for a change: a user of the API, a controller of the leader, or a node. Stands in each change set and timeline line. */
+/**
+ * The author of a change: an API user, one of the leader's controllers, or a node. It is recorded
+ * in each change set and timeline entry.
+ */
 export type Actor =
   | { readonly kind: 'user'; readonly name: string }
   | { readonly kind: 'controller'; readonly name: string }

@@ -1,12 +1,18 @@
-/** error = a person must look; warn = handled but unusual; info = state changes of the cluster; debug = the rest. */
+/**
+ * `error`: the operator must act. `warn`: unusual, but handled. `info`: cluster state changes.
+ * `debug`: everything else.
+ */
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 
-/** What varies goes here; never secrets, tokens or whole specs. `error` may hold an Error. */
+/**
+ * The structured fields of a log line. Never secrets, tokens or whole specs. `error` may hold an
+ * Error.
+ */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 export interface Log {
-  /** Writes one line: `message` is constant text, `fields` all that varies. */
+  /** Writes one log line. `message` is constant text; variable data goes into `fields`. */
   at(level: LogLevel, message: string, fields?: LogFields): void;
-  /** A log whose lines all carry `fields` too. */
+  /** Returns a child log that adds `fields` to every line. */
   with(fields: LogFields): Log;
 }

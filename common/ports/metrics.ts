@@ -1,27 +1,30 @@
-/** What is counted: its name as docs/metrics.md lists it, and what it means. */
+/** A metric's name, as listed in docs/metrics.md, and its help text. */
 export interface MetricSpec {
   readonly name: string;
   readonly help: string;
-  /** What tells several numbers of this name apart, if there are several; its values are a small closed set, never ids. */
+  /** The name of the metric's label, if it has one. Its values are a small fixed set, never ids. */
   readonly label?: string;
 }
 
 export interface HistogramSpec extends MetricSpec {
-  /** Upper bounds, ascending. */
+  /** The histogram's bucket upper bounds, ascending. */
   readonly buckets: readonly number[];
 }
 
-/** Takes what the parts count. Asked once for each number, when a part is made: what it gives is cheap to call. */
+/**
+ * The metrics registry. A component registers each metric once, when it is created; the returned
+ * functions are cheap to call.
+ */
 export interface Metrics {
-  /** A number that only grows; the result adds to it. */
+  /** Registers a counter, and returns a function that increments it. */
   counter(spec: MetricSpec, labelValue?: string): (by: number) => void;
-  /** How often values fell below each bound; the result takes one value. */
+  /** Registers a histogram, and returns a function that records one observation. */
   histogram(spec: HistogramSpec, labelValue?: string): (value: number) => void;
-  /** A number that is read when somebody asks for it; the result ends that. */
+  /** Registers a gauge that is read at each scrape, and returns a function that unregisters it. */
   gauge(spec: MetricSpec, read: () => number, labelValue?: string): () => void;
 }
 
-/** Counts nothing. */
+/** A `Metrics` that discards everything. */
 export const noMetrics: Metrics = {
   counter: () => () => undefined,
   histogram: () => () => undefined,

@@ -1,4 +1,4 @@
-/** Where a stream goes to or comes from. To listen on every address of the machine, `host` is empty. */
+/** A TCP or unix socket address. An empty `host` listens on all addresses of the machine. */
 export type Address =
   | { readonly kind: 'unix'; readonly path: string }
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number };
@@ -8,13 +8,14 @@ export interface ByteSink {
   data(chunk: Uint8Array): void;
   /** The other side has finished sending; this side may still send. */
   end(): void;
-  /** `write` may be called again after it had answered false. */
+  /** Signals that `write` may be called again after it returned false. */
   drained(): void;
   closed(error: Error | undefined): void;
 }
 
 /**
- * A two-way stream of bytes with half-close, pushed to a sink (promises a chunk would cost more than the copy).
+ * A bidirectional byte stream with half-close. Data is pushed to a sink, because a promise per
+ * chunk would cost more than the copy.
  */
 export interface ByteStream {
   readonly remote: Address;
@@ -22,13 +23,16 @@ export interface ByteStream {
   readonly local: Address;
   /** Begins delivery to `sink`; called once, before anything else. */
   start(sink: ByteSink): void;
-  /** Sends `chunk`, which belongs to the stream from now on. False: wait for `drained` before more. */
+  /**
+   * Sends `chunk` and takes ownership of it. If it returns false, wait for `drained` before writing
+   * more.
+   */
   write(chunk: Uint8Array): boolean;
-  /** Finishes sending after what was written. */
+  /** Half-closes the stream after the pending writes. */
   end(): void;
   pause(): void;
   resume(): void;
-  /** Drops the stream at once (a reset where the transport has one). Harmless when closed. */
+  /** Closes the stream immediately, with a reset if the transport has one. Idempotent. */
   destroy(): void;
 }
 
@@ -36,20 +40,20 @@ export interface ByteStream {
 export interface StreamListener extends AsyncDisposable {
   /** The address bound, with the real port when 0 was asked for. */
   readonly address: Address;
-  /** Frees the address at once; streams that were accepted live on. */
+  /** Releases the address at once. Accepted streams stay open. */
   close(): Promise<void>;
 }
 
-/** Learns how one `connect` went: exactly one of both is called. */
+/** Callbacks for the result of `connect`. Exactly one of the two is called. */
 export interface ConnectOutcome {
   connected(stream: ByteStream): void;
   /** @param error a `ShoalError` of code `unavailable`. */
   failed(error: Error): void;
 }
 
-/** A connection that is being made. */
+/** A connection attempt in progress. */
 export interface Connecting {
-  /** Gives up: the outcome is never told. Harmless once it was. */
+  /** Cancels the attempt, so that neither callback is called. Does nothing once one has been. */
   cancel(): void;
 }
 
@@ -57,6 +61,9 @@ export interface Connecting {
 export interface Net {
   listen(address: Address, accept: (stream: ByteStream) => void): Promise<StreamListener>;
   dial(address: Address, signal: AbortSignal): Promise<ByteStream>;
-  /** As `dial`, for those to whom a promise and a signal cost too much. Tells the outcome after it has returned. */
+  /**
+   * Like `dial`, but with callbacks, for hot paths where a promise and a signal cost too much. It
+   * never calls back synchronously.
+   */
   connect(address: Address, outcome: ConnectOutcome): Connecting;
 }

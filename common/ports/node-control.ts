@@ -1,7 +1,7 @@
 import type { NodeAvailability, ClusterSpec } from '../../proto/gen/specs.ts';
 import type { ClusterApi, ClusterEvent, RequestContext } from './cluster-api.ts';
 
-/** Where this node stands with a swarm, as `_ping` and `info` show it. */
+/** This node's swarm state, as `/_ping` and `/info` report it. */
 export type SwarmState = 'inactive' | 'pending' | 'active' | 'locked' | 'error';
 
 export interface NodeFacts {
@@ -10,10 +10,10 @@ export interface NodeFacts {
   readonly controlAvailable: boolean;
   readonly nodeId: string;
   readonly nodeAddress: string;
-  /** What is wrong, for people; empty when nothing is. */
+  /** A readable description of the node's error; empty if there is none. */
   readonly error: string;
   readonly managers: readonly { readonly nodeId: string; readonly address: string }[];
-  /** Warnings for `info`: ports that could not be bound, a data path that falls back, ... */
+  /** Warnings for `docker info`, such as ports that could not be bound or a data path fallback. */
   readonly warnings: readonly string[];
 }
 
@@ -33,14 +33,14 @@ export interface JoinRequest {
   readonly listenAddress: string;
   readonly advertiseAddress: string;
   readonly dataPathAddress: string;
-  /** Managers to try, in turn: host, with an optional port. */
+  /** The managers to try, in order: a host with an optional port. */
   readonly remoteAddresses: readonly string[];
   readonly token: string;
   readonly availability: NodeAvailability;
 }
 
 export interface RestoreRequest {
-  /** What `ClusterApi.backup` returned. */
+  /** The backup data, as `ClusterApi.backup` returned it. */
   readonly backup: Uint8Array;
   readonly listenAddress: string;
   readonly advertiseAddress: string;
@@ -56,18 +56,20 @@ export interface Restored {
   readonly isAutolocked: boolean;
 }
 
-/** The node's own life: what the API may ask of it whatever its role. */
+/** The node's lifecycle operations, which the API can call in any role. */
 export interface NodeControl {
   facts(): NodeFacts;
   /**
-   * Makes a swarm of one node and answers its id once the manager serves. With `forceNewCluster`, a manager goes on as the only one of its swarm, with all that it has.
+   * Creates a single-node swarm, and returns the node's id once the manager serves. With
+   * `forceNewCluster`, an existing manager becomes the only one of its swarm and keeps the state.
    * @throws ShoalError `alreadyInSwarm`, `notSwarmManager`, `invalidArgument {field}`
    */
   init(context: RequestContext, request: InitRequest): Promise<string>;
   /**
-   * Takes the node into a swarm, in the role that the token stands for; resolves once that role serves.
-   * @throws ShoalError `alreadyInSwarm`, `invalidArgument {field}`, `unavailable` when no manager answers: nothing is left behind; `timeout {reason: join}` when the
-   *   node is taken in, and its roles take longer: they go on
+   * Joins a swarm in the role that the token grants, and resolves once that role serves.
+   * @throws ShoalError `alreadyInSwarm`, `invalidArgument {field}`, or `unavailable` if no manager
+   *   responds: the node is then unchanged. `timeout {reason: join}` if the node was admitted but
+   *   its roles are still starting in the background.
    */
   join(context: RequestContext, request: JoinRequest): Promise<void>;
   /**
@@ -76,20 +78,26 @@ export interface NodeControl {
    */
   restore(context: RequestContext, request: RestoreRequest): Promise<Restored>;
   /**
-   * Leaves the swarm: containers of its tasks, state and identity go.
-   * @throws ShoalError `notInSwarm`, `failedPrecondition {managers, reachable?}` for a manager without `force`
+   * Leaves the swarm, deleting the node's task containers, state and identity.
+   * @throws ShoalError `notInSwarm`, `failedPrecondition {managers, reachable?}` for a manager
+   *   without `force`
    */
   leave(context: RequestContext, force: boolean): Promise<void>;
   /**
-   * Opens the keys of a locked manager and starts its roles. Whitespace around `key` is ignored.
-   * @throws ShoalError `invalidArgument` for a malformed key, `unauthenticated` for a wrong one, `conflict` or `notSwarmManager` if the node is not locked
+   * Decrypts the keys of a locked manager and starts its roles. Whitespace around `key` is ignored.
+   * @throws ShoalError `invalidArgument` for a malformed key, `unauthenticated` for a wrong one,
+   *   `conflict` or `notSwarmManager` if the node is not locked
    */
   unlock(context: RequestContext, key: string): Promise<void>;
-  /** The cluster, through whichever manager answers. @throws ShoalError `notSwarmManager`, `locked` when there is none */
+  /**
+   * Returns the cluster API of this node's manager. @throws ShoalError `notSwarmManager` or
+   * `locked` if none serves
+   */
   cluster(): ClusterApi;
   /**
-   * Changes of the clusters that this node is or was a manager of since the daemon began: first the last of them, in order, be it none; then what comes, whether the
-   * node leaves or joins meanwhile, until `signal` aborts. Ends with `tooBusy` when the reader is too slow.
+   * Streams the cluster events that this node has seen as a manager since the daemon started. The
+   * first batch is the recent history, possibly empty. Live events follow until `signal` aborts,
+   * even across a leave or join. Fails with `tooBusy` if the reader is too slow.
    */
   events(signal: AbortSignal): AsyncGenerator<readonly ClusterEvent[]>;
 }

@@ -5,13 +5,13 @@ export type RpcRole = 'manager' | 'worker' | 'proxy' | 'anyone';
 
 /** One method of a generated service: names, roles and codecs. */
 export interface RpcMethod<Request, Response> {
-  /** `Dispatcher/heartbeat`. */
+  /** The method's full name, such as `Dispatcher/heartbeat`. */
   readonly name: string;
   readonly kind: 'unary' | 'serverStream';
   readonly roles: readonly RpcRole[];
   /**
-   * All calls of a unary method over one channel go through one stream, for those that are made all the time. Whatever ends one of them before its answer
-   * may end the others that are under way, as `unavailable`.
+   * For frequent unary methods: all calls on a channel share one stream. If one call ends before
+   * its response, the others in flight may fail as `unavailable`.
    */
   readonly sharesStream?: true;
   encodeRequest(value: Request): Uint8Array;
@@ -20,15 +20,15 @@ export interface RpcMethod<Request, Response> {
   decodeResponse(bytes: Uint8Array): Response;
 }
 
-/** What a client says beside the request. */
+/** The client's per-call options. */
 export interface CallOptions {
-  /** Ends the call: the unary call rejects, the stream throws, both with the signal's reason. */
+  /** Cancels the call. A unary call rejects and a stream throws, both with the signal's reason. */
   readonly signal: AbortSignal;
   /** Milliseconds after which the call fails with `timeout`; `limits.rpcUnaryMs` when absent, and none for a stream. */
   readonly deadlineMs?: number;
 }
 
-/** What a handler knows beside the request. */
+/** The per-call context of a server handler. */
 export interface ServerCall {
   readonly peer: PeerIdentity;
   /** Aborts when the client is gone, the deadline passed, or the server stops. */
@@ -36,8 +36,8 @@ export interface ServerCall {
 }
 
 /**
- * Carries calls to one server. Failures are `ShoalError`s; `unavailable` when the connection is gone.
- * Streams have byte credit: a reader that does not pull stops the writer at `limits.rpcStreamBytes`.
+ * Carries calls to one server. Failures are `ShoalError`s; `unavailable` if the connection is lost.
+ * Streams have flow control: the writer pauses when `limits.rpcStreamBytes` are unread.
  */
 export interface RpcChannel {
   unary<Request, Response>(
@@ -71,9 +71,10 @@ export interface DialedChannel extends RpcChannel, AsyncDisposable {}
 /** Opens channels to managers. */
 export interface RpcDialer {
   /**
-   * A channel to the cluster services of one manager, which has to prove that it is `nodeId`, or any manager of the cluster when that is undefined. Connects when it is used, and again after the
-   * connection was lost; a call fails as `unavailable` when there is none within `limits.rpcConnectMs`, with the field `refused` when nothing listens
-   * there.
+   * Opens a channel to one manager, which must authenticate as `nodeId`, or as any manager of the
+   * cluster if that is undefined. The channel connects on first use and reconnects. A call fails as
+   * `unavailable` without a connection within `limits.rpcConnectMs`, with the field `refused` if
+   * nothing listens there.
    * @param address host:port
    */
   dial(manager: { readonly nodeId: string | undefined; readonly address: string }): DialedChannel;

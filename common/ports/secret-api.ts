@@ -13,19 +13,19 @@ export interface SecretView {
 /** A secret or a config as a user sends it. */
 export interface SecretInput {
   readonly spec: SecretSpec;
-  /** In an update, empty means "as it is". */
+  /** The secret's or config's data. In an update, empty means unchanged. */
   readonly data: Uint8Array;
 }
 
 /** The secrets of a cluster, or its configs. Lookups and errors are as `ClusterApi` describes them. */
 export interface SecretApi {
-  /** @returns the id */
+  /** Creates a secret or config, and returns its id. */
   create(context: RequestContext, input: SecretInput): Promise<string>;
   list(context: RequestContext, filters: Filters): Promise<RowList<SecretView>>;
   get(context: RequestContext, ref: string): Promise<SecretView>;
   /** Replaces the labels. `invalidSpec` when the name or the data differs. */
   update(context: RequestContext, ref: string, version: number, input: SecretInput): Promise<void>;
-  /** `invalidSpec` while the spec of a service names it. */
+  /** Removes a secret or config. Fails with `invalidSpec` while a service's spec references it. */
   remove(context: RequestContext, ref: string): Promise<void>;
 }
 

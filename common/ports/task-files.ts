@@ -13,12 +13,12 @@ export interface TaskFile {
  * Calls take effect in the order in which they were made. Failures are `ShoalError`s `storageFailed`, whose message names the cause.
  */
 export interface TaskFiles {
-  /** Where the engine finds the file that `write` was given at `index`. */
+  /** Returns the host path, for the engine's bind mount, of the task's file number `index`. */
   pathOf(taskId: string, index: number): string;
   /** Writes all files of a task, or none. The task must have none yet. */
   write(taskId: string, files: readonly TaskFile[]): Promise<void>;
   has(taskId: string): Promise<boolean>;
-  /** A task without files is no error. */
+  /** Removes a task's files. Succeeds if it has none. */
   remove(taskId: string): Promise<void>;
   /** Ids of the tasks that have files, or remains of an interrupted `write`. */
   list(): Promise<readonly string[]>;

@@ -12,8 +12,9 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Gives the memory of `bytes` back at once; they are empty then. For large ones that follow each other fast: the collector comes for them late, and often, and
- * new memory costs more than what is done with it.
+ * Frees the memory of `bytes` immediately, leaving the array empty. Use it for large, short-lived
+ * buffers: garbage collection frees them late and runs often, and fresh memory costs more than
+ * processing it.
  */
 export function freeBytes(bytes: Uint8Array): void {
   const { buffer, length } = bytes;

@@ -3,21 +3,31 @@
  * worker never receives a field that it would ignore. These names are stored: never rename one.
  */
 export const Capability = {
-  /** Mounts secrets and configs. */
+  /** The node can mount secrets and configs. */
   secrets: 'secrets',
-  /** Reads a task's networks, node-local ones included, and the topology and members in endpoint messages. */
+  /**
+   * The node reads a task's networks, node-local ones included, and the topology and members in
+   * endpoint messages.
+   */
   networks: 'networks',
-  /** Runs overlay networks: the daemon is root and the host has the kernel parts. */
+  /**
+   * The node can run overlay networks: the daemon is root and the kernel has the needed features.
+   */
   overlay: 'overlay',
-  /** Runs encrypted overlay networks: the host has WireGuard and the node has a key. */
+  /** The node can run encrypted overlay networks: the host has WireGuard and the node has a key. */
   encryption: 'encryption',
-  /** Reads `shoal.*` labels. */
+  /** The node reads `shoal.*` labels. */
   labels: 'labels',
-  /** Expands all of Go's template language, and templated secrets and configs. */
+  /** The node expands all of Go's template language, and templated secrets and configs. */
   templates: 'templates',
-  /** Lists the engine's managed plugins too, so a driver that is not listed is missing. */
+  /**
+   * The node also reports the engine's managed plugins, so a driver that it does not list is
+   * missing.
+   */
   plugins: 'plugins',
-  /** Applies privileges, swap settings, generic resources and host options to a container. */
+  /**
+   * The node applies privileges, swap settings, generic resources and host options to a container.
+   */
   containerOptions: 'container-options',
 } as const;
 

@@ -1,6 +1,6 @@
 /**
- * Tables of CRC-32 (IEEE), eight of 256 words one after the other, so that a step takes eight bytes ("slicing by 8",
- * Kounavis and Berry 2005).
+ * Eight consecutive CRC-32 (IEEE) lookup tables of 256 words, so that one step handles eight bytes
+ * ("slicing by 8", Kounavis and Berry 2005).
  */
 const table: Uint32Array = makeTable();
 
@@ -24,7 +24,10 @@ function lookUp(slice: number, byte: number): number {
   return table[(slice << 8) | (byte & 0xff)] ?? 0;
 }
 
-/** CRC-32 (IEEE, as zlib's) of `bytes`, continued from `previous`: `crc32(b, crc32(a))` is the sum of a and b joined. */
+/**
+ * CRC-32 (IEEE, as in zlib) of `bytes`, continued from `previous`: `crc32(b, crc32(a))` is the
+ * checksum of a followed by b.
+ */
 export function crc32(bytes: Uint8Array, previous = 0): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const wide = bytes.length - (bytes.length % 8);

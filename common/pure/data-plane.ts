@@ -1,10 +1,16 @@
 /** Port of the DNS server on a node's tunnel address, UDP and TCP. Port 53 of every gateway is translated to it. No service may publish it. */
 export const dnsPort = 4753;
 
-/** The same port as other nodes see it: the kernel answers TCP probes with a reset, and the daemon receives UDP reports. */
+/**
+ * The port for liveness checks between nodes, with the same number as the DNS port. The kernel
+ * answers TCP probes with a reset, and the daemon receives UDP reports.
+ */
 export const peerPort = 4753;
 
-/** The DNS server holds the port on the tunnel address. So the daemon binds this address, and the nftables table readdresses reports to it. */
+/**
+ * The address that the daemon binds for peer reports, because the DNS server holds the port on the
+ * tunnel address. The nftables table redirects reports to it.
+ */
 export const peerReportAddress = '255.255.255.255';
 
 /** UDP port of VXLAN, unless the cluster was created with `--data-path-port`. */

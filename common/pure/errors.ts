@@ -1,13 +1,19 @@
-/** What callers may do after a failure: `safe` = again as it was, `same id` = again with the same set id. */
+/**
+ * Whether a failed call may be retried: `safe` means unchanged, `same id` means with the same
+ * change set id.
+ */
 export type Retry = 'never' | 'safe' | 'read again' | 'same id' | 'later';
 
 export interface CodeFacts {
-  /** gRPC status code that carries it between nodes. */
+  /** The gRPC status code that carries this error between nodes. */
   readonly grpc: number;
   readonly retry: Retry;
 }
 
-/** Every expected failure that may leave the process. Docker's status codes and texts are made from these in httpapi only. */
+/**
+ * The codes of all expected errors that may leave the process. Only node/httpapi maps them to
+ * Docker's statuses and texts.
+ */
 export const ErrorCode = {
   invalidArgument: { grpc: 3, retry: 'never' },
   invalidSpec: { grpc: 3, retry: 'never' },
@@ -46,7 +52,7 @@ export const ErrorCode = {
 
 export type ErrorCodeName = keyof typeof ErrorCode;
 
-/** What varies in an error: ids, names, field paths. Never secrets. */
+/** An error's variable data: ids, names, field paths. Never secrets. */
 export type ErrorFields = Readonly<Record<string, string | number | boolean>>;
 
 interface ShoalErrorOptions {
@@ -68,7 +74,7 @@ export class ShoalError extends Error {
     this.fields = options.fields ?? {};
   }
 
-  /** What the table says about the code. */
+  /** The gRPC status and retry policy of this error's code. */
   get facts(): CodeFacts {
     return ErrorCode[this.code];
   }

@@ -6,7 +6,10 @@ export interface HostNetworkLike {
   readonly subnet: string;
 }
 
-/** A route this wide, such as 10.0.0.0/8 into a VPN, would rule out a whole address pool, so it is no obstacle. */
+/**
+ * Routes with a prefix this short, such as 10.0.0.0/8 into a VPN, are ignored when choosing
+ * subnets: they would rule out a whole address pool.
+ */
 const ignoredPrefixMax = 8;
 
 /** The addresses that no overlay subnet may cover; undefined for a very wide route, or for text that is no IPv4 CIDR. */
@@ -15,7 +18,10 @@ export function protectedRange(hostNetwork: HostNetworkLike): Ipv4Cidr | undefin
   return range !== undefined && range.prefix > ignoredPrefixMax ? range : undefined;
 }
 
-/** The first host network from which a bridge with `subnet` (CIDR) would take addresses; undefined when the subnet is safe. */
+/**
+ * Returns the first host network that a bridge with `subnet` (CIDR) would shadow; undefined if the
+ * subnet is safe.
+ */
 export function shadowedBy<Network extends HostNetworkLike>(
   subnet: string,
   hostNetworks: readonly Network[],

@@ -20,7 +20,7 @@ interface DeviceMapping {
 
 interface DeviceRequest {
   readonly Driver?: string;
-  /** -1 = all. */
+  /** Number of devices; -1 means all. */
   readonly Count?: number;
   readonly DeviceIDs?: readonly string[];
   readonly Capabilities?: readonly (readonly string[])[];
@@ -41,7 +41,8 @@ export function isOptionOff(name: string, value: string): boolean {
 }
 
 /**
- * Reads the labels that are in effect. Their values are trimmed, and none is off.
+ * Parses the host option labels that are in effect. Their values must be trimmed, and none may be
+ * off.
  *
  * @throws ShoalError `invalidSpec {field}` that names the label with a bad value
  */
@@ -89,7 +90,10 @@ function parseShmSize(text: string): number | undefined {
   return bytes === 0 ? undefined : bytes;
 }
 
-/** `docker run` needs quotes around a list of devices, so users may bring them along. */
+/**
+ * Parses a `--gpus` value. Quotes are accepted, because `docker run` needs them around a device
+ * list and users copy them.
+ */
 function parseGpus(text: string): DeviceRequest | undefined {
   const Capabilities = [['gpu']];
   if (text.toLowerCase() === 'all') return { Count: -1, Capabilities };

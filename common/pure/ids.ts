@@ -12,7 +12,7 @@ export type NetworkId = Id<'network'>;
 /** The id of a secret or a config. */
 export type SecretId = Id<'secret'>;
 export type AttachmentId = Id<'attachment'>;
-/** Names one change set; a retry after an unknown outcome carries the same one. */
+/** The id of a change set. A retry after an unknown outcome reuses it. */
 export type SetId = Id<'set'>;
 
 /** Length of every object id, in characters. */
@@ -20,9 +20,10 @@ const idLength = 25;
 
 const alphabet = '0123456789abcdefghijklmnopqrstuvwxyz';
 
-/** Gives a fresh id made of draws from `random`. */
+/** Generates a random object id. */
 export function newId<Kind extends string>(random: { below(limit: number): number }): Id<Kind> {
-  // Text that is added to letter by letter is a chain of pieces, until somebody reads it.
+  // Collect character codes: appending to a string would make V8 keep the id as a rope of
+  // fragments.
   const letters: number[] = [];
   for (let index = 0; index < idLength; index += 1) {
     letters.push(alphabet.charCodeAt(random.below(alphabet.length)));

@@ -1,12 +1,15 @@
 /** The parts of an image reference as the engine's pull call takes them. */
 export interface ImageReference {
-  /** `nginx`, `registry:5000/a/b`. */
+  /** The repository, such as `nginx` or `registry:5000/a/b`. */
   readonly name: string;
   /** A tag, or a digest with its algorithm; `latest` when the reference has neither. A digest wins over a tag. */
   readonly tag: string;
 }
 
-/** Takes `name[:tag][@digest]` apart. Checks nothing: the engine refuses what is malformed, in its own words. */
+/**
+ * Splits `name[:tag][@digest]`. It does not validate: the engine rejects a malformed reference with
+ * its own error.
+ */
 export function splitImageReference(reference: string): ImageReference {
   const at = reference.indexOf('@');
   const named = at < 0 ? reference : reference.slice(0, at);
@@ -16,7 +19,10 @@ export function splitImageReference(reference: string): ImageReference {
   return { name, tag: colon < 0 ? 'latest' : named.slice(colon + 1) };
 }
 
-/** The registry that holds an image: the first part of its name when that looks like a host, as Docker reads it, else Docker's own. */
+/**
+ * Returns an image's registry, by Docker's rule: the first part of the name if it looks like a
+ * host, otherwise Docker Hub.
+ */
 export function registryOf(reference: string): string {
   const slash = reference.indexOf('/');
   const first = reference.slice(0, Math.max(slash, 0));

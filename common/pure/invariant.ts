@@ -1,4 +1,7 @@
-/** A bug: nobody catches it, the process logs it and exits, the simulator fails the seed. */
+/**
+ * Signals a bug. It is never caught: the process logs it and exits, and the simulator fails the
+ * seed.
+ */
 export class InvariantError extends Error {
   constructor(message: string) {
     super(`invariant broken: ${message}`);
@@ -6,7 +9,7 @@ export class InvariantError extends Error {
   }
 }
 
-/** Holds that `condition` is true, as `message` states it. */
+/** Asserts `condition`. `message` states what must hold. */
 export function invariant(condition: unknown, message: string): asserts condition {
   if (
     condition === false ||

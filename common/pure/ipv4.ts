@@ -3,7 +3,7 @@
 /** A subnet, or an address with the length of its network's prefix, as in `10.0.0.5/24`. */
 export interface Ipv4Cidr {
   readonly address: number;
-  /** 0 to 32. */
+  /** The prefix length, 0 to 32. */
   readonly prefix: number;
 }
 

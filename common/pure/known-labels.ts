@@ -35,7 +35,10 @@ export function labelWarnings(
   return [...unknown, ...misplaced];
 }
 
-/** The last part counts twice, so that `shoal.privileged` finds its label although the middle is missing. */
+/**
+ * Finds the known label that is closest to a mistyped one. The last segment counts twice, so that
+ * `shoal.privileged` matches although its middle is missing.
+ */
 function nearestLabel(name: string): string {
   const given = name.toLowerCase();
   const distances = [...knownLabels.keys()].map((known) => ({

@@ -1,38 +1,45 @@
 import { concatBytes } from './bytes.ts';
 
-/** Which output of a container bytes come from; `failure` when whoever sends them breaks off and says why. */
+/**
+ * The stream that a log frame belongs to. `failure` carries the sender's error text when it aborts
+ * the log.
+ */
 export type LogSource = 'stdout' | 'stderr' | 'failure';
 
-/** What a container wrote, as it came. */
+/** One frame of a container's output. */
 export interface LogFrame {
   readonly source: LogSource;
-  /** A part of what was pushed, not a copy. */
+  /** The frame's payload: a view into the pushed bytes, not a copy. */
   readonly bytes: Uint8Array;
 }
 
-/** Before each frame: its source, three zeros, its length (big-endian). */
+/** Size of a frame header: the stream id, three zeros, and the big-endian length. */
 const headerBytes = 8;
 const sources: readonly LogSource[] = ['stdout', 'stdout', 'stderr', 'failure'];
 
-/** Cuts Docker's multiplexed stream into its frames: output of containers that have no terminal. Pieces may come cut anywhere. */
+/**
+ * Parses Docker's multiplexed stream format, which containers without a TTY use. Input chunks may
+ * be split anywhere.
+ */
 export class LogFrames {
   readonly #frameBytesMax: number;
   readonly #pending = new ByteQueue();
   #header: Uint8Array | undefined;
 
-  /** @param frameBytesMax longest frame that is put together. */
+  /** @param frameBytesMax the longest frame that is accepted */
   constructor(frameBytesMax: number) {
     this.#frameBytesMax = frameBytesMax;
   }
 
-  /** False within a frame, where no stream may end. */
+  /** True between frames, the only place where a stream may end. */
   get isWhole(): boolean {
     return this.#header === undefined && this.#pending.length === 0;
   }
 
   /**
-   * Takes the next piece.
-   * @returns the frames that are whole now; undefined for what is no stream of frames, and then nothing more may be pushed.
+   * Parses the next chunk.
+   * @returns the completed frames, or undefined if the input is malformed; nothing more may be
+   *   pushed then
    */
   push(piece: Uint8Array): readonly LogFrame[] | undefined {
     this.#pending.push(piece);
@@ -59,7 +66,7 @@ function lengthOf(header: Uint8Array): number {
   return new DataView(header.buffer, header.byteOffset).getUint32(4);
 }
 
-/** Bytes that came and were not taken yet. */
+/** A FIFO of received bytes that have not been consumed. */
 class ByteQueue {
   #chunks: Uint8Array[] = [];
   #length = 0;
@@ -73,7 +80,7 @@ class ByteQueue {
     this.#length += chunk.length;
   }
 
-  /** The next `count` bytes; undefined until as many are there. */
+  /** Removes and returns the next `count` bytes; undefined until that many have arrived. */
   take(count: number): Uint8Array | undefined {
     if (this.#length < count) return undefined;
     let [first = new Uint8Array(0), ...others] = this.#chunks;

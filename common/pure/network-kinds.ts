@@ -11,7 +11,10 @@ export function isPredefinedNetwork(id: string): boolean {
   return id === predefinedNetworkIds.host || id === predefinedNetworkIds.bridge;
 }
 
-/** True for a network whose addresses the managers assign. Any other driver is one of the node's engine. */
+/**
+ * True for an overlay network, whose addresses the managers assign. Any other driver belongs to the
+ * node's engine.
+ */
 export function isOverlay({ driver }: { readonly driver: string }): boolean {
   return driver === '' || driver === 'overlay';
 }

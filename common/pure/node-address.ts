@@ -1,10 +1,16 @@
 import { formatIpv4, parseIpv4 } from './ipv4.ts';
 import { parseIpv6 } from './ipv6.ts';
 
-/** An IPv4 address within IPv6 begins so (RFC 4291, section 2.5.5.2): how a socket for both names who comes over IPv4. */
+/**
+ * The prefix of an IPv4-mapped IPv6 address (RFC 4291, section 2.5.5.2), which is how a dual-stack
+ * socket reports IPv4 peers.
+ */
 const mappedGroups: readonly number[] = [0, 0, 0, 0, 0, 0xffff];
 
-/** The IP address under which others can reach a node, as it is written down: one of IPv4 always as such. Undefined when it cannot be one. */
+/**
+ * Normalizes a node's IP address; an IPv4-mapped address becomes plain IPv4. Returns undefined if
+ * no node can have the address.
+ */
 export function nodeAddress(text: string): string | undefined {
   const groups = parseIpv6(text);
   const ipv4 = groups === undefined ? parseIpv4(text) : mappedIpv4(groups);
@@ -12,12 +18,18 @@ export function nodeAddress(text: string): string | undefined {
   return groups !== undefined && ipv4 === undefined && isHostIpv6(groups) ? text : undefined;
 }
 
-/** True for a port behind an address that a node can have, as others dial it: an address of IPv6 in brackets. Never a name. */
+/**
+ * True for `address:port` with a valid node IP address, in brackets if IPv6. Host names are not
+ * accepted.
+ */
 export function isNodePlace(text: string): boolean {
   return addressOfPlace(text) !== undefined;
 }
 
-/** The address of a node in such a place, as `nodeAddress` writes it down. Undefined where it is none. */
+/**
+ * Returns the normalized IP address of `address:port`, or undefined if it is not a valid node
+ * address.
+ */
 export function addressOfPlace(place: string): string | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([0-9.]+)):([1-9]\d{0,4})$/.exec(place);
   const host = match?.[1] ?? match?.[2] ?? '';
@@ -30,13 +42,13 @@ function mappedIpv4(groups: readonly number[]): number | undefined {
   return high * 65_536 + low;
 }
 
-/** Neither `this network` nor one for many or all hosts. */
+/** True unless the IPv4 address is in 0.0.0.0/8, multicast or broadcast. */
 function isHostIpv4(address: number): boolean {
   const first = address >>> 24;
   return first > 0 && first < 224;
 }
 
-/** Neither unspecified nor multicast. */
+/** True unless the IPv6 address is unspecified or multicast. */
 function isHostIpv6(groups: readonly number[]): boolean {
   const [first = 0] = groups;
   return first < 0xff00 && groups.some((group) => group !== 0);

@@ -1,7 +1,9 @@
 /**
- * Pure chance: seeded, repeatable, and forked by name so that a new draw in one subsystem never shifts another.
+ * A seeded, repeatable random number generator. It is forked by name, so that a new draw in one
+ * subsystem never shifts the values of another.
  *
- * For jitter, picks and object ids only. Tokens, keys and nonces come from the `Entropy` port.
+ * Use it only for jitter, random choices and object ids. Tokens, keys and nonces come from the
+ * `Entropy` port.
  */
 export interface Random {
   /** A whole number in [0, 2^32). */
@@ -10,11 +12,14 @@ export interface Random {
   below(limit: number): number;
   /** A number in [0, 1). */
   unit(): number;
-  /** An independent stream for `name`. The same name twice gives the same stream; draws here do not move it. */
+  /**
+   * Returns an independent generator for `name`. The same name always gives the same sequence,
+   * whatever was drawn from the parent.
+   */
   fork(name: string): Random;
 }
 
-/** Mixes a string into a 32-bit number (FNV-1a with a final avalanche). */
+/** Hashes a string to a 32-bit number (FNV-1a with a final avalanche). */
 export function mixName(seed: number, name: string): number {
   let hash = (seed ^ 0x811c9dc5) >>> 0;
   for (let index = 0; index < name.length; index += 1) {

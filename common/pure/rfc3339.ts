@@ -1,7 +1,10 @@
 const pattern =
   /^(\d{4})-(\d{2})-(\d{2})T(\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))?(?:Z|([+-])(\d{2}):(\d{2}))$/;
 
-/** Milliseconds since the Unix epoch of an RFC 3339 time, cut to whole ones; undefined when `text` is none. */
+/**
+ * Parses an RFC 3339 time into whole milliseconds since the Unix epoch; undefined if `text` is
+ * invalid.
+ */
 export function parseRfc3339(text: string): number | undefined {
   const match = pattern.exec(text);
   if (match === null) return undefined;
@@ -43,7 +46,9 @@ function pad(value: number, width: number): string {
   return String(value).padStart(width, '0');
 }
 
-/** The inverse of `daysSinceEpoch` (the same source). */
+/**
+ * Converts days since 1970-01-01 to a date: the inverse of `daysSinceEpoch`, from the same source.
+ */
 function civilFromDays(daysSince: number): { year: number; month: number; day: number } {
   const days = daysSince + 719_468;
   const era = Math.floor(days / 146_097);

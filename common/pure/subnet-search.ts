@@ -9,7 +9,7 @@ export const defaultSubnetPrefix = 24;
 /** 10.219.0.0. Clouds and offices favour the low end of 10.0.0.0/8, and Kubernetes and VPNs the top, so the search begins between them. */
 const defaultPoolStart = defaultPool.address + 219 * 2 ** 16;
 
-/** Addresses in which to search, both ends included. */
+/** An inclusive address range in which to search for a free subnet. */
 export interface AddressSpan {
   readonly first: number;
   readonly last: number;

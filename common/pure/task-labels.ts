@@ -1,4 +1,7 @@
-/** Labels that swarm mode puts on a task's container; adoption and events go by them. */
+/**
+ * Labels that swarm mode puts on a task's container. Shoal uses them to adopt containers after a
+ * restart and to match engine events to tasks.
+ */
 export const taskLabels = {
   nodeId: 'com.docker.swarm.node.id',
   serviceId: 'com.docker.swarm.service.id',

@@ -1,12 +1,16 @@
-/** Deletions after which the entries move, unless there are more of them than that. */
+/**
+ * Minimum number of deletions before the entries move to a fresh `Map`. A larger map waits for as
+ * many deletions as it has entries.
+ */
 const deletionsMin = 64;
 
 /**
- * A map that lives long, of entries that do not: what is in flight.
+ * A long-lived map for short-lived entries, such as requests in flight.
  *
- * V8 gives a `Map` another table every few insertions and deletions, and for the sake of iterators the old one keeps its entries and points to the next. Once one
- * of them is in the old generation it holds all that follow, so that everything which ever passed through is copied there too and waits for a full collection.
- * This one moves into a new `Map` now and then, which cuts the chain.
+ * V8 replaces a `Map`'s hash table every few insertions and deletions. For iterators, each old
+ * table keeps its entries and points to the next. Once one table reaches the old generation it
+ * retains all later ones, so every entry is promoted and waits for a full garbage collection. This
+ * class periodically moves its entries to a fresh `Map`, which breaks the chain.
  */
 export class TransientMap<Key, Value> {
   #entries = new Map<Key, Value>();
@@ -40,7 +44,7 @@ export class TransientMap<Key, Value> {
     this.#entries = new Map();
   }
 
-  /** A copy, in the order of insertion; so are `values` and `entries`. */
+  /** Returns a copy of the keys in insertion order. `values` and `entries` also return copies. */
   keys(): Key[] {
     return [...this.#entries.keys()];
   }

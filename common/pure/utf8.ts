@@ -44,8 +44,9 @@ export function encodeUtf8(text: string): Uint8Array {
 }
 
 /**
- * The text that `bytes` are the UTF-8 of. A leading byte order mark is kept as a character.
- * @throws ShoalError `corrupt` for anything that is not well-formed (overlong forms, surrogates, cut sequences).
+ * Decodes UTF-8. A leading byte order mark is kept as a character.
+ * @throws ShoalError `corrupt` for malformed input (overlong forms, surrogates, truncated
+ *   sequences)
  */
 export function decodeUtf8(bytes: Uint8Array): string {
   const text = readUtf8(bytes, 0, bytes.length);
@@ -61,7 +62,10 @@ export function readUtf8(bytes: Uint8Array, start: number, end: number): string 
   return readShortAscii(bytes, start, end) ?? readPieces(bytes, start, end);
 }
 
-/** Most texts are of this kind, and need no list that grows. Undefined for all others. */
+/**
+ * Fast path for short ASCII strings, the most common case, which needs no growing buffer. Undefined
+ * for any other input.
+ */
 function readShortAscii(bytes: Uint8Array, start: number, end: number): string | undefined {
   if (end - start > unitsPerPiece) return undefined;
   const units = Array<number>(end - start);

@@ -4,7 +4,7 @@
  */
 export interface WideInteger {
   readonly value: number;
-  /** Decimal; empty while `value` is exact. */
+  /** The exact number in decimal; empty while `value` is exact. */
   readonly digits: string;
 }
 

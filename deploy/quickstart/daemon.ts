@@ -22,8 +22,8 @@ export async function isDaemonUp(settings: Settings): Promise<boolean> {
 }
 
 /**
- * Starts the daemon in the background, where it stays when this process ends, and waits until it answers.
- * @throws with the end of its log when it does not
+ * Starts the daemon detached from this process, and waits until it responds.
+ * @throws an error with the end of the daemon's log if it does not
  */
 export async function startDaemon(settings: Settings): Promise<void> {
   mkdirSync(settings.dataRoot, { recursive: true, mode: 0o700 });
@@ -51,7 +51,7 @@ export async function startDaemon(settings: Settings): Promise<void> {
   child.unref();
 }
 
-/** Asks the daemon to stop and waits for its end. True when there was one to stop. */
+/** Stops the daemon and waits for it to exit. Returns false if none was running. */
 export async function stopDaemon(settings: Settings): Promise<boolean> {
   const pid = daemonPid(settings);
   if (pid === undefined) return false;
@@ -65,7 +65,10 @@ export async function stopDaemon(settings: Settings): Promise<boolean> {
   return true;
 }
 
-/** The process that holds the data root, by its lock: pid and start time, so that a pid given anew does not count. */
+/**
+ * Returns the pid in the data root's lock. It also compares the start time, so that a reused pid
+ * does not count.
+ */
 export function daemonPid(settings: Settings): number | undefined {
   try {
     const [pid = '', started = ''] = readlinkSync(join(settings.dataRoot, 'LOCK')).split(' ');

@@ -29,8 +29,8 @@ export async function removeDemoImage(engineSocket: string): Promise<void> {
 }
 
 /**
- * Makes the demo's image from what surely is on this machine, so that neither a registry nor a compiler is needed: the Node
- * that runs this code, the shared libraries that it is linked to, and the demo's one file.
+ * Builds the demo image from local files, so that it needs neither a registry nor a compiler: this
+ * Node binary, its shared libraries, and the demo's source file.
  */
 export async function buildDemoImage(engineSocket: string): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-demo-'));
@@ -48,13 +48,16 @@ export async function buildDemoImage(engineSocket: string): Promise<void> {
   }
 }
 
-/** What `ldd` names, among it the loader that the program itself names. */
+/** Lists a program's shared libraries with `ldd`, including the dynamic loader. */
 async function sharedLibraries(program: string): Promise<readonly string[]> {
   const { stdout } = await run('ldd', [program]);
   return [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, path]) => path ?? '');
 }
 
-/** Follows links, since only what is copied is there. */
+/**
+ * Copies a file into the image, following symbolic links because their targets would be missing
+ * there.
+ */
 async function place(image: string, path: string, source: string): Promise<void> {
   const target = join(image, path);
   await mkdir(dirname(target), { recursive: true });

@@ -1,8 +1,8 @@
-# Read by start.sh and stop.sh with `.`: the machine's Docker Engine.
+# Sourced by start.sh and stop.sh: installs, starts and stops the machine's Docker Engine.
 
 engine_address=${SHOAL_ENGINE:-unix:///var/run/docker.sock}
 engine_socket=${engine_address#unix://}
-# Only for an engine that is started here because nothing else starts one.
+# Directory of an engine that this script starts itself, on a machine without a service manager.
 own_engine=/var/lib/shoal-engine
 
 fail() {
@@ -10,7 +10,7 @@ fail() {
   exit 1
 }
 
-# Needs any Node, and neither curl nor a Docker client. Exits 0 when an engine answers, 2 when the socket may not be opened, else 1.
+# Pings the engine with Node, so it needs no curl or Docker client. Exits 0 on a response, 2 if permission is denied, else 1.
 probe_engine() {
   node -e '
     const call = require("node:http").get({ socketPath: process.argv[1], path: "/_ping", timeout: 5000 });
@@ -20,7 +20,7 @@ probe_engine() {
   ' "$engine_socket"
 }
 
-# Waits up to $1 seconds.
+# Waits up to $1 seconds for the engine to respond.
 await_engine() {
   seconds=$1
   while [ "$seconds" -gt 0 ]; do
@@ -53,7 +53,7 @@ install_engine() {
   packages='docker.io iptables'
   # Newer releases of Debian have the client in a package of its own.
   apt-cache show docker-cli >/dev/null 2>&1 && packages="$packages docker-cli"
-  # Word splitting is meant: one argument a package.
+  # Word splitting is intended: one argument per package.
   # shellcheck disable=SC2086
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages >&2 ||
     fail "apt-get could not install: $packages"
@@ -73,7 +73,7 @@ install_network_tools() {
     echo "Cannot install$packages with apt-get. Install them to use overlay networks." >&2
 }
 
-# As the machine starts its services; a machine without a working service manager, as most containers are, gets a plain one.
+# Starts the engine through the service manager. Without one, as in most containers, it runs dockerd directly.
 start_engine() {
   echo 'Starting the Docker Engine'
   if [ -d /run/systemd/system ]; then
@@ -94,7 +94,7 @@ start_own_engine() {
   fail "The Docker Engine does not start; the end of its log $own_engine/log is above."
 }
 
-# Makes sure that an engine answers, or ends the script with what to do.
+# Ensures that an engine responds, or exits with instructions.
 ensure_engine() {
   probe_engine && return 0
   code=$?
@@ -102,7 +102,7 @@ ensure_engine() {
     fail "No Docker Engine answers at $engine_address (from SHOAL_ENGINE): start it, or unset SHOAL_ENGINE."
   [ "$(id -u)" -eq 0 ] || explain_engine "$code"
   install_engine
-  # Debian starts a service as it is installed, where it can.
+  # Debian may already have started the engine during installation.
   probe_engine || start_engine
 }
 

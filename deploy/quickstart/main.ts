@@ -1,7 +1,8 @@
 /**
- * What start.sh and stop.sh do once packages and engine are there: `main.ts start` and `main.ts stop`.
+ * The second half of start.sh and stop.sh, once the packages and the engine are ready: `main.ts
+ * start` and `main.ts stop`.
  *
- * It speaks to the daemon as any user would, with the command `shoal`, and shows each command that it runs.
+ * It drives the daemon through the `shoal` command, as a user would, and prints each command.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -20,7 +21,7 @@ import {
 import { commandName, say, shoal } from './shoal-command.ts';
 import { getJson, member } from './socket-http.ts';
 
-/** Where a manager listens unless told otherwise; it takes the next port, too. */
+/** The default manager port. A manager also uses the next port, for Raft. */
 const managerPort = 2377;
 const answerLimitMs = 60_000;
 
@@ -81,7 +82,10 @@ async function ensureSwarm(settings: Settings): Promise<void> {
   }
 }
 
-/** None, unless something else, such as Docker's own swarm, holds the ports of a manager. */
+/**
+ * Returns the `--listen-addr` flag for `init` if the default manager ports are taken, for example
+ * by Docker's own swarm. Otherwise no flags.
+ */
 async function listenFlags(): Promise<readonly string[]> {
   for (let port = managerPort; port < managerPort + portsTried; port += 2) {
     if (!(await isFreePort(port)) || !(await isFreePort(port + 1))) continue;
@@ -122,7 +126,8 @@ async function stop(settings: Settings): Promise<void> {
   if (!(await isDaemonUp(settings))) {
     if (daemonPid(settings) !== undefined)
       throw new Error('the daemon runs and does not answer; try again in a moment');
-    // Only a daemon can take away what its swarm left on the engine.
+    // Start the daemon first: only it can remove its swarm's containers and networks from the
+    // engine.
     await startDaemon(settings);
   }
   const info = await getJson(settings.socketPath, '/info');

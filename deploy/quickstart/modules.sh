@@ -1,6 +1,6 @@
-# Read by other scripts with `.`, in the root of the checkout: brings the packages, and Node 24 with them.
+# Sourced by other scripts in the root of the checkout: installs the npm packages, which include Node 24.
 
-# True when node_modules holds what package-lock.json names. Times say too little: a checkout touches files that it does not change.
+# True when node_modules matches package-lock.json. Timestamps are unreliable: a checkout touches unchanged files.
 has_modules() {
   [ -e node_modules/.package-lock.json ] || return 1
   if [ -e node_modules/.installed-lock.json ]; then
@@ -10,8 +10,8 @@ has_modules() {
   fi
 }
 
-# Installs what package-lock.json names, if that was not done yet. Whatever Node npm runs under will do: the packages bring
-# the Node that Shoal runs on, first on PATH afterwards. Fails, and has said why, when there is no such Node.
+# Installs the packages of package-lock.json if needed. npm may run under any Node: the packages include the Node
+# that Shoal uses, which is then first on PATH. Prints the reason and fails if that Node is missing.
 install_modules() {
   if ! has_modules; then
     echo 'Installing the packages of package-lock.json'

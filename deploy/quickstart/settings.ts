@@ -3,7 +3,10 @@ import { createServer } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Where the quick start's daemon lives; the same variables that the daemon reads choose other places. */
+/**
+ * The paths and environment of the quick start's daemon. The daemon's own environment variables
+ * override them.
+ */
 export interface Settings {
   /** Root of the checkout. */
   readonly root: string;
@@ -18,10 +21,13 @@ export interface Settings {
 /** How many ports are tried, counting up from a preferred one that is taken. */
 export const portsTried = 100;
 
-/** What `shoal daemon` serves metrics on unless told otherwise. */
+/** The default metrics port of `shoal daemon`. */
 const metricsPort = 9323;
 
-/** As root the daemon's own defaults; for another user, who must be allowed to use the engine, places of that user. */
+/**
+ * Returns the daemon's default paths for root, and per-user paths for any other user, who must have
+ * access to the engine.
+ */
 export async function readSettings(environment: NodeJS.ProcessEnv): Promise<Settings> {
   const isRoot = process.getuid?.() === 0;
   const home = environment['XDG_DATA_HOME'] ?? join(homedir(), '.local', 'share');
@@ -68,8 +74,8 @@ export async function isFreePort(port: number, host?: string): Promise<boolean> 
 }
 
 /**
- * The address under which other machines reach this one: that of the default route's interface. A machine with several
- * addresses needs one to be named; one without any network is its own only node.
+ * Returns the address to advertise: that of the default route's interface, because a host with
+ * several addresses must name one. A host without a network uses loopback.
  */
 export function advertiseAddress(): string {
   const interfaces = networkInterfaces();

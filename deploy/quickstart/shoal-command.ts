@@ -27,7 +27,10 @@ export async function shoal(
   if (code !== 0) throw new Error(`"shoal ${args[0] ?? ''}" failed: see above`);
 }
 
-/** How `shoal` is called in the folder where the user is, with the socket unless it is the default one. */
+/**
+ * Returns the `shoal` command as the user must type it in the current directory, with the socket if
+ * it is not the default.
+ */
 export function commandName(settings: Settings): string {
   const path = relative(
     process.env['INIT_CWD'] ?? process.cwd(),

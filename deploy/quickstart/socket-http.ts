@@ -4,7 +4,7 @@ export interface SocketCall {
   readonly socketPath: string;
   readonly method: string;
   readonly path: string;
-  /** Sent as it is. */
+  /** The request body, sent unchanged. */
   readonly body?: Uint8Array;
   readonly contentType?: string;
   readonly limitMs: number;
@@ -42,7 +42,10 @@ export async function callSocket(call: SocketCall): Promise<SocketAnswer> {
   return await promise;
 }
 
-/** The body of a 200 as JSON; undefined after a 404. @throws with what the other side said after anything else */
+/**
+ * Sends a GET and returns the JSON body, or undefined for a 404. @throws the server's error text
+ * for any other failure
+ */
 export async function getJson(socketPath: string, path: string): Promise<unknown> {
   const answer = await callSocket({ socketPath, method: 'GET', path, limitMs: 30_000 });
   if (answer.status === 404) return undefined;
@@ -50,7 +53,7 @@ export async function getJson(socketPath: string, path: string): Promise<unknown
   return JSON.parse(answer.text) as unknown;
 }
 
-/** A member of a JSON object, or undefined where there is no such thing. */
+/** Returns the value at `path` in a JSON value, or undefined if there is none. */
 export function member(value: unknown, ...path: readonly (string | number)[]): unknown {
   let found = value;
   for (const key of path) {

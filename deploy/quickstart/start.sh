@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs Shoal on this machine with a two-tier demo stack, and prints what to try next. Run again, it takes up what is there.
+# Runs Shoal on this machine with a two-tier demo stack, and prints what to try next. A second run reuses what exists.
 #
-# Needs npm and any Node from 18 on; what else is missing it installs, as root on Debian. SHOAL_DATA_ROOT, SHOAL_HOST,
-# SHOAL_ENGINE and the daemon's other variables choose other places than the daemon's defaults.
+# Needs npm and Node 18 or later. As root on Debian, it installs anything else. SHOAL_DATA_ROOT, SHOAL_HOST,
+# SHOAL_ENGINE and the daemon's other variables override the daemon's defaults.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 PATH="$PWD/node_modules/.bin:$PATH:/usr/local/sbin:/usr/sbin:/sbin"

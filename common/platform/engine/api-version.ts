@@ -2,12 +2,15 @@ import type { ContainerCreateBody } from '../../ports/engine-api.ts';
 import { ShoalError } from '../../pure/errors.ts';
 
 /**
- * The version that Shoal's request bodies are written for. From 1.48 on, the engine refuses `net.ipv4.conf.eth0.*` among a container's
- * sysctls, which services may have.
+ * The engine API version that Shoal's request bodies are written for. From 1.48 on, the engine
+ * refuses `net.ipv4.conf.eth0.*` among a container's sysctls, which services may have.
  */
 export const preferredApiVersion = '1.47';
 
-/** The version in the engine's range that is nearest to the preferred one. A bound that is no version does not limit. */
+/**
+ * Returns the API version in the engine's range that is nearest to the preferred one. An unparsable
+ * bound is ignored.
+ */
 export function negotiateVersion(minimum: string, maximum: string): string {
   if (isOlder(maximum, preferredApiVersion)) return maximum;
   return isOlder(preferredApiVersion, minimum) ? minimum : preferredApiVersion;
@@ -19,7 +22,8 @@ export function isOlder(one: string, other: string): boolean {
 }
 
 /**
- * Refuses a field that an engine of `version` would ignore with harm: without the subpath, it mounts the whole volume.
+ * Rejects a volume subpath if the engine's API `version` is too old for it: the engine would ignore
+ * the field and mount the whole volume.
  * @throws ShoalError `engineRefused`
  */
 export function refuseNewerFields(body: ContainerCreateBody, version: string): void {

@@ -47,8 +47,8 @@ import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
 import { EngineTransport, engineError, type EngineCall } from './transport.ts';
 
 /**
- * The engine behind a unix socket. The API version is negotiated again after each loss of connection, since the engine that comes back may
- * be another one.
+ * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
+ * connection, because the engine may have been upgraded.
  */
 export class EngineClient implements EngineApi, AsyncDisposable {
   readonly #transport: EngineTransport;
@@ -150,7 +150,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 
   async inspectImage(reference: string, signal: AbortSignal): Promise<ImageDetails> {
-    // Without a version the engine answers in its newest, which tells best where an image came from.
+    // Use no version prefix: the engine's newest API has the best information on where an image
+    // came from.
     const path = `/images/${encodePath(reference)}/json`;
     const { text, headers } = await this.#transport.request(
       { method: 'GET', path, pool: 'call', limitMs: limits.engineAnswerMs },
@@ -226,7 +227,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     return this.#endlessEvents(await this.#stream(call, 0, signal));
   }
 
-  /** Drops every connection; calls under way fail with `engineUnavailable`. */
+  /** Closes all connections. Calls in flight fail with `engineUnavailable`. */
   async close(): Promise<void> {
     await this.#transport.close();
   }
@@ -288,11 +289,15 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     }
   }
 
-  /** An engine that was lost may come back as another version: asks again before the next call. */
+  /**
+   * After a lost connection, forgets the API version so that the next call renegotiates it: the
+   * engine may return as another version.
+   */
   #noteLoss(error: unknown): unknown {
     const isReplaced = isVersionRefused(error);
     if (isReplaced || isShoalError(error, 'engineUnavailable')) this.#apiVersion = undefined;
-    // The call itself was not wrong, so it must not fail a task.
+    // Report a version mismatch as `engineUnavailable`: the call itself was valid, so it must not
+    // fail a task.
     return isReplaced
       ? new ShoalError('engineUnavailable', error.message, { cause: error })
       : error;
@@ -310,7 +315,10 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     return this.#apiVersion;
   }
 
-  /** The oldest version that the engine takes. A path without a version is always served. */
+  /**
+   * Fetches the engine's minimum API version, using a path without a version prefix, which is
+   * always served.
+   */
   async #minimum(signal: AbortSignal): Promise<string> {
     const { text } = await this.#transport.request(
       { method: 'GET', path: '/version', pool: 'call', limitMs: limits.engineAnswerMs },
@@ -320,7 +328,10 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 }
 
-/** True when the engine does not speak the version of the call: another one has come without a connection that broke. */
+/**
+ * True if the engine rejected the call's API version, which means that it was replaced without a
+ * visible disconnect.
+ */
 function isVersionRefused(error: unknown): error is ShoalError {
   return (
     isShoalError(error, 'engineRefused') &&
@@ -334,7 +345,10 @@ function pullProgress(line: unknown): PullProgress {
   return { status: textOf(line, 'status'), id: textOf(line, 'id'), current, total };
 }
 
-/** A pull that failed after its head was sent: the code stands in the line, if at all. */
+/**
+ * Builds the error for a pull that failed after the response headers. The status code, if any, is
+ * in the progress line.
+ */
 function pullError(line: unknown, message: string): ShoalError {
   const code = member(member(line, 'errorDetail'), 'code');
   return engineError(typeof code === 'number' ? code : 500, message, true);
@@ -348,12 +362,17 @@ function networkPath(network: string): string {
   return `/networks/${encodeURIComponent(network)}`;
 }
 
-/** Encodes each segment of a reference but keeps its slashes, which the engine's router wants. */
+/**
+ * URL-encodes each segment of an image reference, and keeps the slashes for the engine's router.
+ */
 function encodePath(reference: string): string {
   return reference.split('/').map(encodeURIComponent).join('/');
 }
 
-/** Times and details always come, so that each line can be taken apart. */
+/**
+ * Builds the query for container logs. It always requests timestamps and details, so that every
+ * line has the same format.
+ */
 function logsQuery({ stdout, stderr, follow, since, tail }: ContainerLogsOptions): string {
   const flag = (isSet: boolean): string => (isSet ? '1' : '0');
   const flags = `stdout=${flag(stdout)}&stderr=${flag(stderr)}&follow=${flag(follow)}`;

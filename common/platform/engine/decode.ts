@@ -18,7 +18,10 @@ import { imageIdentitySinceMinor } from '../../pure/image-reference.ts';
 import { isOlder } from './api-version.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 
-/** Each function here makes what `EngineApi` promises of whatever the engine sent: total, null as empty. */
+/**
+ * The functions in this file convert engine responses into the `EngineApi` types. They accept any
+ * input, and treat null as empty.
+ */
 export function readVersion(body: unknown): EngineVersion {
   return {
     Version: textOf(body, 'Version'),
@@ -108,7 +111,10 @@ const statuses: readonly ContainerStatus[] = [
   'dead',
 ];
 
-/** A state that this version does not know is neither new nor running: `dead`. */
+/**
+ * Reads a container's status. An unknown status maps to `dead`, so that it counts as neither new
+ * nor running.
+ */
 function readStatus(text: string): ContainerStatus {
   return statuses.find((status) => status === text) ?? 'dead';
 }
@@ -119,8 +125,9 @@ const healths: readonly HealthStatus[] = ['none', 'starting', 'healthy', 'unheal
 const defaultRetries = 3;
 
 /**
- * The engine says `unhealthy` from a pause (`docker pause`, `docker commit`) until the next check passes. Only the count of failed checks
- * tells that apart from a verdict.
+ * Reads a container's health. The engine reports `unhealthy` from a pause (`docker pause`, `docker
+ * commit`) until the next check passes. Only the count of failed checks distinguishes that from a
+ * real failure.
  */
 function readHealth(state: unknown, healthcheck: unknown): HealthStatus {
   const health = member(state, 'Health');

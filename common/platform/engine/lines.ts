@@ -3,8 +3,9 @@ import { ShoalError } from '../../pure/errors.ts';
 import { parseEngineJson } from './parse.ts';
 
 /**
- * The JSON values of a stream, one a line. Ends where the stream ends; blank lines are skipped.
- * @throws ShoalError `engineRefused` for a line beyond `limits.engineLineLength` or one that is not JSON.
+ * Parses a stream of newline-delimited JSON, skipping blank lines.
+ * @throws ShoalError `engineRefused` for a line longer than `limits.engineLineLength`, or one that
+ *   is not JSON
  */
 export async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown, void> {
   const decoder = new TextDecoder();

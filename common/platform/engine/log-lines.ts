@@ -6,18 +6,19 @@ import { type LogFrame, LogFrames } from '../../pure/log-frames.ts';
 
 const space = 0x20;
 const newline = 0x0a;
-/** Where the engine cuts a long line. */
+/** The length at which the engine splits a long log line. */
 const engineCutBytes = 16_384;
 const timeForm = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z $/;
 const timeFormBytes = 31;
 const decoder = new TextDecoder();
 
 /**
- * Takes the engine's stream of a log apart, which was asked for with times and details.
+ * Parses the engine's log stream, which must have been requested with timestamps and details.
  *
- * @param chunks frames of its multiplexed format; with a terminal, the bare lines.
- * @returns the lines that each chunk makes whole, together.
- * @throws ShoalError `engineRefused` for what is no log, and with the engine's own words when it breaks off.
+ * @param chunks Docker's multiplexed format, or raw lines if the container has a TTY
+ * @returns one batch of completed lines per chunk
+ * @throws ShoalError `engineRefused` for a malformed stream, or with the engine's error text if the
+ *   engine aborts it
  */
 export function containerLogLines(
   chunks: AsyncIterable<Uint8Array>,
@@ -49,8 +50,8 @@ function frameLine({ source, bytes }: LogFrame): ContainerLogLine {
 }
 
 /**
- * Lines end where they end, and pieces of long ones where the engine cuts: there the next one's time begins, which is the only mark that a
- * stream without frames has.
+ * Splits a TTY log stream at newlines, and at the length where the engine splits long lines. The
+ * stream has no frames, so only the next timestamp marks such a split.
  */
 async function* terminalLines(
   chunks: AsyncIterable<Uint8Array>,
@@ -80,7 +81,7 @@ function pieceEnd(bytes: Uint8Array): number | undefined {
   return lineEnd > 0 ? lineEnd : undefined;
 }
 
-/** `<time> <details> <text>` */
+/** Parses a log line of the form `<time> <details> <text>`. */
 function parseLine(bytes: Uint8Array): ContainerLogLine {
   const timeEnd = bytes.indexOf(space);
   const detailsEnd = bytes.indexOf(space, timeEnd + 1);

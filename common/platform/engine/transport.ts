@@ -3,22 +3,25 @@ import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { member, parseEngineJson } from './parse.ts';
 
-/** One call. `path` begins with `/` and carries the query; `pool` says what the call waits on. */
+/**
+ * One HTTP request to the engine. `path` starts with `/` and includes the query; `pool` selects the
+ * connection pool.
+ */
 export interface EngineCall {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly pool: 'call' | 'wait' | 'stream' | 'log';
-  /** Limit for the whole answer, or for its head when it is a stream. */
+  /** Timeout for the whole response, or for the headers of a streamed one. */
   readonly limitMs: number;
-  /** Statuses that are no failure besides 2xx. */
+  /** HTTP statuses besides 2xx that count as success. */
   readonly accept?: readonly number[];
-  /** The status of a failure may be a registry's. */
+  /** True if an error status may come from a registry rather than from the engine. */
   readonly relaysRegistry?: boolean;
 }
 
-/** An answer that was read to its end. */
+/** A fully buffered engine response. */
 export interface EngineAnswer {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
@@ -28,9 +31,11 @@ export interface EngineAnswer {
 type Response = Dispatcher.ResponseData;
 
 /**
- * HTTP to one engine over its unix socket. Every call ends by its limit; failures are the `ShoalError`s of `EngineApi`.
+ * HTTP client for one engine's unix socket. Every call has a timeout, and fails with the errors
+ * that `EngineApi` documents.
  *
- * Several pools, so that stops which wait out their grace do not keep calls waiting, nor calls a ping, nor readers of logs anything.
+ * Separate connection pools keep slow container stops from blocking ordinary calls, ordinary calls
+ * from blocking pings, and log readers from blocking anything.
  */
 export class EngineTransport implements AsyncDisposable {
   readonly #pools: Readonly<Record<EngineCall['pool'], Pool>>;
@@ -52,7 +57,7 @@ export class EngineTransport implements AsyncDisposable {
     };
   }
 
-  /** Sends `call` and reads the whole answer. */
+  /** Sends a request and buffers the whole response. */
   async request(call: EngineCall, signal: AbortSignal): Promise<EngineAnswer> {
     return await withDeadline(call.limitMs, signal, async (bounded) => {
       const response = await this.#send(call, bounded, 0);
@@ -63,8 +68,8 @@ export class EngineTransport implements AsyncDisposable {
   }
 
   /**
-   * Sends `call` and gives the body as it comes; breaks off after `silenceMs` without a byte (0 = never).
-   * The signal ends it at any time.
+   * Sends a request and streams the response body. It fails after `silenceMs` without data (0:
+   * never), or when the signal aborts.
    */
   async stream(
     call: EngineCall,
@@ -79,7 +84,7 @@ export class EngineTransport implements AsyncDisposable {
       bounded.addEventListener('abort', stop, { once: true });
       try {
         const head = await this.#send(call, AbortSignal.any([ended.signal, signal]), silenceMs);
-        // Who reads the body learns of its failure there; nobody may ever read it.
+        // Avoid an unhandled error event if the body is never read. A reader still gets the error.
         head.body.on('error', () => undefined);
         if (isFailure(call, head.statusCode)) {
           refuseFailure(call, head.statusCode, await readBounded(head.body));
@@ -109,13 +114,17 @@ export class EngineTransport implements AsyncDisposable {
       body: hasBody ? JSON.stringify(call.body) : null,
       signal,
       bodyTimeout: silenceMs,
-      // An engine that shuts down still answers on open connections. A ping must not find one.
+      // Do not reuse the connection: an engine that is shutting down still responds on open
+      // connections, which would mislead a ping.
       ...(call.pool === 'stream' ? { reset: true } : {}),
     });
   }
 }
 
-/** Runs `action` with a signal that also aborts after `limitMs`, and gives its failure the words of the port. */
+/**
+ * Runs `action` with a signal that also aborts after `limitMs`, and converts its failure into an
+ * `EngineApi` error.
+ */
 async function withDeadline<T>(
   limitMs: number,
   signal: AbortSignal,
@@ -142,7 +151,7 @@ async function withDeadline<T>(
   }
 }
 
-/** A `ShoalError` as it is; everything else that a connection can fail with as `engineUnavailable`. */
+/** Wraps a connection error as `engineUnavailable`. A ShoalError is returned unchanged. */
 function asUnavailable(error: unknown): ShoalError {
   if (error instanceof ShoalError) return error;
   const code = member(error, 'code');
@@ -183,13 +192,16 @@ function isFailure(call: EngineCall, statusCode: number): boolean {
   return statusCode < 200 || statusCode > 299;
 }
 
-/** Throws what a failing status means, with the engine's own text. */
+/** Throws the error for a failed HTTP status, with the engine's own text. */
 function refuseFailure(call: EngineCall, statusCode: number, text: string): void {
   if (!isFailure(call, statusCode)) return;
   throw engineError(statusCode, messageIn(text), call.relaysRegistry);
 }
 
-/** The failure that the engine means by a status and its text; see `EngineApi`. A registry's 503 says nothing about the engine. */
+/**
+ * Maps an engine status and text to an `EngineApi` error. A 503 from a registry does not mean that
+ * the engine is unavailable.
+ */
 export function engineError(
   statusCode: number,
   message: string,
@@ -204,7 +216,10 @@ export function engineError(
   return new ShoalError('engineRefused', message, { fields });
 }
 
-/** What the engine answers, as status 500, while it stops or has lost its containerd: it says nothing about the container. */
+/**
+ * True for the status 500 messages of an engine that is stopping or has lost containerd. They say
+ * nothing about the container.
+ */
 function isEngineTrouble(message: string): boolean {
   return (
     message.includes('transport is closing') ||
@@ -218,7 +233,7 @@ function messageIn(text: string): string {
     const message = member(parseEngineJson(text), 'message');
     if (typeof message === 'string') return message.trim();
   } catch {
-    // Not JSON: an old engine or something between us and it; the text itself is the message.
+    // Not JSON (an old engine, or a proxy in between): use the text itself as the message.
   }
   const trimmed = text.trim();
   return trimmed === '' ? 'the engine refused without a reason' : trimmed.slice(0, 1000);

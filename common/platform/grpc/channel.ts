@@ -14,16 +14,19 @@ import { bufferOf, callerOptions, pathOf } from './options.ts';
 import { SharedStream } from './shared-stream.ts';
 import { fromStatus } from './wire-errors.ts';
 
-/** Calls of one server with fixed credentials. Connects with the first of them, and again after the connection was lost. */
+/**
+ * A gRPC channel to one server, with fixed credentials. It connects on the first call, and
+ * reconnects after a lost connection.
+ */
 export class GrpcChannel implements DialedChannel {
   readonly #client: Client;
-  /** Of the methods that share one, by name. */
+  /** The open shared streams, by method name. */
   readonly #shared = new Map<string, SharedStream>();
-  /** What ends each call in flight: grpc-js lets them continue on a closed client. */
+  /** A cancel function for each call in flight: grpc-js lets calls continue on a closed client. */
   readonly #calls = new Set<(reason: Error) => void>();
   #isClosed = false;
 
-  /** @param servername what is sent in clear, by which the other side chooses who answers. */
+  /** @param servername the TLS server name (SNI), by which the server selects the service */
   constructor(address: string, credentials: ChannelCredentials, servername: string) {
     this.#client = openClient(address, credentials, {
       ...callerOptions,
@@ -84,7 +87,7 @@ export class GrpcChannel implements DialedChannel {
     } catch (error) {
       throw ended ?? fromStatus(error as ServiceError);
     } finally {
-      // Whoever reads no more lets go of all that is on its way; what that ends with is nobody's.
+      // The reader has stopped and the call is dropped, so ignore the error that it ends with.
       call.on('error', () => undefined);
       call.cancel();
     }
@@ -120,7 +123,7 @@ export class GrpcChannel implements DialedChannel {
     }
   }
 
-  /** The stream for calls of `method`, which is opened anew when the last one is over. */
+  /** Returns the shared stream for `method`, opening a new one if the last has ended. */
   #sharedStream(method: RpcMethod<unknown, unknown>): SharedStream {
     const known = this.#shared.get(method.name);
     if (known?.isOver === false) return known;
@@ -139,7 +142,7 @@ export class GrpcChannel implements DialedChannel {
     if (this.#isClosed) throw new ShoalError('unavailable', 'connection is gone');
   }
 
-  /** Ends a call when `signal` aborts, or when there is no connection in time. */
+  /** Ends a call when `signal` aborts or the connect timeout passes. */
   #guard(signal: AbortSignal, end: (reason: Error) => void): Disposable {
     const onAbort = (): void => {
       const reason: unknown = signal.reason;

@@ -1,11 +1,13 @@
-/** Of a TLS record: type, version and length. */
+/** Size of a TLS record header: type, version and length. */
 const recordHeadBytes = 5;
 const handshakeRecord = 22;
 const clientHello = 1;
 const serverNameExtension = 0;
 const hostName = 0;
 
-/** What the beginning of a connection tells: the name that the client asks for, that it gives none that can be read, or not enough yet. */
+/**
+ * The result of reading a TLS ClientHello: a server name, no readable name, or more bytes needed.
+ */
 export type ClientHello =
   | { readonly kind: 'named'; readonly servername: string }
   | { readonly kind: 'unnamed' }
@@ -13,7 +15,9 @@ export type ClientHello =
 
 const unnamed: ClientHello = { kind: 'unnamed' };
 
-/** Reads the server name of a TLS ClientHello (RFC 8446, 4.1.2; RFC 6066, 3). Total: any bytes give an answer. */
+/**
+ * Reads the server name (SNI) of a TLS ClientHello (RFC 8446, 4.1.2; RFC 6066, 3). Never throws.
+ */
 export function readClientHello(bytes: Buffer): ClientHello {
   if (bytes.length > 0 && bytes[0] !== handshakeRecord) return unnamed;
   if (bytes.length < recordHeadBytes) return { kind: 'more' };
@@ -26,10 +30,13 @@ export function readClientHello(bytes: Buffer): ClientHello {
   }
 }
 
-/** @throws RangeError where a length points beyond the end */
+/**
+ * Finds the server name extension in a ClientHello. @throws RangeError if a length points beyond
+ * the end
+ */
 function readHello(hello: Buffer): ClientHello {
   if (hello.readUInt8(0) !== clientHello) return unnamed;
-  // Type, length, version and random; then session id, cipher suites and compressions.
+  // Skip type, length, version and random; then session id, cipher suites and compression methods.
   let at = 4 + 2 + 32;
   at += 1 + hello.readUInt8(at);
   at += 2 + hello.readUInt16BE(at);

@@ -20,7 +20,7 @@ import { joiningOptions, serverOptions } from './options.ts';
 import { PeerReader } from './peer-reader.ts';
 import { serviceOf } from './service.ts';
 
-/** Credentials of the way in for nodes without a certificate. */
+/** TLS credentials of the join endpoint, which requires no client certificate. */
 class OpenServerCredentials extends ServerCredentials {
   constructor(credentials: NodeCredentials) {
     super(
@@ -42,13 +42,14 @@ interface ClusterServerParts {
   readonly credentials: NodeCredentials;
   readonly clusterId: ClusterId;
   readonly handlers: readonly RpcHandler[];
-  /** Counts nothing when absent. */
+  /** Receives the connection metrics, if given. */
   readonly metrics?: Metrics;
 }
 
 /**
- * Answers other nodes on one port: by the name that a client asks for, either as the way in for nodes without a certificate, which reach
- * only what anyone may call, or with mutual TLS, which refuses all others in the handshake.
+ * Serves other nodes on one port. The TLS server name (SNI) selects the endpoint: the join
+ * endpoint, which needs no certificate and offers only the methods open to `anyone`, or the mutual
+ * TLS endpoint, which refuses non-members in the handshake.
  */
 export class ClusterServer implements AsyncDisposable {
   readonly #known: Server;
@@ -59,12 +60,12 @@ export class ClusterServer implements AsyncDisposable {
   readonly #openInjector: ConnectionInjector;
   readonly #acceptor: NetServer;
   readonly #sockets = new Set<Socket>();
-  /** Those that have not said yet whom they want. */
+  /** Limits connections that have not sent their TLS ClientHello yet. */
   readonly #hello = new ConnectionQuota({
     total: limits.rpcGreetings,
     perAddress: limits.rpcGreetingsPerAddress,
   });
-  /** Those of nodes without a certificate. */
+  /** Limits connections to the join endpoint. */
   readonly #joining = new ConnectionQuota({
     total: limits.rpcJoiningConnections,
     perAddress: limits.rpcJoiningConnectionsPerAddress,
@@ -111,7 +112,10 @@ export class ClusterServer implements AsyncDisposable {
     this.#acceptor.on('error', () => undefined);
   }
 
-  /** New connections are shown this certificate. Open ones stay, unless a root is no longer trusted: then every peer has to prove itself again. */
+  /**
+   * Uses this certificate for new connections. Open connections stay, unless a root CA was dropped:
+   * then every peer must authenticate again.
+   */
   update(credentials: NodeCredentials): void {
     this.#knownCredentials.update(credentials);
     this.#openCredentials.update(credentials);
@@ -120,7 +124,7 @@ export class ClusterServer implements AsyncDisposable {
     this.#trustRootPem = credentials.trustRootPem;
   }
 
-  /** Ends all connections: calls fail as `unavailable`. Twice is harmless. */
+  /** Closes all connections; calls fail as `unavailable`. Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#knownInjector.destroy();
     this.#openInjector.destroy();
@@ -133,7 +137,7 @@ export class ClusterServer implements AsyncDisposable {
     await closed;
   }
 
-  /** Waits for the client's hello, and hands the connection to whom it is for. */
+  /** Waits for the TLS ClientHello, and passes the connection to the endpoint that it names. */
   #accept(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('error', () => undefined);
@@ -167,7 +171,10 @@ export class ClusterServer implements AsyncDisposable {
       this.#openInjector.injectConnection(socket);
   }
 
-  /** Lets the connection stay for so long, unless the result is called before; undefined where there are too many, and this one is ended. */
+  /**
+   * Admits a connection under a quota, and closes it after a time limit unless the returned
+   * function is called first. If the quota is full, closes the connection and returns undefined.
+   */
   #admit(
     socket: Socket,
     quota: ConnectionQuota,

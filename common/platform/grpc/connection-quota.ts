@@ -1,9 +1,9 @@
 import { parseIpv6 } from '../../pure/ipv6.ts';
 
-/** Why there is no room: too many altogether, or from the same address. */
+/** Which connection limit was reached: the total, or the one per address. */
 export type QuotaRefusal = 'total' | 'address';
 
-/** So many connections of a kind, and from one address fewer. */
+/** Limits concurrent connections, in total and per source address. */
 export class ConnectionQuota {
   readonly #total: number;
   readonly #perAddress: number;
@@ -15,7 +15,10 @@ export class ConnectionQuota {
     this.#perAddress = perAddress;
   }
 
-  /** Counts a connection from `address` until the result is called, once or often; or says why it has to go. */
+  /**
+   * Counts a connection from `address`. Returns an idempotent release function, or the limit that
+   * was reached.
+   */
   enter(address: string): (() => void) | QuotaRefusal {
     const origin = originOf(address);
     const count = this.#counts.get(origin) ?? 0;
@@ -38,7 +41,10 @@ export class ConnectionQuota {
   }
 }
 
-/** Whoever has one address of IPv6 has all that begin with the same 64 bits. */
+/**
+ * Returns the quota key of an address. IPv6 addresses count per /64, because one client controls
+ * the whole prefix.
+ */
 function originOf(address: string): string {
   const groups = parseIpv6(address);
   const isOwnNetwork = groups?.slice(0, 4).some((group) => group !== 0) === true;

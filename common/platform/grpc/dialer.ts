@@ -13,10 +13,10 @@ import { dropsRoot } from '../tls/roots.ts';
 import { GrpcChannel } from './channel.ts';
 import { RenewingChannel } from './renewing-channel.ts';
 
-/** Sent in clear by a node that has no certificate yet: it chooses the way in for those. */
+/** The TLS server name (SNI) that selects the join endpoint, for nodes without a certificate. */
 export const joinServername = 'swarm-join';
 
-/** Sent by a node to which it does not matter which manager it is. */
+/** The TLS server name (SNI) of a client that accepts any manager. */
 const anyManagerServername = 'swarm-manager';
 
 /** Opens channels to managers with the node's own certificate. */
@@ -24,7 +24,7 @@ export class GrpcDialer implements RpcDialer {
   readonly #clusterId: ClusterId;
   readonly #channels = new Set<RenewingChannel>();
   #credentials: NodeCredentials;
-  /** Of these credentials: to make one takes milliseconds. */
+  /** The cached TLS context of the current credentials. Creating one takes milliseconds. */
   #context: SecureContext | undefined;
 
   constructor(credentials: NodeCredentials, clusterId: ClusterId) {
@@ -32,7 +32,10 @@ export class GrpcDialer implements RpcDialer {
     this.#clusterId = clusterId;
   }
 
-  /** New calls on every channel show the new certificate. Calls in flight continue, unless their server may be of a root that is no longer trusted. */
+  /**
+   * Uses the new certificate for new calls on every channel. Calls in flight continue, unless a
+   * root CA was dropped.
+   */
   update(credentials: NodeCredentials): void {
     const endsCalls = dropsRoot(this.#credentials.trustRootPem, credentials.trustRootPem);
     this.#credentials = credentials;
@@ -60,9 +63,9 @@ export class GrpcDialer implements RpcDialer {
 }
 
 /**
- * A channel for a node without a certificate.
- * @param trustRootPem whoever does not prove to be a manager by this root is not talked to; absent: anybody is, so only ask for the root,
- *   and check it.
+ * Opens a channel to a manager's join endpoint, without a client certificate.
+ * @param trustRootPem the root CA that must have signed the manager's certificate. If absent, the
+ *   server is not verified: only fetch the root then, and check it.
  */
 export function dialForJoining(address: string, trustRootPem?: string): DialedChannel {
   const isKnown = trustRootPem !== undefined;

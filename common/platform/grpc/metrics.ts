@@ -7,8 +7,11 @@ const refusals: MetricSpec = {
 };
 
 /**
- * total, address: too many that have not proved who they are, altogether or from one address. greeting: none came in time, or none that ends.
- * time: a node that joins took too long.
+ * Why the cluster port closed a connection.
+ *
+ * - `total`, `address`: too many unauthenticated connections, in total or from one address.
+ * - `greeting`: no complete TLS ClientHello arrived within the time and size limits.
+ * - `time`: a joining node took too long.
  */
 export type PortRefusal = 'total' | 'address' | 'greeting' | 'time';
 

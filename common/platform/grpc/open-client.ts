@@ -54,8 +54,10 @@ class GivenAddress implements experimental.Resolver {
 experimental.registerResolver(scheme, GivenAddress);
 
 /**
- * A client that closes each connection attempt which is not ready after `limits.rpcConnectMs`; grpc-js then dials again.
- * @param place host:port. A host name, which only a join has, is left to grpc-js: the join has a deadline of its own.
+ * Creates a gRPC client that closes each connection attempt which is not ready after
+ * `limits.rpcConnectMs`; grpc-js then dials again.
+ * @param place host:port. A host name, which only a join uses, is left to grpc-js: the join has its
+ *   own deadline.
  */
 export function openClient(
   place: string,

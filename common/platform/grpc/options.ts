@@ -1,14 +1,17 @@
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { limits } from '../../pure/limits.ts';
 
-/** For both ends. */
+/** gRPC options for both clients and servers. */
 const commonOptions: ChannelOptions = {
   'grpc.max_receive_message_length': limits.rpcMessageBytes,
   'grpc.max_send_message_length': limits.rpcMessageBytes,
   'grpc.keepalive_permit_without_calls': 1,
 };
 
-/** For whoever calls; silence is noticed soon, since it may be the only way to notice that a host is gone. */
+/**
+ * gRPC client options. Keepalives are frequent, because they may be the only way to detect that a
+ * host is down.
+ */
 export const callerOptions: ChannelOptions = {
   ...commonOptions,
   'grpc.keepalive_time_ms': limits.rpcKeepAliveMs,
@@ -21,7 +24,7 @@ export const callerOptions: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1,
 };
 
-/** For a server of nodes that show their certificate. */
+/** gRPC server options for the mutual TLS endpoint. */
 export const serverOptions: ChannelOptions = {
   ...commonOptions,
   'grpc.keepalive_time_ms': limits.rpcServerKeepAliveMs,
@@ -30,19 +33,19 @@ export const serverOptions: ChannelOptions = {
   'grpc-node.max_session_memory': limits.rpcSessionMegabytes,
 };
 
-/** For a server of whoever comes. */
+/** gRPC server options for the unauthenticated join endpoint. */
 export const joiningOptions: ChannelOptions = {
   ...serverOptions,
   'grpc.max_concurrent_streams': limits.rpcJoiningCalls,
   'grpc-node.max_session_memory': limits.rpcJoiningSessionMegabytes,
 };
 
-/** The same bytes, as gRPC wants them. */
+/** Views bytes as the Buffer that gRPC requires. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Path of a method; `name` is `Service/method`. */
+/** Returns the gRPC path of a method; `name` is `Service/method`. */
 export function pathOf(name: string): string {
   return `/shoal.${name}`;
 }

@@ -7,7 +7,7 @@ import {
   type Validity,
 } from '../tls/peer-identity.ts';
 
-/** Certificates whose reading is kept. */
+/** Size of the cache of parsed peer certificates. */
 const keptCertificates = 1024;
 
 interface Known {
@@ -15,7 +15,10 @@ interface Known {
   readonly validity: Validity | undefined;
 }
 
-/** Who is at the other end, by the certificate that TLS has checked. Each is read once; whether it still holds is asked each time. */
+/**
+ * Identifies a peer from the certificate that TLS has verified. Parsing is cached; expiry is
+ * checked on every call.
+ */
 export class PeerReader {
   readonly #clusterId: ClusterId;
   readonly #known = new Map<string, Known>();
@@ -24,7 +27,10 @@ export class PeerReader {
     this.#clusterId = clusterId;
   }
 
-  /** Undefined when it is not a node of this cluster, or its certificate has run out. */
+  /**
+   * Returns the peer's identity, or undefined if it is not a node of this cluster or its
+   * certificate has expired.
+   */
   read(certificate: Buffer, wallMs: number): PeerIdentity | undefined {
     const { peer, validity } = this.#reading(certificate);
     if (peer?.clusterId !== this.#clusterId) return undefined;

@@ -17,7 +17,7 @@ export class RenewingChannel implements DialedChannel {
   #current: Leg;
   #isClosed = false;
 
-  /** @param open makes a channel with the credentials of the moment */
+  /** @param open creates a channel with the current credentials */
   constructor({ open, closed }: { open: () => DialedChannel; closed: () => void }) {
     this.#open = open;
     this.#closed = closed;

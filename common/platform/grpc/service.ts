@@ -19,13 +19,16 @@ import { bufferOf, pathOf } from './options.ts';
 import type { PeerReader } from './peer-reader.ts';
 import { toStatus } from './wire-errors.ts';
 
-/** What calls of every kind have. */
+/** The members that unary and streaming gRPC server calls share. */
 type Call = EventEmitter &
   Pick<ServerUnaryCall<unknown, unknown>, 'cancelled' | 'getAuthContext' | 'getPeer'>;
 type UnaryHandler = Extract<RpcHandler, { kind: 'unary' }>;
 type StreamHandler = Extract<RpcHandler, { kind: 'serverStream' }>;
 
-/** What a gRPC server needs to answer with `handlers`. @param peers absent: nobody shows a certificate here. */
+/**
+ * Builds the gRPC service definition and implementation for `handlers`.
+ * @param peers absent on the join endpoint, where clients have no certificate
+ */
 export function serviceOf(
   handlers: readonly RpcHandler[],
   peers: PeerReader | undefined,
@@ -83,8 +86,9 @@ function answer(
 }
 
 /**
- * Calls that share a stream: each is worked off as it comes, and answered in its turn. A failure ends the stream. Whoever does not read the answers is not
- * listened to either.
+ * Serves unary calls that share a stream. Requests are handled as they arrive, and responses are
+ * sent in request order. A failure ends the stream. Reading pauses while the client does not read
+ * its responses.
  */
 function answerEach(
   handler: UnaryHandler,
@@ -146,7 +150,7 @@ function stream(
   };
 }
 
-/** Aborts when the client is gone or the deadline passed. */
+/** Returns a signal that aborts when the client disconnects or the call's deadline passes. */
 function signalOf(call: Call): { readonly signal: AbortSignal; readonly end: () => void } {
   const controller = new AbortController();
   const cancel = (): void => {
@@ -162,19 +166,24 @@ function signalOf(call: Call): { readonly signal: AbortSignal; readonly end: () 
   };
 }
 
-/** Who is at the other end of a connection, as that says. */
+/** The peer of a connection, as the transport reports it. */
 interface Caller {
   readonly host: string;
   readonly certificate: Buffer | undefined;
 }
 
-/** Costs more than many a call: once for a stream is enough. */
+/**
+ * Reads the connection's peer. This costs more than many calls do, so a stream does it only once.
+ */
 function callerOf(call: Call): Caller {
   const certificate = call.getAuthContext().sslPeerCertificate?.raw;
   return { host: hostOf(call.getPeer()), certificate };
 }
 
-/** @throws ShoalError `unauthenticated`, `permissionDenied` */
+/**
+ * Authenticates the peer and checks that its role may call the method.
+ * @throws ShoalError `unauthenticated`, `permissionDenied`
+ */
 function requirePeer(
   { method }: RpcHandler,
   caller: Caller,
@@ -198,7 +207,7 @@ function peerOf({ host, certificate }: Caller, peers: PeerReader | undefined): P
   return { ...peer, host };
 }
 
-/** Address without the port. */
+/** Strips the port from a peer address. */
 function hostOf(peer: string): string {
   const host = peer.slice(0, Math.max(0, peer.lastIndexOf(':')));
   return host.replace(/^\[|\]$/g, '').replace(/^::ffff:/, '');

@@ -2,9 +2,10 @@ import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { fromStatus } from './wire-errors.ts';
 
 /**
- * Unary calls that share one stream: each request is answered by one message, in order. That costs a sixth of calls of their own (measured).
+ * Sends unary calls over one bidirectional stream: each request gets one response, in order. That
+ * costs a sixth of separate calls (measured).
  *
- * What ends one of them before its answer ends the stream, and all that are under way with it.
+ * If one call ends before its response, the stream ends, and so do all calls in flight on it.
  */
 export class SharedStream {
   readonly #stream: ClientDuplexStream<Uint8Array, unknown>;
@@ -16,7 +17,7 @@ export class SharedStream {
     stream.on('data', (response: unknown) => {
       this.#waiting.shift()?.resolve(response);
     });
-    // What went wrong is in the status, which comes in any case.
+    // Ignore the error event: the status event always follows and carries the failure.
     stream.on('error', () => undefined);
     stream.on('status', (status) => {
       this.#isOver = true;
@@ -24,12 +25,12 @@ export class SharedStream {
     });
   }
 
-  /** True when the next call needs another stream. */
+  /** True once the stream has ended, so that the next call needs a new one. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** @throws ShoalError what the stream ended with */
+  /** Sends a request and waits for its response. @throws ShoalError if the stream ends first */
   async ask(request: Uint8Array): Promise<unknown> {
     const answer = Promise.withResolvers<unknown>();
     this.#waiting.push(answer);

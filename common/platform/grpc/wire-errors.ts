@@ -3,10 +3,10 @@ import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import type { ErrorCodeName, ErrorFields } from '../../pure/errors.ts';
 
-/** Where a failure's code, message and fields travel. */
+/** The gRPC metadata key that carries an error's code, message and fields. */
 const key = 'shoal-error-bin';
 
-/** A failure as it goes to the caller: never its cause, nor where it happened. */
+/** Converts an error into a gRPC status. Its cause and stack trace are never sent. */
 export function toStatus(error: unknown): Partial<StatusObject> {
   if (!isShoalError(error)) return { code: status.INTERNAL, details: 'the server failed' };
   const { code, message, fields, facts } = error;
@@ -17,7 +17,7 @@ export function toStatus(error: unknown): Partial<StatusObject> {
   return { code: facts.grpc, details: message.slice(0, 1000), metadata };
 }
 
-/** What a caller throws for a call that ended with `error`. */
+/** Converts a failed call's gRPC status into a ShoalError. */
 export function fromStatus(error: StatusObject): ShoalError {
   const [carried] = error.metadata.get(key);
   const known = carried instanceof Buffer ? parse(carried) : undefined;
@@ -38,7 +38,7 @@ export function fromStatus(error: StatusObject): ShoalError {
   return new ShoalError(name, text, { cause: error });
 }
 
-/** What gRPC itself fails with. */
+/** Error codes and messages for failures of gRPC itself. */
 const plainFailures: ReadonlyMap<status, readonly [ErrorCodeName, string]> = new Map([
   [status.DEADLINE_EXCEEDED, ['timeout', 'call took too long']],
   [status.UNIMPLEMENTED, ['notImplemented', 'server has no such method']],

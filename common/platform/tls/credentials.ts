@@ -11,17 +11,18 @@ import type { ClusterId } from '../../pure/ids.ts';
 import { limits } from '../../pure/limits.ts';
 import { readPeerIdentity } from './peer-identity.ts';
 
-/** What a node proves itself with, and whom it believes. */
+/** A node's TLS certificate, private key and trusted roots. */
 export interface NodeCredentials {
   readonly certificatePem: string;
   readonly privateKeyPem: string;
-  /** The cluster's root, or several while one takes over from another. Nothing else is trusted. */
+  /** The cluster's root CA, or several during a rotation. Nothing else is trusted. */
   readonly trustRootPem: string;
 }
 
 /**
- * What every TLS context of the cluster has: version 1.3 only, and no tickets, since whoever resumes shows no certificate again. These
- * belong into the context, also when it is replaced: options of the server alone are lost then.
+ * Settings of every TLS context in the cluster: TLS 1.3 only, and no session tickets, because a
+ * resumed session presents no certificate. They must be part of each context, because options set
+ * only on the server are lost when its context is replaced.
  */
 export const contextRules: SecureContextOptions = {
   minVersion: 'TLSv1.3',
@@ -29,7 +30,7 @@ export const contextRules: SecureContextOptions = {
   secureOptions: constants.SSL_OP_NO_TICKET,
 };
 
-/** A context for either end. */
+/** Returns the TLS context options for a client or a server. */
 export function contextOptions(credentials: NodeCredentials): SecureContextOptions {
   return {
     ...contextRules,
@@ -39,12 +40,12 @@ export function contextOptions(credentials: NodeCredentials): SecureContextOptio
   };
 }
 
-/** Makes the context once, for many connections. */
+/** Creates a TLS context, which can be reused for many connections. */
 export function secureContextOf(credentials: NodeCredentials): SecureContext {
   return createSecureContext(contextOptions(credentials));
 }
 
-/** `checkServerIdentity` of `tls.connect`, by our own reading of the certificate. */
+/** Returns a `checkServerIdentity` for `tls.connect` that uses Shoal's own certificate parser. */
 export function identityCheck(
   isExpected: (peer: PeerIdentity) => boolean,
 ): (hostname: string, certificate: PeerCertificate) => Error | undefined {
@@ -56,7 +57,9 @@ export function identityCheck(
   };
 }
 
-/** A manager of that cluster, and of that id if one is given. */
+/**
+ * True if the peer is a manager of the given cluster, and has the given node id if there is one.
+ */
 export function isManagerOf(
   peer: PeerIdentity,
   clusterId: ClusterId,
@@ -69,7 +72,9 @@ export function isManagerOf(
   );
 }
 
-/** Credentials of a gRPC server with mutual TLS, which can be replaced while it runs: connections that are open stay. */
+/**
+ * gRPC server credentials for mutual TLS that can be replaced at run time. Open connections stay.
+ */
 export class ReloadableServerCredentials extends ServerCredentials {
   constructor(credentials: NodeCredentials) {
     super(

@@ -16,8 +16,8 @@ export const derTag = {
 } as const;
 
 /**
- * The elements that `bytes` consist of, one level deep; undefined when they are not DER of definite, shortest lengths, or when there are
- * more than `maxCount`.
+ * Parses one level of DER elements. Returns undefined if a length is not in definite, minimal form,
+ * or if there are more than `maxCount` elements.
  */
 export function readElements(
   bytes: Uint8Array,
@@ -28,7 +28,7 @@ export function readElements(
   while (at < bytes.length) {
     const tag = bytes[at];
     const length = readLength(bytes, at + 1);
-    // Tags of several bytes do not occur in what is read here.
+    // Multi-byte tags are rejected: the certificate fields read here have none.
     if (tag === undefined || (tag & 0x1f) === 0x1f || length === undefined) return undefined;
     const end = length.contentAt + length.bytes;
     if (end > bytes.length || elements.length === maxCount) return undefined;
@@ -38,7 +38,7 @@ export function readElements(
   return elements;
 }
 
-/** The content of the one element that `bytes` consist of, if it has that tag. */
+/** Returns the content if `bytes` is exactly one DER element with this tag. */
 export function readOne(bytes: Uint8Array, tag: number): Uint8Array | undefined {
   const [element, ...more] = readElements(bytes, 1) ?? [];
   return element?.tag === tag && more.length === 0 ? element.content : undefined;
@@ -49,7 +49,10 @@ interface DerLength {
   readonly bytes: number;
 }
 
-/** X.690, 10.1: the definite form, in the fewest octets. Three octets of length are more than a certificate has. */
+/**
+ * Reads a DER length: definite form, fewest octets (X.690, 10.1). Three length octets are more than
+ * any certificate needs.
+ */
 function readLength(bytes: Uint8Array, at: number): DerLength | undefined {
   const first = bytes[at];
   if (first === undefined) return undefined;

@@ -1,6 +1,9 @@
 import { sign, verify, X509Certificate } from 'node:crypto';
 
-/** Keeps the signature from meaning anything in another protocol that uses the node's key. */
+/**
+ * A domain-separation prefix, so that the signature is meaningless in any other protocol that uses
+ * the node's key.
+ */
 const purpose = Buffer.from('shoal: reissue this certificate\0');
 
 /**

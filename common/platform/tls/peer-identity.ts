@@ -3,22 +3,25 @@ import type { PeerIdentity } from '../../ports/identity.ts';
 import { asId } from '../../pure/ids.ts';
 import { type DerElement, derTag, readElements, readOne } from './der.ts';
 
-/** Bytes of a certificate beyond which it is none of ours. */
+/** Size limit of a peer certificate in bytes. Shoal never issues a larger one. */
 const certificateBytesMax = 16_384;
-/** Extensions of a certificate, and names in one of them. */
+/** Limit on the extensions in a certificate, and on the names in one extension. */
 const extensionsMax = 32;
 const namesMax = 64;
 
 const idPattern = /^[0-9a-z]{25}$/;
 const raftPattern = /^raft-([0-9a-f]{12})$/;
 
-/** DER of the object identifiers: 2.5.4.3, 2.5.4.11, 2.5.4.10 and 2.5.29.17. */
+/**
+ * DER of the object identifiers for CN (2.5.4.3), OU (2.5.4.11), O (2.5.4.10) and subjectAltName
+ * (2.5.29.17).
+ */
 const commonName = '550403';
 const organizationalUnit = '55040b';
 const organization = '55040a';
 const subjectAltName = '551d11';
 
-/** `[2]`, a DNS name among alternative names; `[3]`, the extensions of a certificate. */
+/** DER tags: `[2]` is a DNS name in subjectAltName, `[3]` is a certificate's extensions. */
 const dnsNameTag = 0x82;
 const extensionsTag = 0xa3;
 
@@ -29,11 +32,13 @@ const roles: Readonly<Record<string, 'manager' | 'worker' | 'proxy'>> = {
 };
 
 /**
- * Who a certificate names; undefined when it is not exactly as this cluster makes them: one CN (node id), one OU (role), one O (cluster
- * id), each alone in its RDN and in plain characters, and at most one raft id, a manager's.
+ * Reads a peer's identity from its certificate. Returns undefined unless it has exactly the form
+ * that Shoal issues: one CN (node id), one OU (role) and one O (cluster id), each alone in its RDN
+ * and in plain characters, and at most one Raft id, for a manager.
  *
- * Reads the DER itself: what libraries make of a name as text or as an object has let forged names through before (CVE-2021-44531 to
- * 44533). Says nothing about who signed it nor until when it holds: TLS checks the first, `isStillValid` the second.
+ * It parses the DER itself, because library conversions of names to text or objects have let forged
+ * names through (CVE-2021-44531 to 44533). It checks neither the signature, which TLS does, nor the
+ * expiry, which `isStillValid` does.
  */
 export function readPeerIdentity(certificateDer: Uint8Array): PeerIdentity | undefined {
   const parts = readParts(certificateDer);
@@ -56,13 +61,13 @@ export function readPeerIdentity(certificateDer: Uint8Array): PeerIdentity | und
   return { ...identity, raftId };
 }
 
-/** Since when and until when a certificate holds, in milliseconds of wall time. */
+/** A certificate's validity period, in milliseconds since the Unix epoch. */
 export interface Validity {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
 }
 
-/** Undefined when the certificate cannot be read. */
+/** Reads a certificate's validity period; undefined if it cannot be parsed. */
 export function readValidity(certificateDer: Uint8Array): Validity | undefined {
   try {
     const certificate = new X509Certificate(certificateDer);
@@ -76,19 +81,25 @@ export function readValidity(certificateDer: Uint8Array): Validity | undefined {
   }
 }
 
-/** True when a certificate holds at that time: a connection may outlive the one that it was made with. */
+/**
+ * True if a certificate is valid at `wallMs`. A connection may outlive the certificate that it was
+ * opened with.
+ */
 export function isStillValid(validity: Validity | undefined, wallMs: number): boolean {
   return validity !== undefined && validity.notBeforeMs <= wallMs && wallMs <= validity.notAfterMs;
 }
 
 interface Parts {
-  /** Content of the subject. */
+  /** The DER content of the certificate's subject. */
   readonly subject: Uint8Array;
-  /** Content of the list of extensions. */
+  /** The DER content of the certificate's extension list. */
   readonly extensions: Uint8Array;
 }
 
-/** RFC 5280, 4.1: version, serial number, algorithm, issuer, validity, subject, key, then extensions. */
+/**
+ * Extracts a certificate's subject and extensions. The field order is version, serial number,
+ * algorithm, issuer, validity, subject, key, extensions (RFC 5280, 4.1).
+ */
 function readParts(certificateDer: Uint8Array): Parts | undefined {
   if (certificateDer.length > certificateBytesMax) return undefined;
   const certificate = readOne(certificateDer, derTag.sequence);
@@ -127,7 +138,10 @@ function readSubject(content: Uint8Array): Subject | undefined {
   return { nodeId, unit, clusterId };
 }
 
-/** One RDN of one attribute; two in one RDN are refused, since readers do not agree on which counts. */
+/**
+ * Reads an RDN with a single attribute. Multi-valued RDNs are refused, because parsers disagree on
+ * which value counts.
+ */
 function readAttribute(
   name: DerElement,
 ): { readonly type: string; readonly value: string } | undefined {
@@ -142,7 +156,10 @@ function readAttribute(
   };
 }
 
-/** The DNS names among the alternative names; undefined when the extension is there twice or cannot be read. */
+/**
+ * Returns the DNS names in subjectAltName; undefined if the extension appears twice or is
+ * malformed.
+ */
 function readDnsNames(list: Uint8Array): readonly string[] | undefined {
   const extensions = readElements(list, extensionsMax);
   if (extensions === undefined) return undefined;

@@ -28,7 +28,7 @@ export function expandBasic(text: string, context: Value): string | undefined {
   return undefined;
 }
 
-/** @returns a byte string. */
+/** Evaluates one action of a basic template to a byte string. */
 function evaluate(expression: string, context: Value): string | undefined {
   if (/^\/\*[^]*\*\/$/.test(expression)) return '';
   const label = /^\.Service\.Labels\.([^]*)$/.exec(expression)?.[1];

@@ -30,7 +30,7 @@ export class Budget {
     return this.#spent > this.#steps || this.#written > this.#outputBytes;
   }
 
-  /** Counts output. @returns whether it is within the bound. */
+  /** Counts output bytes. @returns whether the output is still within its limit */
   takes(bytes: number): boolean {
     this.#written += bytes;
     return this.#written <= this.#outputBytes;
@@ -42,7 +42,10 @@ export class Budget {
   }
 }
 
-/** A function calls this before it builds a string that may be much longer than its arguments. */
+/**
+ * Throws if a string of this length would exceed the limit. A template function calls this before
+ * it builds a string that may be much longer than its arguments.
+ */
 export function checkLength(bytes: number): void {
   if (bytes > limits.templateStringBytes)
     throw new TemplateError(`the result is longer than ${limits.templateStringBytes} bytes`);

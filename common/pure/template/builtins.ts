@@ -41,7 +41,10 @@ export const builtins: Functions = new Map<string, TemplateFunction>([
   ['urlquery', { arity: [0, Infinity], call: (args) => escapeQuery(print(args)) }],
 ]);
 
-/** A directive of a few bytes takes as long as many steps, above all for a float. */
+/**
+ * Returns the budget cost of a `printf` call. A directive of a few bytes takes as long as many
+ * steps, especially for a float.
+ */
 function printfSteps([format]: readonly Value[]): number {
   return typeof format === 'string' ? 8 * (format.split('%').length - 1) : 0;
 }
@@ -74,7 +77,7 @@ function lengthOf(value: Value): number {
   throw new TemplateError(`len of type ${typeName(value)}`);
 }
 
-/** A key that a map lacks gives the empty string. */
+/** Implements one step of `index`. A missing map key gives the empty string. */
 function elementOf(item: Value, key: Value): Value {
   if (item === undefined) return '';
   if (typeof item === 'string') return BigInt(item.charCodeAt(position(key, item.length - 1)));

@@ -29,7 +29,7 @@ export class Evaluator {
     this.#budget = budget;
   }
 
-  /** @returns a byte string. @throws TemplateError */
+  /** Runs a template and returns its output as a byte string. @throws TemplateError */
   run(statements: readonly Statement[], data: Value): string {
     this.#variables.set(0, data);
     try {
@@ -109,7 +109,7 @@ export class Evaluator {
     return this.#operand(head, { dot, operands: args, piped });
   }
 
-  /** Only the last field of a chain gets the arguments. */
+  /** Evaluates an operand. Only the last field of a chain gets the arguments. */
   #operand(operand: Operand, args: Arguments): Value {
     const { fields, offset } = operand;
     this.#budget.spend(1 + fields.length);

@@ -16,7 +16,7 @@ export const templateDriver = 'golang';
 export interface SourceFile {
   readonly kind: FileKind;
   readonly name: string;
-  /** As the service's spec gives it. */
+  /** The file's target path, as the service's spec gives it. */
   readonly target: string;
   readonly data: Uint8Array;
   /** The template driver; empty for a plain file. */
@@ -70,7 +70,8 @@ function parseFile(
     return new Template(fromBytes(data), functions, budget);
   } catch (error) {
     if (kind === 'config' || budget.isSpent || !isShoalError(error)) throw error;
-    // The message of a syntax error quotes the source, which may be a password that contains `{{`.
+    // Report only the line number: a syntax error's message quotes the source, which may be a
+    // password that contains `{{`.
     const line = String(error.fields['line']);
     throw new ShoalError('invalidArgument', `template: line ${line}: syntax error`);
   }
@@ -80,7 +81,7 @@ function newBudget(): Budget {
   return new Budget({ steps: limits.templateFileSteps, outputBytes: limits.templateFileBytes });
 }
 
-/** The first of several variables with one name counts. */
+/** Returns the container's expanded environment. If a name occurs twice, the first value counts. */
 function variablesOf({ task, node, env }: FileScope): ReadonlyMap<string, string> {
   const templates = new SpecTemplates(task, node);
   const variables = new Map<string, string>();
@@ -116,7 +117,10 @@ function fileFunctions(
   ]);
 }
 
-/** A misplaced `|` can put a secret's data into a target, and the error is returned by the API or stored with the task. */
+/**
+ * Hides secret data in a target name. A misplaced `|` can put it there, and the error is returned
+ * by the API or stored with the task.
+ */
 function redacted(target: string, secrets: ReadonlySet<Uint8Array>): string {
   const texts = [...secrets].map((data) => fromBytes(data).trim()).filter((text) => text !== '');
   return texts

@@ -9,7 +9,11 @@ interface Decimal {
 /** The most that `toExponential` gives. Go would print further digits where this module prints zeros. */
 const placesMax = 100;
 
-/** @param size not negative. @param precision undefined for the verb's default. */
+/**
+ * Formats a float for a `printf` verb.
+ * @param size the absolute value
+ * @param precision undefined for the verb's default
+ */
 export function formatFloat(size: number, verb: string, precision: number | undefined): string {
   if (verb === 'v' || verb === 'g') return general(size, precision);
   const exact = decimalOf(size.toExponential(placesMax));

@@ -64,7 +64,7 @@ function formatCollection(value: readonly Value[] | Fields, directive: Directive
   return `{${joinBounded(value.entries, ' ', field)}}`;
 }
 
-/** Undefined when the verb does not fit the type. */
+/** Formats a scalar; undefined if the verb does not fit its type. */
 function formatScalar(
   value: string | bigint | number | boolean,
   directive: Directive,
@@ -99,7 +99,10 @@ function formatString(whole: string, directive: Directive): string | undefined {
   return pad(isRaw ? `\`${bytes}\`` : quote(bytes, '"', flags.includes('+')), directive);
 }
 
-/** Reads no further than it must: the budget counts only the result. A code point has at most four bytes. */
+/**
+ * Returns the first `count` code points. It reads at most four bytes for each, because the budget
+ * counts only the result.
+ */
 function firstRunes(bytes: string, count: number): string {
   return runesOf(bytes.slice(0, count * 4))
     .slice(0, count)
@@ -137,7 +140,7 @@ function zeroWidth({ flags, width = 0 }: Directive, sign: string): number {
   return flags.includes('0') && !flags.includes('-') ? width - sign.length : 0;
 }
 
-/** The width counts code points. */
+/** Pads to the directive's width, which counts code points. */
 function pad(bytes: string, { flags, width = 0 }: Directive, filler?: string): string {
   if (width === 0) return bytes;
   const missing = Math.max(width - runesOf(bytes).length, 0);

@@ -6,7 +6,7 @@ export interface Token {
   readonly kind: 'text' | 'symbol' | 'field' | 'variable' | 'word' | 'number' | 'quoted' | 'eof';
   readonly text: string;
   readonly offset: number;
-  /** White space precedes it: `.a .b` are two operands, and `.a.b` is one. */
+  /** True if white space precedes the token: `.a .b` are two operands, and `.a.b` is one. */
   readonly isSpaced: boolean;
 }
 

@@ -39,7 +39,9 @@ class Parser {
     return statements;
   }
 
-  /** Stops at the end of the source, or before the keyword of `{{end}}` or `{{else}}`. */
+  /**
+   * Parses statements up to the end of the source, or up to the keyword of `{{end}}` or `{{else}}`.
+   */
   #list(): readonly Statement[] {
     const statements: Statement[] = [];
     this.#scopes.push(new Map());

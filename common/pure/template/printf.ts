@@ -8,7 +8,7 @@ const directivePattern =
   /%([-+# 0]*)((?:\[\d+\])?\*|\d*)(?:\.((?:\[\d+\])?\*|\d*))?(?:\[(\d+)\])?([\u00c2-\u00f4][\u0080-\u00bf]*|[^]|$)/g;
 const widthMax = 1e6;
 
-/** A space separates two operands unless one of them is a string. */
+/** Go's `Sprint`: a space separates two operands unless one of them is a string. */
 export function print(args: readonly Value[]): string {
   return joinBounded(args, '', (value, index) => {
     const isSpaced = index > 0 && typeof value !== 'string' && typeof args[index - 1] !== 'string';
@@ -27,7 +27,8 @@ export function printf(format: string, values: readonly Value[]): string {
   for (const match of format.matchAll(directivePattern)) {
     result += format.slice(at, match.index) + expand(match, args);
     at = match.index + match[0].length;
-    // An argument index lets one format read a long string many times, even if it prints little of it.
+    // Also limit the bytes read: an argument index lets one format read a long string many times,
+    // even if it prints little of it.
     checkLength(Math.max(result.length, args.bytesRead));
   }
   return result + format.slice(at) + args.extra();

@@ -38,7 +38,7 @@ export class SpecTemplates {
     return this.#budget.isSpent;
   }
 
-  /** @throws ShoalError `invalidArgument` */
+  /** Expands one template of the container spec. @throws ShoalError `invalidArgument` */
   expand(text: string, place: TemplatePlace): string {
     if (!text.includes('{{')) return text;
     try {
@@ -54,7 +54,10 @@ export class SpecTemplates {
     }
   }
 
-  /** What a node without the capability `templates` makes of `text`; undefined if it rejects the task. */
+  /**
+   * Expands `text` as a node without the capability `templates` would; undefined if such a node
+   * rejects the task.
+   */
   expandBasic(text: string): string | undefined {
     return expandBasic(text, this.#context);
   }
@@ -87,7 +90,7 @@ export function needsFullTemplates(
 ): boolean {
   const templates = templatesOf(container);
   if (templates.length === 0) return false;
-  // Only the names of the labels decide, and empty values keep the output short.
+  // Only the label names affect the result, and empty values keep the output short.
   const labels = new Map([...serviceLabels.keys()].map((name) => [name, '']));
   const context = taskContext(
     { taskId: '', slot: 1, serviceId: '', serviceName: '', serviceLabels: labels },

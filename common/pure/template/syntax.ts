@@ -21,7 +21,7 @@ export interface Command {
 }
 
 export interface Pipeline {
-  /** The variables that it declares or assigns. */
+  /** The slots of the variables that the pipeline declares or assigns. */
   readonly slots: readonly number[];
   readonly commands: readonly Command[];
 }

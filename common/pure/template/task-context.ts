@@ -12,7 +12,7 @@ export interface NodeFacts {
 /** What a template knows about the task. */
 export interface TaskFacts {
   readonly taskId: string;
-  /** 0 for a task of a global service. */
+  /** The task's slot; 0 for a task of a global service. */
   readonly slot: number;
   readonly serviceId: string;
   readonly serviceName: string;

@@ -11,7 +11,7 @@ export interface Fields {
   readonly kind: 'struct' | 'map' | 'json';
   /** Go's name of the type, for messages. */
   readonly type: string;
-  /** In declaration order for a struct, otherwise sorted. */
+  /** The fields: in declaration order for a struct, otherwise sorted. */
   readonly entries: ReadonlyMap<string, Value>;
   readonly methods?: Functions;
 }
