@@ -51,12 +51,12 @@ export class DiskWatch {
   async run(signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#parts.clock.sleep(limits.diskLookMs, signal);
-      await this.look();
+      await this.poll();
     }
   }
 
   /** Polls the free space once. If it cannot be read, the previous state stays. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { disk, log, path } = this.#parts;
     try {
       const space = stepDiskSpace(this.#space, await disk.freeBytes(path));

@@ -167,7 +167,7 @@ async function serve(
   );
   await using group = new TaskGroup();
   group.spawn('proxy', (signal) => proxy.run(signal));
-  await room.look();
+  await room.poll();
   group.spawn('disk', (signal) => room.run(signal));
   group.spawn('doctor leftovers', (signal) => doctor.prober.removeLeftovers(signal));
   await node.open();

@@ -494,7 +494,7 @@ export class Node implements NodeControl, AsyncDisposable {
         if (this.#roles === roles) this.#step({ kind: 'failed', message });
       },
       recovered: () => {
-        if (this.#roles === roles) this.#step({ kind: 'mended' });
+        if (this.#roles === roles) this.#step({ kind: 'recovered' });
       },
       failed: (error) => {
         this.#step({ kind: 'failed', message: messageOf(error) });

@@ -37,8 +37,8 @@ export interface OwnAddressParts {
 export class OwnAddress implements AddressTracker {
   readonly #parts: OwnAddressParts;
   /** This node's addresses in the cluster's record, from the last session message. */
-  #heard: { readonly address: string; readonly managerAddress: string } | undefined;
-  #isHeard = true;
+  #recorded: { readonly address: string; readonly managerAddress: string } | undefined;
+  #isReported = true;
 
   constructor(parts: OwnAddressParts) {
     this.#parts = parts;
@@ -54,14 +54,14 @@ export class OwnAddress implements AddressTracker {
   }
 
   /** Notes the addresses that the cluster has recorded for this node. */
-  hear({ node }: SessionMessage): void {
+  handleSession({ node }: SessionMessage): void {
     if (node === undefined) return;
     const { address = '' } = node.status ?? {};
-    this.#heard = { address, managerAddress: node.lifecycle?.managerAddress ?? '' };
+    this.#recorded = { address, managerAddress: node.lifecycle?.managerAddress ?? '' };
   }
 
   /** Updates the advertise address in the identity from the host's interfaces, once. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { identity, advertise, interfaces, log } = this.#parts;
     const { current } = identity;
     const place = currentPlace(current, advertise, interfaces());
@@ -85,48 +85,48 @@ export class OwnAddress implements AddressTracker {
     for (;;) {
       // A node with a session learns the cluster's record from it, and rarely has a change to
       // report.
-      const waitMs = this.#heard === undefined ? limits.addressHearMs : limits.addressLookMs;
+      const waitMs = this.#recorded === undefined ? limits.addressHearMs : limits.addressLookMs;
       await clock.sleep(waitMs, signal);
-      await this.look();
-      if (!this.#isKnown) await this.#tell(signal);
+      await this.poll();
+      if (!this.#isKnown) await this.#report(signal);
     }
   }
 
   get #isKnown(): boolean {
-    if (this.#heard === undefined) return false;
-    const { address, managerAddress } = this.#heard;
+    if (this.#recorded === undefined) return false;
+    const { address, managerAddress } = this.#recorded;
     const { host: text, port } = readHostPort(this.#parts.identity.current.advertiseAddress);
     // Normalize the address to the form that the cluster stores.
     const host = nodeAddress(text) ?? text;
     return address === host && ['', hostPortText({ host, port })].includes(managerAddress);
   }
 
-  async #tell(signal: AbortSignal): Promise<void> {
+  async #report(signal: AbortSignal): Promise<void> {
     const { identity, managersAt, dialer, ownManager, log } = this.#parts;
     const { nodeId, managers } = identity.current;
     const others = managers.filter((manager) => manager.nodeId !== nodeId);
     const own = ownManager();
-    const told = await Promise.allSettled([
-      ...(own === undefined ? [] : [this.#tellOne(own, signal)]),
+    const results = await Promise.allSettled([
+      ...(own === undefined ? [] : [this.#reportTo(own, signal)]),
       ...possibleManagers(others, managersAt).map(async (manager) => {
         await using channel = dialer.dial(manager);
-        await this.#tellOne(channel, signal);
+        await this.#reportTo(channel, signal);
       }),
     ]);
     signal.throwIfAborted();
-    const failures = told.flatMap((one) =>
+    const failures = results.flatMap((one) =>
       one.status === 'rejected' ? [one.reason as unknown] : [],
     );
     for (const error of failures) if (!isShoalError(error)) throw error;
-    const isHeard = failures.length < told.length;
-    if (!isHeard && this.#isHeard)
+    const isReported = failures.length < results.length;
+    if (!isReported && this.#isReported)
       log.at('warn', 'cannot report the address of this node to any manager; retrying', {
         error: failures[0],
       });
-    this.#isHeard = isHeard;
+    this.#isReported = isReported;
   }
 
-  async #tellOne(channel: RpcChannel, signal: AbortSignal): Promise<void> {
+  async #reportTo(channel: RpcChannel, signal: AbortSignal): Promise<void> {
     const { host, port } = readHostPort(this.#parts.identity.current.advertiseAddress);
     const request = newMoveRequest({ address: host, port });
     await nodesClient(channel).move(request, { signal, deadlineMs: limits.joinAttemptMs });

@@ -16,7 +16,7 @@ export function seal(text: string, unlockKey: string): string {
   return Buffer.concat([salt, check, cipher.getAuthTag(), ciphertext]).toString('base64');
 }
 
-/** Reverses `seal`. The key check tells a wrong key from damaged ciphertext. */
+/** Reverses `seal`. The key check distinguishes a wrong key from damaged ciphertext. */
 export function unseal(
   sealed: string,
   unlockKey: string,

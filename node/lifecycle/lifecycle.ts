@@ -33,7 +33,7 @@ export type LifecycleEvent =
   /** The node's roles have started and are serving. */
   | { readonly kind: 'serving' }
   /** The node has recovered from a reported error. */
-  | { readonly kind: 'mended' }
+  | { readonly kind: 'recovered' }
   /** The operator ran `swarm init --force-new-cluster`. */
   | { readonly kind: 'recoveryRequested' }
   | { readonly kind: 'leaveRequested' }
@@ -90,7 +90,7 @@ export function stepLifecycle(state: LifecycleState, event: LifecycleEvent): Lif
       return stepRecovery(state);
     case 'serving':
       return state.kind === 'pending' ? next({ kind: 'active' }, 'none') : next(state, 'none');
-    case 'mended':
+    case 'recovered':
       return state.kind === 'error' ? next({ kind: 'active' }, 'none') : next(state, 'none');
     case 'leaveRequested':
       return stepLeave(state);

@@ -71,8 +71,8 @@ export interface AddressTracker {
   /** A problem that the operator must fix, if any. */
   readonly warning: string | undefined;
   /** Updates the identity from the host's interfaces once. */
-  look(): Promise<void>;
-  hear(message: SessionMessage): void;
+  poll(): Promise<void>;
+  handleSession(message: SessionMessage): void;
   run(signal: AbortSignal): Promise<void>;
 }
 

@@ -173,7 +173,7 @@ export class Roles implements AsyncDisposable {
 
   async #connect(): Promise<void> {
     const { identity } = this.#parts;
-    await this.#address.look();
+    await this.#address.poll();
     this.#group.spawn('address', (signal) => this.#address.run(signal));
     this.#group.spawn('membership', (signal) => this.#followMembership(signal));
     this.#group.spawn('certificate', (signal) => this.#renewCertificates(signal));
@@ -202,7 +202,7 @@ export class Roles implements AsyncDisposable {
       connect: (signal) => this.#selector.connect(signal),
       heard: (message) => {
         this.#roleTracker.handleSession(message);
-        this.#address.hear(message);
+        this.#address.handleSession(message);
         this.#renewer?.handleSession(message);
         this.#firstSession.resolve();
       },

@@ -60,8 +60,8 @@ const expectedErrors = /leave it with --force|cannot start yet/;
 /** Simulated machines keep their addresses. */
 const fixedAddress = {
   warning: undefined,
-  look: () => Promise.resolve(),
-  hear: () => undefined,
+  poll: () => Promise.resolve(),
+  handleSession: () => undefined,
   run: () => Promise.resolve(),
 };
 /** The longest time that a restarted manager waits for its key, virtual milliseconds. */

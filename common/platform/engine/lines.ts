@@ -14,7 +14,7 @@ export async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenera
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     if (rest.length > limits.engineLineLength) {
-      throw new ShoalError('engineRefused', 'the engine sent a line beyond the limit');
+      throw new ShoalError('engineRefused', 'the engine sent a line that is too long');
     }
     for (const line of lines) {
       if (line.trim() !== '') yield parseEngineJson(line);

@@ -180,7 +180,7 @@ async function readBounded(body: Response['body']): Promise<string> {
     const bytes = chunk as Uint8Array;
     length += bytes.length;
     if (length > limits.engineAnswerBytes) {
-      throw new ShoalError('engineRefused', 'the answer of the engine is beyond the limit');
+      throw new ShoalError('engineRefused', 'the response of the engine is too large');
     }
     text += decoder.decode(bytes, { stream: true });
   }

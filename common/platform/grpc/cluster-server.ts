@@ -147,24 +147,24 @@ export class ClusterServer implements AsyncDisposable {
       refusal: 'greeting',
     });
     if (greeted === undefined) return;
-    let heard = Buffer.alloc(0);
+    let received = Buffer.alloc(0);
     const read = (): void => {
       for (let chunk = take(socket); chunk !== undefined; chunk = take(socket)) {
-        heard = Buffer.concat([heard, chunk]);
-        const hello = readClientHello(heard);
-        if (hello.kind === 'more' && heard.length < limits.tlsHelloBytes) continue;
+        received = Buffer.concat([received, chunk]);
+        const hello = readClientHello(received);
+        if (hello.kind === 'more' && received.length < limits.tlsHelloBytes) continue;
         greeted();
         socket.off('readable', read);
         if (hello.kind === 'more') this.#refuse(socket, 'greeting');
-        else this.#handOver(socket, heard, hello);
+        else this.#handOver(socket, received, hello);
         return;
       }
     };
     socket.on('readable', read);
   }
 
-  #handOver(socket: Socket, heard: Buffer, hello: ReturnType<typeof readClientHello>): void {
-    socket.unshift(heard);
+  #handOver(socket: Socket, received: Buffer, hello: ReturnType<typeof readClientHello>): void {
+    socket.unshift(received);
     const isJoining = hello.kind === 'named' && hello.servername === joinServername;
     if (!isJoining) this.#knownInjector.injectConnection(socket);
     else if (this.#admit(socket, this.#joining, { timeMs: limits.rpcJoiningMs, refusal: 'time' }))

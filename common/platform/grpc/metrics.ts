@@ -2,7 +2,7 @@ import type { MetricSpec, Metrics } from '../../ports/metrics.ts';
 
 const refusals: MetricSpec = {
   name: 'shoal_port_refusals_total',
-  help: 'Connections of other nodes that were refused or ended, by reason.',
+  help: 'Connections to the cluster port that were refused or closed, by reason.',
   label: 'reason',
 };
 

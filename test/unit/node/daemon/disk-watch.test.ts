@@ -12,16 +12,16 @@ test('being short and having room again are each logged once, and refused as lon
   const log = new KeptLog();
   const watch = new DiskWatch({ disk, clock: new VirtualClock(), log, path: '/' });
   expect(watch.refusal()).toBeUndefined();
-  await watch.look();
-  await watch.look();
+  await watch.poll();
+  await watch.poll();
   expect(watch.freeBytes).toBe(0);
   expect(watch.refusal()).toMatchObject({
     code: 'diskFull',
     message: expect.stringContaining('no space left on the device that holds /') as unknown,
   });
   disk.setCapacity(limits.diskFreeBytesAmple);
-  await watch.look();
-  await watch.look();
+  await watch.poll();
+  await watch.poll();
   expect(watch.refusal()).toBeUndefined();
   expect(log.lines.map(({ level, message }) => [level, message])).toEqual([
     ['error', 'the disk is nearly full: changes are refused'],

@@ -206,7 +206,7 @@ describe('a node does not join', () => {
     [
       'a role without its number',
       () => ({ role: NodeRole.manager, raftId: 0 }),
-      'comes without the ids',
+      'lacks a node, cluster or Raft id',
     ],
   ])('with a certificate for %s', async (_, changes, text) => {
     const first: Uint8Array[] = [];

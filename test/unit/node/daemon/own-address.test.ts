@@ -160,13 +160,13 @@ describe('the managers', () => {
   }
 
   test('are told nothing while they have it right', async () => {
-    own.hear(said('10.0.0.1'));
+    own.handleSession(said('10.0.0.1'));
     await clock.advance(60_000);
     expect([managers.dialed, own.warning]).toEqual([[], undefined]);
   });
 
   test('are told by itself when the machine has another address, until they have it', async () => {
-    own.hear(said('10.0.0.1'));
+    own.handleSession(said('10.0.0.1'));
     await clock.advance(limits.addressHearMs);
     addresses = ['10.0.0.7'];
     managers.failures.set('m2:2377', new ShoalError('lostQuorum', 'nobody leads'));
@@ -179,16 +179,16 @@ describe('the managers', () => {
       'm2:2377: 10.0.0.7:2377',
       'm3:2377: 10.0.0.7:2377',
     ]);
-    own.hear(said('10.0.0.7'));
+    own.handleSession(said('10.0.0.7'));
     await clock.advance(60_000);
     expect(managers.moved).toHaveLength(3);
   });
 
   test('are told of a port that they have wrong, but not where the node has no manager', async () => {
-    own.hear(said('10.0.0.1', ''));
+    own.handleSession(said('10.0.0.1', ''));
     await clock.advance(limits.addressHearMs);
     expect(managers.moved).toEqual([]);
-    own.hear(said('10.0.0.1', '10.0.0.1:9999'));
+    own.handleSession(said('10.0.0.1', '10.0.0.1:9999'));
     await clock.advance(limits.addressLookMs);
     expect(managers.moved).toHaveLength(2);
   });
@@ -203,7 +203,7 @@ describe('the managers', () => {
   });
 
   test('cannot be told where the machine has no address: people are', async () => {
-    own.hear(said('10.0.0.1'));
+    own.handleSession(said('10.0.0.1'));
     addresses = [];
     expect(own.warning).toBe(
       'this node advertises 10.0.0.1, but interface eth0 does not have that address any more: start the daemon with --advertise-addr set to a current address of this machine',
