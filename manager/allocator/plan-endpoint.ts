@@ -10,11 +10,11 @@ import type { HostPorts } from './host-ports.ts';
 import { isIngress, planPorts } from './ports.ts';
 import { addressSpace, isAllocatorSpace, portSpace } from './spaces.ts';
 
-/** What a service gets: its endpoint as it is to be, and the keys to take and give back for it. */
+/** The planned endpoint of a service, with the claims to take and release for it. */
 export interface EndpointPlan {
   readonly endpoint: ServiceEndpoint;
   readonly claims: readonly Claim[];
-  /** False when the service has exactly that already. */
+  /** False when the service already has exactly this endpoint. */
   readonly isChanged: boolean;
 }
 
@@ -25,7 +25,10 @@ export interface EndpointInput {
   readonly hostPorts: HostPorts;
 }
 
-/** Plans the published ports and virtual addresses of a service. What it had and still needs stays the same. */
+/**
+ * Plans the published ports and virtual IPs of a service, keeping the existing allocations that it
+ * still needs.
+ */
 export function planEndpoint({ view, service, pool, hostPorts }: EndpointInput): EndpointPlan {
   const spec = service.current.spec;
   const mode = spec.endpoint?.mode ?? EndpointMode.vip;
@@ -43,7 +46,10 @@ export function planEndpoint({ view, service, pool, hostPorts }: EndpointInput):
   return { endpoint, claims, isChanged: claims.length > 0 || !isSettled };
 }
 
-/** A service that asks for nothing has that without being given it: most have no ports, and would cost a second write each. */
+/**
+ * True when the service has no endpoint and needs none. Most services publish no ports, and storing
+ * an empty endpoint would cost each a second write.
+ */
 function isNothing(
   { ports, virtualIps, error }: ServiceEndpoint,
   { endpoint }: ServiceRow,
@@ -68,7 +74,7 @@ function keysOf(
   ];
 }
 
-/** Takes what is needed and not held, gives back what is held and not needed. */
+/** Returns the claims that take the keys the service needs and release those it no longer needs. */
 function changesOf(view: StoreView, service: ServiceRow, needed: readonly SpaceKey[]): Claim[] {
   const isNeeded = (held: SpaceKey): boolean =>
     needed.some(({ space, key }) => space === held.space && key === held.key);
@@ -83,7 +89,10 @@ function changesOf(view: StoreView, service: ServiceRow, needed: readonly SpaceK
   ];
 }
 
-/** The endpoint as it was, with the error: what is held stays held until the spec can be met. */
+/**
+ * Plans the existing endpoint plus an error. The service keeps its allocations until the spec can
+ * be satisfied.
+ */
 function failed(service: ServiceRow, mode: EndpointMode, error: string): EndpointPlan {
   const { ports = [], virtualIps = [] } = service.endpoint ?? {};
   const endpoint = make(service, { mode, ports, virtualIps, error });

@@ -27,12 +27,12 @@ import {
 } from './obstacles.ts';
 import { subnetSpace, vniSpace } from './spaces.ts';
 
-/** As swarm mode's. */
+/** The lowest VXLAN network identifier, as in swarm mode. */
 const firstVni = 4096;
 
 /**
- * Gives an overlay network a subnet (the one that it asks for, or the first free one of the address pools), a gateway and a VXLAN id.
- * When there is no subnet, the error says why.
+ * Allocates a subnet, a gateway and a VXLAN id for an overlay network. The subnet is the requested
+ * one, or the first free one in the address pools. On failure the result has an `error`.
  */
 export function planSubnet(
   view: StoreView,
@@ -56,7 +56,7 @@ export function subnetClaims(networkId: string, { subnet, vni }: NetworkAllocati
   return [take(subnetSpace, subnet, networkId), take(vniSpace, String(vni), networkId)];
 }
 
-/** Names the node and the route that `subnet` would shadow; undefined when it shadows nothing. */
+/** Returns an error message if `subnet` would shadow a route on some node, otherwise undefined. */
 export function shadowError(view: StoreView, subnet: string): string | undefined {
   for (const node of view.nodes()) {
     const shadowed = shadowedBy(subnet, hostNetworksOf(node));

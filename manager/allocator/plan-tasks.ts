@@ -15,17 +15,23 @@ export interface TaskInput {
   readonly pool: AddressPool;
   /** Tasks of one service that have no addresses yet. */
   readonly waiting: readonly UnallocatedGroup[];
-  /** Why the service itself cannot be allocated, which then is each task's error too; or empty. */
+  /**
+   * The service's own allocation error, which then applies to all its tasks; empty if there is
+   * none.
+   */
   readonly refusal: string;
 }
 
-/** What a task is to have of networks, or why it cannot. */
+/** The planned addresses of a task, or its allocation error. */
 interface TaskPlan {
   readonly task: TaskRow;
   readonly network: TaskNetwork;
 }
 
-/** Gives each waiting task an address in every network of its spec, lower slots first; several sets if need be. */
+/**
+ * Allocates an address in each of its networks for every waiting task, lowest slot first. May
+ * return several change sets.
+ */
 export function planTasks(
   input: TaskInput,
   now: DecideTime,
@@ -39,9 +45,13 @@ export function planTasks(
   return { sets, more: false };
 }
 
-/** What the tasks' rows do not say yet. What they do costs nothing: whoever comes after it must have its turn. */
+/**
+ * Yields the plans that differ from what is stored. An unchanged error costs no budget, so it
+ * cannot starve the tasks behind it.
+ */
 function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefined> {
-  // By version of the spec: nothing is given back meanwhile, so that what one task is refused, those behind it are too.
+  // Errors by spec version. Nothing is released during a decision, so once a task fails, later
+  // tasks of the same spec fail too.
   const refusals = new Map<number, string>();
   const refusalOf = (version: number): string => input.refusal || (refusals.get(version) ?? '');
   const isKnown = ({ specVersion, error }: UnallocatedGroup): boolean =>

@@ -27,19 +27,24 @@ import { subnetSpace, tunnelSpace } from './spaces.ts';
 
 /** The cluster level from which nodes have a tunnel address. */
 const tunnelLevel = 2;
-/** Room for 4,094 nodes. */
+/** Prefix length of the tunnel address pool: enough for 4,094 nodes. */
 const poolPrefix = 20;
 const poolSize = subnetSize({ address: 0, prefix: poolPrefix });
-/** A user's address pool that is smaller than this keeps all of its space for networks. */
+/**
+ * The tunnel pool is taken from a user-defined address pool only if that pool is a /16 or larger.
+ */
 const sharedPoolPrefixMax = 16;
-/** 10.218.0.0 and the rest of 10.0.0.0/8, then the benchmark range 198.18.0.0/15 for hosts that use all of that. */
+/**
+ * Fallback ranges for the tunnel pool, in order: from 10.218.0.0 up, all of 10.0.0.0/8, then the
+ * benchmark range 198.18.0.0/15.
+ */
 const fallbackSpans: readonly AddressSpan[] = [
   { first: defaultPool.address + 218 * 2 ** 16, last: lastAddress(defaultPool) },
   { first: defaultPool.address, last: lastAddress(defaultPool) },
   { first: 0xc6_12_00_00, last: 0xc6_13_ff_ff },
 ];
 
-/** True when the node is to get a tunnel address. */
+/** True when the node needs a tunnel address and has none. */
 export function lacksTunnel(view: StoreView, node: NodeRow): boolean {
   return view.level >= tunnelLevel && node.tunnel === undefined;
 }
@@ -64,7 +69,8 @@ export function planTunnels(view: StoreView): Decision {
       ...grants.map(({ node }) => readOf(tunnelFacet(node), node.networkVersion)),
     ],
     claims: [
-      // Taken in every set, because an earlier set that took it may still be in flight and fail.
+      // Claim the pool in every change set, because an earlier set that claimed it may still be in
+      // flight and fail.
       take(subnetSpace, formatCidr(pool), clusterId),
       ...grants.map(({ node, address }) => take(tunnelSpace, formatIpv4(address), node.id)),
     ],
@@ -78,7 +84,10 @@ export function planTunnels(view: StoreView): Decision {
   return { ...noDecision, sets: [draft], more: grants.length < waiting.length };
 }
 
-/** Reads that fail when the tunnel pool is chosen meanwhile: the set that chooses it gives the first node an address. */
+/**
+ * Preconditions that fail if the tunnel pool is chosen concurrently. They read the first node's
+ * tunnel address, which is written together with the pool.
+ */
 export function tunnelPoolReads(view: StoreView): readonly Read[] {
   const [first] = view.nodes();
   if (first === undefined || tunnelPool(view) !== undefined) return [];
@@ -92,7 +101,10 @@ function tunnelFacet({ id }: NodeRow): FacetKey {
   return { table: Table.nodes, key: id, facet: Facet.network };
 }
 
-/** The end of a large pool of the user's, or else a range outside the user's pools. Undefined until some node has described its host. */
+/**
+ * Chooses the subnet for tunnel addresses: the end of a large user-defined pool, or else a range
+ * outside those pools. Returns undefined until a node has reported its host networks.
+ */
 function choosePool(view: StoreView): Ipv4Cidr | undefined {
   if (view.nodes().every(({ status }) => status.description === undefined)) return undefined;
   const obstacles = [...usedSubnets(view).map(({ subnet }) => subnet), ...hostRanges(view)];
@@ -108,7 +120,10 @@ function choosePool(view: StoreView): Ipv4Cidr | undefined {
   );
 }
 
-/** Begins after the highest address in use and wraps around, so that gaps left by removed nodes are filled last. */
+/**
+ * Yields free tunnel addresses. It starts after the highest one in use and wraps around, so the
+ * addresses of removed nodes are reused last.
+ */
 function* freeAddresses(view: StoreView, pool: Ipv4Cidr): Generator<number, undefined> {
   const base = firstAddress(pool);
   const count = subnetSize(pool) - 2;

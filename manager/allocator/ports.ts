@@ -5,20 +5,20 @@ import type { StoreView } from '../store/view.ts';
 import type { HostPorts } from './host-ports.ts';
 import { portName, portSpace, protocolName } from './spaces.ts';
 
-/** Published ports that nobody asked for by number are taken from here, both ends included. */
+/** Inclusive range from which published ports are assigned dynamically. */
 const dynamicPorts = { first: 30_000, last: 32_767 } as const;
 
-/** The ports of a service with their published numbers, or why one could not be had. */
+/** A service's ports with their published port numbers, or the allocation error. */
 export type PortAllocation =
   | { readonly kind: 'planned'; readonly ports: readonly PortConfig[] }
   | { readonly kind: 'refused'; readonly error: string };
 
 /**
- * Gives each ingress port of the service a published number.
+ * Assigns a published port number to each ingress port of the service.
  *
- * Numbers that the spec names come first, then those that the service had before for the same name, protocol and
- * target port, then the lowest ones of the dynamic range that nobody publishes in either mode. Host-mode ports are the
- * node's to bind.
+ * Explicit numbers come first. Next the service keeps its earlier number for the same name,
+ * protocol and target port. Otherwise it gets the lowest port of the dynamic range that no service
+ * publishes in either mode. The node binds host-mode ports itself.
  */
 export function planPorts(
   view: StoreView,
@@ -31,7 +31,8 @@ export function planPorts(
     const error = port.publishedPort === 0 ? undefined : search.reserve(port);
     if (error !== undefined) return { kind: 'refused', error };
   }
-  // All that stays before anything new, or a new port would take the number of one that stands behind it.
+  // Keep existing numbers before assigning new ones, or a new port could take the number of a later
+  // entry.
   const kept = wanted.map((port) => (isDynamic(port) ? search.keep(port) : port.publishedPort));
   const ports: PortConfig[] = [];
   for (const [at, port] of wanted.entries()) {
@@ -47,7 +48,7 @@ export function isIngress(port: PortConfig): boolean {
   return port.publishMode === PublishMode.ingress;
 }
 
-/** True for an ingress port whose number is the allocator's to choose. */
+/** True for an ingress port without an explicit published port number. */
 function isDynamic(port: PortConfig): boolean {
   return isIngress(port) && port.publishedPort === 0;
 }
@@ -64,7 +65,10 @@ class PortSearch {
     this.#hostPorts = hostPorts;
   }
 
-  /** Keeps the number that the spec names, in host mode for the node to bind; answers why it cannot be had. */
+  /**
+   * Reserves an explicit port number, in either publish mode. Returns an error message if another
+   * service has that ingress port.
+   */
   reserve(port: PortConfig): string | undefined {
     const owner = this.#view.claimOwner(portSpace(port.protocol), String(port.publishedPort));
     const isTaken = isIngress(port) && owner !== undefined && owner !== this.#service.id;
@@ -73,7 +77,10 @@ class PortSearch {
     return undefined;
   }
 
-  /** The number that the service had for this port, if it has one that can stay. */
+  /**
+   * Reserves and returns the number that the service already had for this port, if it is still
+   * usable.
+   */
   keep(port: PortConfig): number | undefined {
     const before = this.#service.endpoint?.ports.find(
       (old) =>
@@ -86,7 +93,7 @@ class PortSearch {
     return before === undefined ? undefined : this.#take(port, before.publishedPort);
   }
 
-  /** The lowest free number. */
+  /** Reserves and returns the lowest free port of the dynamic range. */
   find(port: PortConfig): number | undefined {
     for (let number = dynamicPorts.first; number <= dynamicPorts.last; number += 1) {
       if (this.#isFree(port, number)) return this.#take(port, number);
@@ -94,7 +101,10 @@ class PortSearch {
     return undefined;
   }
 
-  /** What the service holds it keeps, whoever came to publish it on some node since. */
+  /**
+   * True when the service may use the port. It keeps a port that it has claimed, even if another
+   * service has since published it in host mode.
+   */
   #isFree({ protocol }: PortConfig, number: number): boolean {
     if (number === 0 || this.#taken.has(portName(protocol, number))) return false;
     const owner = this.#view.claimOwner(portSpace(protocol), String(number));

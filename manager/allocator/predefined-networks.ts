@@ -4,7 +4,10 @@ import { newNetworkSpec } from '../../proto/gen/specs.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** `host` and `bridge` in the form of rows. They are not stored, so clusters of every age have them. */
+/**
+ * Synthetic rows for the predefined `host` and `bridge` networks. They are not stored, so clusters
+ * created by any version have them.
+ */
 export const predefinedNetworks: readonly NetworkRow[] = Object.entries(predefinedNetworkIds).map(
   ([name, id]) => ({
     id: asId<'network'>(id),

@@ -1,40 +1,50 @@
 import { PortProtocol } from '../../proto/gen/specs.ts';
 
-/** Names of the claim spaces that the allocator hands out keys of. */
+/**
+ * The allocator's claim spaces. A claim space is a namespace of keys that each have at most one
+ * owner.
+ */
 
 const addressPrefix = 'address/';
 const portPrefix = 'port/';
 
-/** Subnets as CIDR; owned by networks, and by the cluster for the pool of tunnel addresses. */
+/**
+ * Claim space of subnets in CIDR notation. Networks own them, and the cluster owns the tunnel pool.
+ */
 export const subnetSpace = 'subnet';
 
-/** Tunnel addresses, dotted; owned by nodes. */
+/** Claim space of tunnel addresses (dotted decimal), owned by nodes. */
 export const tunnelSpace = 'tunnel';
 
-/** Numbers of virtual networks, decimal. */
+/** Claim space of VXLAN network identifiers (decimal). */
 export const vniSpace = 'vni';
 
-/** Addresses of one network, dotted; owned by tasks, and by services for their virtual addresses. */
+/**
+ * Claim space of one network's addresses (dotted decimal), owned by tasks and, for virtual IPs, by
+ * services.
+ */
 export function addressSpace(networkId: string): string {
   return `${addressPrefix}${networkId}`;
 }
 
-/** Published ports of one protocol on all nodes, decimal; owned by services. */
+/** Claim space of one protocol's ingress ports (decimal), owned by services. */
 export function portSpace(protocol: PortProtocol): string {
   return `${portPrefix}${protocolName(protocol)}`;
 }
 
-/** Names a published port as the claim of it would. */
+/** Returns a published port's claim space and key as one string, such as `port/tcp/80`. */
 export function portName(protocol: PortProtocol, number: number): string {
   return `${portSpace(protocol)}/${number}`;
 }
 
-/** True for a space of addresses or ports: what the allocator takes for a service and gives back with it. */
+/**
+ * True for the address and port claim spaces, in which the allocator manages a service's claims.
+ */
 export function isAllocatorSpace(space: string): boolean {
   return space.startsWith(addressPrefix) || space.startsWith(portPrefix);
 }
 
-/** A protocol as people write it. */
+/** Returns the protocol's name: `tcp`, `udp` or `sctp`. */
 export function protocolName(protocol: PortProtocol): string {
   if (protocol === PortProtocol.udp) return 'udp';
   return protocol === PortProtocol.sctp ? 'sctp' : 'tcp';

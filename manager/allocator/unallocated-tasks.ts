@@ -1,26 +1,26 @@
 import type { TaskRow } from '../store/rows.ts';
 import { bySlot, TaskGroups, type TraitGroup } from '../store/task-groups.ts';
 
-/** What tasks ask for and were told. */
+/** The attributes by which tasks waiting for addresses are grouped. */
 interface Told {
-  /** Version of the spec that they run, which names their networks. */
+  /** The tasks' spec version, which determines their networks. */
   readonly specVersion: number;
-  /** Why they could not have their addresses; empty for those that were told nothing yet. */
+  /** The tasks' stored allocation error; empty if allocation was not attempted yet. */
   readonly error: string;
 }
 
 export type UnallocatedGroup = TraitGroup<Told>;
 
-/** Tasks that wait for addresses, by service and by what they were told. */
+/** Tasks that are waiting for addresses, grouped by service, spec version and allocation error. */
 export class UnallocatedTasks {
   readonly #groups = new TaskGroups<Told>(
     ({ revision, networkError }) => `${revision.version}/${networkError}`,
     ({ revision, networkError }) => ({ specVersion: revision.version, error: networkError }),
   );
-  /** Rows as they were added. */
+  /** Each task's row as it was added, needed to remove it from its group. */
   readonly #rows = new Map<string, TaskRow>();
 
-  /** Ids of services with such tasks. */
+  /** Ids of services that have tasks waiting for addresses. */
   get services(): Iterable<string> {
     return this.#groups.services;
   }
@@ -43,7 +43,7 @@ export class UnallocatedTasks {
     this.#rows.set(task.id, task);
   }
 
-  /** Takes away the task, if it is there. */
+  /** Removes the task, if present. */
   remove(taskId: string): void {
     const task = this.#rows.get(taskId);
     if (task === undefined) return;
@@ -52,7 +52,10 @@ export class UnallocatedTasks {
   }
 }
 
-/** Tasks of all groups, the lower slots first. Nothing more comes of a group once `isSettled` says so, but for one that was up next. */
+/**
+ * Merges the tasks of all groups, lowest slot first. Once `isSettled` is true for a group, it
+ * yields at most one more task.
+ */
 export function inOrder(
   groups: readonly UnallocatedGroup[],
   isSettled: (group: UnallocatedGroup) => boolean,

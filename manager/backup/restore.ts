@@ -13,7 +13,7 @@ import type { AuthorityRow, ClusterRow, NodeRow } from '../store/rows.ts';
 import { SnapshotInstaller } from '../store/snapshot-installer.ts';
 import { Store } from '../store/store.ts';
 
-/** The state that a backup holds, in a store of its own. */
+/** The state from a backup, loaded into a separate store. */
 export interface BackupState {
   readonly store: Store;
   readonly cluster: ClusterRow;
@@ -24,9 +24,9 @@ export interface BackupState {
 export interface Restorer {
   readonly nodeId: NodeId;
   readonly raftId: number;
-  /** host:port of its cluster services. */
+  /** The host:port of this node's cluster port. */
   readonly managerAddress: string;
-  /** Its address without a port. */
+  /** This node's address, without a port. */
   readonly nodeAddress: string;
   readonly availability: NodeAvailability;
   /** The cluster incarnation that the restore begins. */
@@ -111,8 +111,11 @@ function changeOfCluster({ id, lifecycle }: ClusterRow, self: Restorer): Change 
 }
 
 /**
- * A worker is `disconnected`: it keeps its tasks and gets no new ones, and the dispatcher waits `limits.restoreGraceMs` for it.
- * A manager becomes a worker that is down, so its tasks move at once. Its address is kept, so that it is fenced if it still runs.
+ * Builds the change for a node that is in the backup.
+ *
+ * A worker becomes `disconnected`: it keeps its tasks and gets no new ones, and the dispatcher
+ * waits `limits.restoreGraceMs` for it. A manager becomes a worker that is down, so its tasks move
+ * at once. Its address is kept, so that it is fenced if it still runs.
  */
 function changeOfNode(row: NodeRow, cluster: ClusterRow, self: Restorer): Change {
   const { id: key, spec, status, lifecycle } = row;

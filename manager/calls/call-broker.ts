@@ -23,13 +23,17 @@ import { nodeCallsClient, type NodeCallsServer } from '../../proto/rpc/calls.ts'
 import type { StoreView } from '../store/view.ts';
 
 export interface CallBrokerParts {
-  /** This manager's node. */
+  /** Id of this manager's node. */
   readonly nodeId: NodeId;
   readonly view: () => Pick<StoreView, 'node' | 'clusterId'>;
   readonly clock: Clock;
   /** The channel to the other manager that has the node's session, if there is one. */
   readonly managerOf: (nodeId: NodeId) => RpcChannel | undefined;
-  /** Aborts when that session is over. @throws ShoalError `notFound` when it is not the node's current one */
+  /**
+   * Returns a signal that aborts when the dispatcher session ends.
+   *
+   * @throws ShoalError `notFound` if it is not the node's current session
+   */
   readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
 }
 

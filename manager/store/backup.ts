@@ -11,7 +11,7 @@ const headBytesMax = 4096;
 
 /** A backup after decryption, split into its parts. */
 export interface Backup {
-  /** Wall time of the manager that took it. */
+  /** Wall-clock time at which the manager took the backup. */
   readonly takenAtMs: number;
   readonly snapshot: Uint8Array;
 }
@@ -41,7 +41,7 @@ export function parseBackup(bytes: Uint8Array): Backup {
   return { takenAtMs, snapshot: bytes.subarray(summaryEnd + 1) };
 }
 
-/** @param what the part that this version cannot read */
+/** Returns the error for a backup from a newer version; `what` names the unreadable part. */
 export function backupTooNew(what: string): ShoalError {
   return new ShoalError(
     'invalidArgument',
@@ -53,7 +53,7 @@ export function backupDamaged(reason: string): ShoalError {
   return new ShoalError('invalidArgument', `the backup is truncated or damaged: ${reason}`);
 }
 
-/** Empty if the line has no end or is not UTF-8. */
+/** Decodes one header line. Returns an empty string if it is unterminated or not UTF-8. */
 function lineOf(bytes: Uint8Array, start: number, end: number): string {
   return end === -1 ? '' : (readUtf8(bytes, start, end) ?? '');
 }

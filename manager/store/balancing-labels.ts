@@ -37,9 +37,10 @@ export function isSameBalancing(left: Labels, right: Labels): boolean {
 }
 
 /**
- * Says what is wrong with the `shoal.lb.*` labels, or returns undefined.
+ * Validates the `shoal.lb.*` labels and returns an error message, or undefined.
  *
- * @param stored the labels that the service has now. What stays as it is passes, so that a service with a bad label can still be updated.
+ * @param stored the service's current labels. Unchanged labels pass, so that a service with a bad
+ *   label can still be updated.
  */
 export function balancingProblem(labels: Labels, stored: Labels): string | undefined {
   const isChanged = (name: string): boolean => labels.get(name) !== stored.get(name);

@@ -1,11 +1,13 @@
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 
 /*
- * A bucket is a set of rows with a version, so that a decision can rely on "no other row came or went". Its version is the revision of the
- * last set that added or removed a row, or 0. A change set that deletes an object reads its bucket.
+ * A bucket is a versioned set of rows. Reading its version lets a change set require that no row
+ * was added or removed (phantom protection). The version is the revision of the last such change,
+ * or 0. A change set that deletes an object reads the object's bucket.
  *
- * Each table has a bucket of its rows under the table's name (`nodes`, `secrets`), except clusters, authorities and tasks. Each of those
- * rows has a bucket `<kind>/<id>` of the rows that refer to it. Its version is forgotten when the object is gone.
+ * Each table except clusters, authorities and tasks has a bucket of its rows, named after the table
+ * (`nodes`, `secrets`). Each of those rows has a bucket `<kind>/<id>` of the rows that refer to it,
+ * which is dropped with the row.
  */
 
 /** Bucket of all nodes. */
@@ -35,7 +37,9 @@ export function secretBucket(id: string): string {
   return `secret/${id}`;
 }
 
-/** As `secretBucket`, of a config. */
+/**
+ * Bucket of the services that use a config. A new task whose spec names the config changes it too.
+ */
 export function configBucket(id: string): string {
   return `config/${id}`;
 }
@@ -49,7 +53,9 @@ export function referencesOf({ task }: ServiceSpec): readonly string[] {
   ];
 }
 
-/** Index key of the networks, secrets or configs with a name, in any case. It is not a bucket. */
+/**
+ * Case-insensitive index key for finding networks, secrets or configs by name. It is not a bucket.
+ */
 export function nameKey(name: string): string {
   return `name/${name.toLowerCase()}`;
 }

@@ -5,13 +5,16 @@ import type { RowLookup, Stamp } from './table-description.ts';
 import { describeFacet, tableOfKind } from './tables.ts';
 import type { AnyRow, DescribedTable, ListedTable, StoredTable } from './tables.ts';
 
-/** What an operation looks up besides its own row. */
+/** Lookups that an operation needs in addition to its target row. */
 export interface OpLookup extends RowLookup {
-  /** The stored row of a table that holds at most one. */
+  /** Returns the row of a singleton table. */
   only(table: ListedTable): AnyRow | undefined;
 }
 
-/** A row as one operation leaves it (undefined = deleted), with the facets that it wrote; or why it cannot be done. */
+/**
+ * The result of one operation: the new row (undefined if deleted) and the facets written, or a
+ * refusal.
+ */
 export type RowStep =
   | {
       readonly kind: 'row';
@@ -25,7 +28,7 @@ interface Target {
   readonly key: string;
 }
 
-/** The row that an operation is about; undefined when it names none. */
+/** Returns the table and key that an operation targets, or undefined if it has none. */
 export function targetOf({ op }: Op): Target | undefined {
   if (op?.kind === 'create') {
     const { object } = op.value;
@@ -38,7 +41,7 @@ function target(table: Table, key: string): Target | undefined {
   return table === Table.tableUnspecified || key === '' ? undefined : { table, key };
 }
 
-/** Does one operation to `row`, its target as it is. */
+/** Applies one operation to the current version of its target row. */
 export function changeRow(lookup: OpLookup, op: Op, row: AnyRow | undefined, at: Stamp): RowStep {
   switch (op.op?.kind) {
     case 'create':
@@ -71,7 +74,10 @@ function create(
   return 'id' in row ? done(row, facetsOf(row, described)) : { kind: 'refused', refusal: row };
 }
 
-/** Lists of facets, by the bits of those in them: each event keeps one, and there are few. */
+/**
+ * Interned facet lists, indexed by bit mask. Every event holds a list, and there are few distinct
+ * ones.
+ */
 const facetLists: (readonly Facet[] | undefined)[] = [];
 
 /** The facets that a new row has. */

@@ -4,7 +4,7 @@ import type { RowChange } from './changes.ts';
 import type { TaskRow } from './rows.ts';
 import { describeTable, tables, type DescribedTable } from './tables.ts';
 
-/** A bucket's name, taken apart. */
+/** A parsed bucket name. */
 export interface BucketName {
   readonly table: DescribedTable;
   /** The row that the bucket's members refer to; undefined for the bucket of the table's own rows. */
@@ -15,7 +15,7 @@ const withBuckets = tables.filter(
   ({ table, isSingle }) => isSingle !== true && table !== Table.tasks,
 );
 
-/** Takes `name` apart; undefined when this version knows no such bucket. */
+/** Parses a bucket name. Returns undefined if this version does not know the bucket. */
 export function parseBucket(name: string): BucketName | undefined {
   const slash = name.indexOf('/');
   if (slash < 0) {
@@ -27,7 +27,7 @@ export function parseBucket(name: string): BucketName | undefined {
   return table === undefined || id === '' ? undefined : { table, id };
 }
 
-/** Names of the buckets that `changes` give a new version in a cluster at `level`. */
+/** Returns the names of the buckets whose version `changes` advance at cluster level `level`. */
 export function changedBuckets(changes: readonly RowChange[], level: number): ReadonlySet<string> {
   const names = new Set<string>();
   for (const change of changes) {
@@ -37,7 +37,8 @@ export function changedBuckets(changes: readonly RowChange[], level: number): Re
     }
     const { before, after } = change;
     addTaskBuckets(names, before, after);
-    // A task that goes changes nothing here: the removal of a network must not conflict with the removal of its last tasks.
+    // Deleting a task does not change these buckets, so removing a network does not conflict with
+    // the deletion of its last tasks.
     if (level < 2 || before !== undefined || after === undefined) continue;
     for (const name of referencesOf(after.revision.spec)) names.add(name);
   }

@@ -1,9 +1,9 @@
 import type { StoreEvent } from './events.ts';
 
-/** What one set does to one row, all of its operations together; watchers get the same object. */
+/** The net effect of a change set on one row. Watchers receive the same object as an event. */
 export type RowChange = StoreEvent;
 
-/** What one set does to one key. */
+/** The net effect of a change set on one claim. */
 export interface ClaimChange {
   readonly space: string;
   readonly key: string;
@@ -12,7 +12,7 @@ export interface ClaimChange {
   readonly after: string | undefined;
 }
 
-/** Everything that one set does: each row and each key once. */
+/** The net effect of a change set, with one entry per row and per claim. */
 export interface Effect {
   readonly rows: readonly RowChange[];
   readonly claims: readonly ClaimChange[];

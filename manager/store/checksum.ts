@@ -1,12 +1,12 @@
-/** Characters of an id that are looked at: 51 bits of those that are drawn. */
+/** Number of trailing id characters that are hashed; they hold 51 random bits. */
 const idChars = 10;
 
 /**
- * Hash of any part of a row, 32 bits, against bugs and not against an adversary. Equal content has an equal hash, whatever order its fields
- * and keys were written in.
+ * Returns a 32-bit checksum of any row value. It detects bugs and is not cryptographic. The order
+ * of fields and map keys does not matter.
  *
- * What a field holds while nobody has set it (nothing, 0, '', false, an empty list) is 0: a field that a newer version brings does not
- * count before it is used.
+ * Default values (undefined, 0, '', false, an empty list) hash to 0, so a field added by a newer
+ * version has no effect until it is set.
  */
 export function contentChecksum(value: unknown): number {
   if (typeof value === 'number') return numberSum(value);
@@ -15,7 +15,7 @@ export function contentChecksum(value: unknown): number {
   return typeof value === 'object' && value !== null ? objectSum(value) : 0;
 }
 
-/** As `contentChecksum`, of a text. */
+/** Checksum of a string, from index `from` on; 0 for the empty string. */
 export function textSum(text: string, from = 0): number {
   if (text === '') return 0;
   let hash = 0x811c9dc5;
@@ -25,30 +25,33 @@ export function textSum(text: string, from = 0): number {
   return spread(hash);
 }
 
-/** As `contentChecksum`, of a number. */
+/** Checksum of a number; 0 for zero. */
 export function numberSum(value: number): number {
   if (value === 0) return 0;
   return Number.isSafeInteger(value) ? placedNumber(0x811c9dc5, value) : textSum(String(value));
 }
 
-/** What a whole number counts that stands at a place: nothing when it is 0. */
+/** Checksum of an integer, seeded with `place`, the hash of its position; 0 for zero. */
 export function placedNumber(place: number, value: number): number {
   if (value === 0) return 0;
   const high = Math.floor(value / 2 ** 32);
   return spread(Math.imul(place ^ (value | 0), 0x01000193) + Math.imul(high, 0x9e3779b1));
 }
 
-/** As `textSum`, of an id, by its end: what is drawn by chance needs no more to differ. */
+/**
+ * Checksum of the last characters of an id. Ids are random, so those are enough to distinguish
+ * them.
+ */
 export function idSum(id: string): number {
   return textSum(id, Math.max(0, id.length - idChars));
 }
 
-/** What a value counts that stands at a place: nothing when it is 0. */
+/** Combines a value's checksum with `place`, the hash of its position. A checksum of 0 stays 0. */
 export function placedSum(place: number, value: number): number {
   return value === 0 ? 0 : mix(place, value);
 }
 
-/** Both in their order. */
+/** Combines two hashes; the order matters. */
 export function mix(first: number, second: number): number {
   return spread(Math.imul(first ^ 0x5bd1e995, 0x01000193) ^ second);
 }
@@ -58,7 +61,7 @@ function objectSum(value: object): number {
   if (Array.isArray(value)) return listSum(value);
   if (value instanceof Map) return value.size === 0 ? 0 : mapSum(value);
   let sum = 0;
-  // Whether a message is there is content too.
+  // An empty message hashes to a non-zero value, so it differs from an absent one.
   for (const name in value) {
     const held = contentChecksum(value[name as keyof typeof value]);
     if (held !== 0) sum = (sum + mix(textSum(name), held)) | 0;
@@ -86,7 +89,7 @@ function bytesSum(bytes: Uint8Array): number {
   return spread(hash);
 }
 
-/** The last step of MurmurHash3 (Appleby): every bit of a sum depends on every bit of what is added. */
+/** The MurmurHash3 finalizer (Appleby): every output bit depends on every input bit. */
 export function spread(value: number): number {
   let hash = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);

@@ -3,7 +3,7 @@ import { compareText } from './order.ts';
 import { Table } from './table.ts';
 import type { TableSnapshot } from './table.ts';
 
-/** A key that is taken. */
+/** A claim: one owner's exclusive hold on a key, such as a name, port or address. */
 export interface ClaimRow {
   readonly space: string;
   readonly key: string;
@@ -15,14 +15,14 @@ interface Space {
   readonly rows: Table<ClaimRow>;
 }
 
-/** Who holds which key: by space and key, and by owner. */
+/** All claims, indexed by space and key and by owner. */
 export class ClaimTable {
   readonly #spaces = new Map<string, Space>();
-  /** Most owners hold one claim: it stands here without a list. */
+  /** Claims by owner. Most owners have one claim, which is stored without an array. */
   readonly #byOwner = new Table<ClaimRow | ClaimRow[]>();
   #sum = 0;
 
-  /** Sum over all claims, 32 bits. */
+  /** The 32-bit checksum of all claims. */
   get sum(): number {
     return this.#sum;
   }
@@ -31,7 +31,7 @@ export class ClaimTable {
     return this.#spaces.get(space)?.rows.get(key)?.owner;
   }
 
-  /** What `owner` holds, by space and key. */
+  /** Returns the owner's claims, sorted by space and key. */
   of(owner: string): readonly ClaimRow[] {
     const claims = this.#byOwner.get(owner) ?? [];
     return Array.isArray(claims) ? claims.toSorted(compareClaims) : [claims];
@@ -41,15 +41,15 @@ export class ClaimTable {
     return this.#spaces.get(space)?.rows.size ?? 0;
   }
 
-  /** All claims as they are now, space by space. */
+  /** Returns a point-in-time snapshot of each claim space. */
   snapshot(): TableSnapshot<ClaimRow>[] {
     return [...this.#spaces.values()].map((space) => space.rows.snapshot());
   }
 
-  /** Gives the free key (space, key) to `owner`. */
+  /** Records `owner` as the holder of a key, which must be free. */
   take(space: string, key: string, owner: string): void {
     const keys = this.#spaceFor(space);
-    // One text for all claims of a space.
+    // Share one string for the space name among all its claims.
     const claim = { space: keys.name, key, owner };
     keys.rows.set(key, claim);
     this.#sum = (this.#sum + claimChecksum(claim)) | 0;
@@ -95,7 +95,7 @@ export function compareClaims(
   return compareText(left.space, right.space) || compareText(left.key, right.key);
 }
 
-/** What a claim counts. */
+/** Returns a claim's contribution to the state checksum. */
 export function claimChecksum({ space, key, owner }: ClaimRow): number {
   return mix(mix(mix(0xc1a1, textSum(space)), textSum(key)), idSum(owner));
 }

@@ -1,17 +1,20 @@
 /** The clocks of one process. */
 export interface LocalTime {
-  /** Monotonic. */
+  /** Monotonic clock reading. */
   readonly nowMs: number;
-  /** May jump. */
+  /** Wall-clock reading, which may jump. */
   readonly wallMs: number;
 }
 
-/** How fast cluster time at least goes while it is ahead of the wall clock. */
+/** Minimum rate of cluster time, relative to real time, while it is ahead of the wall clock. */
 const paceMin = 0.9;
 
 /**
- * Cluster time between two sets: the store's, carried on by the monotonic clock. Where it is ahead of the wall clock, as after that was set back,
- * it goes on a little slower until they meet: it never decreases, and durations stay what they are, nearly.
+ * Estimates cluster time between change sets by advancing the store's time with the monotonic
+ * clock.
+ *
+ * If it is ahead of the wall clock, for example after that was set back, it runs slightly slower
+ * until the two meet. It never decreases, and durations stay nearly exact.
  */
 export class ClusterTime {
   #clusterMs: number;
@@ -22,7 +25,9 @@ export class ClusterTime {
     this.#atMs = nowMs;
   }
 
-  /** @param storeMs cluster time of the last set that was applied. */
+  /**
+   * Returns the current cluster time. `storeMs` is the cluster time of the last applied change set.
+   */
   at(storeMs: number, { nowMs, wallMs }: LocalTime): number {
     const passedMs = nowMs - this.#atMs;
     const earliestMs = this.#clusterMs + passedMs * paceMin;

@@ -14,10 +14,13 @@ const operators = ['==', '!='] as const;
 const nodeLabelPrefix = 'node.labels.';
 const engineLabelPrefix = 'engine.labels.';
 const keyPattern = /^[a-z_][a-z0-9\-_.]+$/i;
-/** Letters, digits and what labels hold, but no sign that is or might become an operator. */
+/**
+ * Valid constraint values: letters, digits and label punctuation, but no current or potential
+ * operator character.
+ */
 const valuePattern = /^[a-z0-9:\-_\t\n\f\r .*()?+[\]\\^$|/]+$/i;
 
-/** A constraint as it was read, or swarm mode's words for why it cannot be. */
+/** A parsed constraint, or swarm mode's error message for an invalid one. */
 export type ParsedConstraint =
   | { readonly kind: 'constraint'; readonly constraint: Constraint }
   | { readonly kind: 'invalid'; readonly message: string };
@@ -40,7 +43,10 @@ function invalid(message: string): ParsedConstraint {
   return { kind: 'invalid', message };
 }
 
-/** Tells which nodes satisfy `texts`, as a spec has them. One that cannot be read is satisfied nowhere. */
+/**
+ * Returns a predicate for the nodes that satisfy a spec's constraints. An invalid constraint
+ * matches no node.
+ */
 export function nodeMatcher(texts: readonly string[]): (node: NodeRow) => boolean {
   const parsed = texts.map(parseConstraint);
   const constraints: Constraint[] = [];
@@ -49,7 +55,7 @@ export function nodeMatcher(texts: readonly string[]): (node: NodeRow) => boolea
   return (node) => isReadable && matchesAll(constraints, node);
 }
 
-/** True when the node satisfies every constraint. A key that nobody knows is never satisfied. */
+/** True when the node satisfies every constraint. An unknown key never matches. */
 export function matchesAll(constraints: readonly Constraint[], node: NodeRow): boolean {
   return constraints.every((constraint) => matches(constraint, node));
 }
@@ -64,7 +70,10 @@ function matches(constraint: Constraint, node: NodeRow): boolean {
   return isEqual === (constraint.operator === '==');
 }
 
-/** What the node has under the key, any of which may match; undefined for a key that nobody knows. */
+/**
+ * Returns the node's values for a constraint key (any of them may match), or undefined for an
+ * unknown key.
+ */
 function valuesOf(key: string, asWritten: string, node: NodeRow): readonly string[] | undefined {
   const description = node.status.description;
   switch (key) {
@@ -85,7 +94,9 @@ function valuesOf(key: string, asWritten: string, node: NodeRow): readonly strin
   }
 }
 
-/** A label that is missing equals the empty text. Names of labels keep their case. */
+/**
+ * Looks up a node or engine label, case-sensitively. A missing label counts as the empty string.
+ */
 function labelOf(key: string, asWritten: string, node: NodeRow): readonly string[] | undefined {
   if (key.startsWith(nodeLabelPrefix) && key.length > nodeLabelPrefix.length) {
     return [node.spec.labels.get(asWritten.slice(nodeLabelPrefix.length)) ?? ''];
@@ -97,7 +108,10 @@ function labelOf(key: string, asWritten: string, node: NodeRow): readonly string
   return undefined;
 }
 
-/** The value is an address or a subnet; anything else is never satisfied, with neither operator. */
+/**
+ * Evaluates a `node.ip` constraint. A value that is not an address or a subnet never matches, with
+ * either operator.
+ */
 function matchesAddress({ operator, value }: Constraint, address: string): boolean {
   const own = parseIpv4(address);
   const subnet = parseCidr(value);

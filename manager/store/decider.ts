@@ -2,23 +2,29 @@ import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import type { StoreEvent } from './events.ts';
 import type { StoreView } from './view.ts';
 
-/** Time as a decider sees it. */
+/** The clock readings passed to a decider. */
 export interface DecideTime {
-  /** Monotonic clock of the leader: durations and wake-ups. */
+  /** The leader's monotonic clock, for durations and wake-ups. */
   readonly nowMs: number;
-  /** Cluster time: stamps and stored deadlines. */
+  /** Cluster time, for stored timestamps and deadlines. */
   readonly clusterMs: number;
 }
 
-/** Rows that a decider may still look at in this call. Never time. */
+/** Limits the work of one `decide` call. It counts rows, not time. */
 export interface Budget {
-  /** Counts `rows` as looked at; false when the budget is used up: stop, keep what was decided, answer `more`. */
+  /**
+   * Charges `rows` to the budget. When it returns false, the decider must stop and return its work
+   * so far with `more` set.
+   */
   spend(rows: number): boolean;
 }
 
-/** A change set without what the loop stamps: id, term, actor, trace and wall time. */
+/**
+ * A change set as a decider produces it. The control loop adds the id, term, actor, trace id and
+ * wall time.
+ */
 export interface Draft {
-  /** Why, for the timeline: `scale up`, `task failed`, ... */
+  /** The reason shown in the timeline, such as `scale up` or `task failed`. */
   readonly reason: string;
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
@@ -27,60 +33,68 @@ export interface Draft {
 
 export interface Decision {
   readonly sets: readonly Draft[];
-  /** When to decide again for this key though nothing changed, on `nowMs`; undefined = only on a change. */
+  /**
+   * When to reconcile this key again even without a change, on the `nowMs` clock. Undefined means
+   * only on a change.
+   */
   readonly wakeAtMs: number | undefined;
   /** True when the budget ended the call early: the key goes back into the queue. */
   readonly more: boolean;
 }
 
 /**
- * An index that a decider keeps of the view: a memo of it, nothing that the view does not say.
+ * A decider's in-memory index of the store view. It holds only what can be derived from the view.
  *
- * `follow` comes after every change of a row in the view: an applied set, a set of our own that goes in flight (its
- * revision is then the view's), and one that came to nothing. Reading the row again must be enough.
+ * `follow` is called after every row change in the view: when a change set is applied, when one of
+ * the leader's own sets goes in flight (with the view's revision), and when such a set fails.
+ * Re-reading the row must be enough to update the index.
  */
 export interface DerivedIndex {
   /**
-   * Forgets all and reads `view` whole, some rows a step; from now on `follow` tells its changes, also between steps. Nothing is decided
-   * before the last one.
+   * Clears the index and rebuilds it from `view`, a few rows per step. `follow` is also called
+   * between steps. No decision is made before the last step.
    */
   restart(view: StoreView): Generator<undefined, undefined>;
   follow(event: StoreEvent): void;
 }
 
 /**
- * A pure controller: looks at one scope and says what should change.
+ * A pure controller: it reconciles one key and returns the change sets to propose.
  *
- * Applying its decision and deciding again yields nothing. It makes no ids: `placeholderId(n)` is replaced by the loop
- * with a fresh one, the same within one decision for the same n. A decision depends on the view, the key and the time
- * only; a view that the derivedIndex does not follow gives the same one, only slower.
+ * Deciding again after the decision is applied yields nothing. A decider generates no ids: the
+ * control loop replaces each `placeholderId(n)` with a fresh id, the same one for the same `n`
+ * within a decision. A decision depends only on the view, the key and the time. On a view that
+ * `derivedIndex` does not track, it is the same but slower.
  */
 export interface Decider {
   readonly name: string;
   readonly derivedIndex: DerivedIndex | undefined;
   /**
-   * Scopes that `event` may concern; the key never says what happened. Keys: `service/<id>`, `slot/<service id>/<slot>`
-   * (of a global service `slot/<service id>/0/<node id>`),
-   * `node/<id>`, `network/<id>`, `cluster`.
+   * Returns the work-queue keys that `event` may affect. A key names an object, not what happened
+   * to it: `service/<id>`, `slot/<service id>/<slot>` (`slot/<service id>/0/<node id>` for a global
+   * service), `node/<id>`, `network/<id>` or `cluster`.
    */
   keysOf(event: StoreEvent, view: StoreView): readonly string[];
   /**
-   * Every scope in which something may be to do, for the start of a leadership and the slow resync; read little by little while the view
-   * goes on. Comes in pages, each after a look at a bounded number of rows: one may be empty.
+   * Yields every key that may need work, for a new leader and for the periodic resync. The view may
+   * change between pages. Each page scans a bounded number of rows and may be empty.
    */
   allKeys(view: StoreView): Iterable<readonly string[]>;
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision;
 }
 
-/** Has a derivedIndex read the whole view at once, for a view that is looked at once only. */
+/** Builds an index from the whole view synchronously, for one-off use. */
 export function buildIndex(derivedIndex: DerivedIndex, view: StoreView): void {
   for (const steps = derivedIndex.restart(view); steps.next().done !== true;);
 }
 
-/** How a placeholder begins: a character that no id, name or address holds. */
+/** Prefix of placeholder ids. It starts with a character that no id, name or address contains. */
 export const placeholderPrefix = '\u0001new-';
 
-/** Stands for an id that the loop will make; `n` tells several in one decision apart. */
+/**
+ * Returns a placeholder that the control loop replaces with a new id. `n` distinguishes the ids of
+ * one decision.
+ */
 export function placeholderId(n: number): string {
   return `${placeholderPrefix}${n}`;
 }

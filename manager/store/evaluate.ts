@@ -23,9 +23,11 @@ export type Evaluation =
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
 /**
- * What `set` does to what `view` shows, or why it does nothing. Changes nothing itself.
+ * Computes the effect of a change set on `view`, or the reason for refusing it, without changing
+ * anything.
  *
- * Deterministic: every member gives the same answer for the same state. The set has passed `findTooNew`.
+ * Deterministic: every manager gets the same result for the same state. The set must have passed
+ * `findTooNew`.
  */
 export function evaluateSet(view: StoreView, set: SetContent, at: Stamp): Evaluation {
   return new SetEvaluator(view, at).evaluate(set);
@@ -67,7 +69,7 @@ function isKnown(table: number, facet: number): boolean {
   return isTable && facet <= Facet.row;
 }
 
-/** Raising the cluster's level beyond what this version applies is for newer versions only. */
+/** Reports a write that raises the cluster level beyond what this version can apply. */
 function tooHigh(item: Create['object'] | Put['value']): string | undefined {
   let level = 0;
   if (item?.kind === 'cluster') level = item.value.lifecycle?.level ?? 0;
@@ -75,7 +77,9 @@ function tooHigh(item: Create['object'] | Put['value']): string | undefined {
   return level > newestLevel ? `level ${level}` : undefined;
 }
 
-/** Evaluates one set: what its operations did so far is staged, and later ones see it. */
+/**
+ * Evaluates one change set. The result of each operation is staged and visible to later operations.
+ */
 class SetEvaluator implements OpLookup {
   readonly #view: StoreView;
   readonly #at: Stamp;
@@ -140,8 +144,8 @@ class SetEvaluator implements OpLookup {
   }
 
   /**
-   * What goes gives back all that it holds: a key held by nobody could never be taken again. Holds also when the author did not know of a
-   * key that was taken meanwhile.
+   * Refuses the change set if a deleted row would still own a claim, since that key could never be
+   * taken again. This also catches claims taken after the set was computed.
    */
   #checkGone(owner: string): void {
     for (const { space, key } of this.#view.claimsOf(owner)) {
@@ -163,7 +167,7 @@ class SetEvaluator implements OpLookup {
     const step = changeRow(this, op, staged === undefined ? original : staged.after, this.#at);
     if (step.kind === 'refused') return this.#refuse(step.refusal);
     if (op.op?.kind === 'create' && original !== undefined) {
-      // Ids do not come back, not even within the set that deletes the row.
+      // An id cannot be reused, even by the change set that deletes its row.
       return this.#refuse({ kind: 'exists', table, key });
     }
     if (step.row === undefined && original === undefined) {
@@ -178,12 +182,12 @@ class SetEvaluator implements OpLookup {
     );
   }
 
-  /** What the operations so far do to a row; undefined when they leave it alone. */
+  /** Returns the staged change of a row, or undefined if no operation has touched it. */
   #staged(table: Table, key: string): RowChange | undefined {
     return this.#rows.size === 0 ? undefined : this.#rows.get(`${table}/${key}`);
   }
 
-  /** The row as the operations so far leave it. */
+  /** Returns a row with the staged changes applied. */
   row(table: Table, key: string): AnyRow | undefined {
     const staged = this.#staged(table, key);
     return staged === undefined ? this.#view.row(table, key) : staged.after;

@@ -22,7 +22,7 @@ export type ServiceEvent = TableEvent<typeof Table.services>;
 /** One change of one row; `table` determines the type of the rows. The events of one set share its revision. */
 export type StoreEvent = { [TableKey in StoredTable]: TableEvent<TableKey> }[StoredTable];
 
-/** The event of a change. Both rows must be of `table`. */
+/** Builds the event for a row change. `before` and `after` must be rows of `table`. */
 export function storeEvent(change: Omit<TableEvent<StoredTable>, 'kind'>): StoreEvent {
   const { revision, table, key, facets, before, after } = change;
   return { revision, table, key, kind: kindOf(before, after), facets, before, after } as StoreEvent;

@@ -15,7 +15,7 @@ export class IndexedRows {
     return this.#byKey.get(key)?.list() ?? [];
   }
 
-  /** Takes over what became of a row. */
+  /** Updates all indexes for a created, changed or deleted row. */
   commit(before: AnyRow | undefined, after: AnyRow | undefined): void {
     this.all.commit(before, after);
     const keys = new Set(indexKeys(this.#table, after));

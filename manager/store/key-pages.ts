@@ -1,7 +1,10 @@
-/** Items that are looked at for one page. */
+/** Number of items scanned per page of keys. */
 const pageSize = 256;
 
-/** The keys of `items`, in pages for `Decider.allKeys`; an item without one has undefined. */
+/**
+ * Yields the keys of `items` in pages, for `Decider.allKeys`. Skips items for which `keyOf` returns
+ * undefined.
+ */
 export function* keyPages<Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => string | undefined,

@@ -1,9 +1,12 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 
-/** One step of what apply does. A level is never changed once released: the next difference makes the next level. */
+/**
+ * A cluster level: one version of the state machine's behaviour. A released level never changes;
+ * new behaviour needs a new level.
+ */
 interface Level {
   readonly level: number;
-  /** What members do from this level on that they did not do before. */
+  /** What this level adds to the previous one. */
   readonly story: string;
 }
 
@@ -27,12 +30,18 @@ export const oldestLevel: number = Math.min(...levels.map(({ level }) => level))
 /** The newest level that this version can apply. */
 export const newestLevel: number = Math.max(...levels.map(({ level }) => level));
 
-/** Ends the node: it has met what only a newer version can apply, and to skip it would make its state differ. */
+/**
+ * Throws the fatal error for data that only a newer version can apply. Skipping it would make this
+ * manager's state diverge.
+ */
 export function failTooNew(what: string): never {
   throw new ShoalError('levelTooLow', 'upgrade this node', { fields: { what } });
 }
 
-/** True when a node that announces `levelMax` can be a manager at `level`. A node that announces none knows the oldest level only. */
+/**
+ * True when a node that supports levels up to `levelMax` can be a manager at `level`. A node that
+ * reports none supports only the oldest level.
+ */
 export function canManage(levelMax: number | undefined, level: number): boolean {
   return Math.max(levelMax ?? 0, oldestLevel) >= level;
 }

@@ -5,7 +5,10 @@ import { TableView, type RowIn } from './table-view.ts';
 import type { ListedTable, RowOf } from './tables.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 
-/** A view that stays the same object while what it shows may be replaced as a whole, as a snapshot does. */
+/**
+ * A store view that delegates to the current state, so it stays valid when a snapshot replaces that
+ * state.
+ */
 export class LiveView extends TableView implements StoreView {
   readonly #current: () => StoreView;
 

@@ -5,14 +5,17 @@ import { oldestLevel } from './levels.ts';
 import { describeFacet, describeTable, tableOfKind } from './tables.ts';
 
 /**
- * The cluster level that a set needs: the newest level among the tables, facets and values that it reads or writes. A manager that meets a
- * set above its own newest level stops, so such a set must not enter the log before the cluster has that level.
+ * Returns the cluster level that a change set needs: the highest among the tables, facets and
+ * values it reads or writes.
+ *
+ * A manager stops on a set above its newest level, so the set must not enter the log before the
+ * cluster has reached that level.
  */
 export function minLevelOf({ reads, ops }: Pick<ChangeSet, 'reads' | 'ops'>): number {
   let level = oldestLevel;
   for (const read of reads) level = Math.max(level, readLevel(read));
   for (const op of ops) {
-    // The set that founds a cluster is applied before the cluster has a level.
+    // The change set that creates the cluster is applied before the cluster has a level.
     if (op.op?.kind === 'create' && op.op.value.object?.kind === 'cluster') return oldestLevel;
     level = Math.max(level, opLevel(op));
   }

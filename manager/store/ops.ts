@@ -31,22 +31,25 @@ export function deleteOp(table: Table, key: string): Op {
   return newOp({ op: { kind: 'delete', value: newDelete({ table, key }) } });
 }
 
-/** The operation that replaces a facet whole by `value`. */
+/** The operation that overwrites a whole facet with `value`. */
 export function putOp(facet: FacetKey, value: PutValue): Op {
   return newOp({ op: { kind: 'put', value: newPut({ ...facet, value }) } });
 }
 
-/** The operation that takes a facet away; only what is written after the creation of a row can be. */
+/**
+ * The operation that deletes a facet. Only facets that are added after a row's creation can be
+ * deleted.
+ */
 export function deleteFacetOp(facet: FacetKey): Op {
   return newOp({ op: { kind: 'put', value: newPut(facet) } });
 }
 
-/** Relies on `facet` being at `version`; 0 = absent. */
+/** Precondition: `facet` is at `version`, where 0 means absent. */
 export function readOf(facet: FacetKey, version: number): Read {
   return newRead({ ...facet, version });
 }
 
-/** Relies on an index bucket being at `version`; buckets.ts makes their names. */
+/** Precondition: the named bucket (see buckets.ts) is at `version`. */
 export function readBucket(name: string, version: number): Read {
   return newRead({
     table: Table.tableUnspecified,
@@ -56,17 +59,20 @@ export function readBucket(name: string, version: number): Read {
   });
 }
 
-/** Takes (space, key) for `owner`; harmless when it holds it already. */
+/** The claim that takes a key for `owner`. Idempotent. */
 export function take(space: string, key: string, owner: string): Claim {
   return newClaim({ space, key, owner });
 }
 
-/** Gives (space, key) back. */
+/** The claim that releases a key held by `owner`. */
 export function giveBack(space: string, key: string, owner: string): Claim {
   return newClaim({ space, key, owner, giveBack: true });
 }
 
-/** A facet's value with the fields that this version does not know, so that rewriting it loses nothing. */
+/**
+ * Attaches unknown protobuf fields to a facet value, so that rewriting the facet preserves what a
+ * newer version stored.
+ */
 export function withUnknown<Value extends { readonly unknown?: Uint8Array }>(
   value: Value,
   unknown: Uint8Array | undefined,
@@ -74,7 +80,7 @@ export function withUnknown<Value extends { readonly unknown?: Uint8Array }>(
   return unknown === undefined ? value : { ...value, unknown };
 }
 
-/** The facet that a value is for. */
+/** Maps each kind of `Put` value to its table and facet. */
 export const homeOf = Object.fromEntries(
   tables.flatMap(({ table, facets }) =>
     facets.flatMap(({ kind, facet }) => (kind === undefined ? [] : [[kind, { table, facet }]])),

@@ -1,4 +1,7 @@
-/** Order of two texts by their code units: the same on every member, whatever its locale. */
+/**
+ * Compares strings by UTF-16 code unit, so that the order is the same on every manager regardless
+ * of locale.
+ */
 export function compareText(left: string, right: string): number {
   if (left < right) return -1;
   return left > right ? 1 : 0;

@@ -1,20 +1,24 @@
-/** Rows in one chunk before it is split: an insertion moves at most so many pointers. */
+/** Maximum rows per chunk before it is split, which bounds the cost of an insertion. */
 const chunkRows = 128;
 
-/** Negative when the row stands before what is looked for, positive when after, 0 when it is that. */
+/**
+ * Binary-search callback: negative if the row sorts before the target, positive if after, 0 on a
+ * match.
+ */
 type Probe<Row> = (row: Row) => number;
 
 /**
- * Rows kept in order, in chunks: insertion and replacement move few pointers even among a million rows.
+ * A sorted list stored in chunks, so that inserting and replacing stay cheap with a million rows.
  *
- * `compare` gives 0 only for two states of the same row. A list that was handed out never changes: the next change copies.
+ * `compare` must return 0 only for two versions of the same row. Returned lists are immutable
+ * (copy-on-write).
  */
 export class OrderedRows<Row> {
   readonly #compare: (left: Row, right: Row) => number;
-  /** Each sorted, none empty, in order. */
+  /** Sorted, non-empty chunks, in order. */
   #chunks: Row[][] = [];
   #size = 0;
-  /** What `list` gave last, while it is still right. Shares the only chunk when there is one. */
+  /** Cached result of `list`. If there is only one chunk, it is that same array. */
   #listed: readonly Row[] | undefined;
 
   constructor(compare: (left: Row, right: Row) => number) {
@@ -78,7 +82,7 @@ export class OrderedRows<Row> {
     return parts.flat();
   }
 
-  /** The rows for which `probe` is 0, in order; these stand together. */
+  /** Returns the contiguous run of rows for which `probe` returns 0. */
   range(probe: Probe<Row>): Row[] {
     const found: Row[] = [];
     for (let index = this.#chunkFor(probe); index < this.#chunks.length; index += 1) {
@@ -92,14 +96,17 @@ export class OrderedRows<Row> {
     return found;
   }
 
-  /** All chunks in one array; `flat` takes ten times as long. */
+  /** Concatenates the chunks. `Array.flat` takes ten times as long. */
   #joined(): Row[] {
     const rows: Row[] = [];
     for (const chunk of this.#chunks) for (const row of chunk) rows.push(row);
     return rows;
   }
 
-  /** Index of the first chunk whose last row is not before what is looked for; the last one when all are. */
+  /**
+   * Returns the index of the first chunk whose last row does not sort before the target, or of the
+   * last chunk.
+   */
   #chunkFor(probe: Probe<Row>): number {
     let low = 0;
     let high = this.#chunks.length - 1;
@@ -112,7 +119,7 @@ export class OrderedRows<Row> {
     return low;
   }
 
-  /** The chunk at `index`, safe to change. */
+  /** Returns the chunk at `index` for writing, copying it first if `list` has returned it. */
   #writable(index: number): Row[] {
     const chunk = this.#chunks[index];
     const owned = chunk === undefined || chunk === this.#listed ? [...(chunk ?? [])] : chunk;
@@ -126,7 +133,10 @@ export class OrderedRows<Row> {
   }
 }
 
-/** Where `probe`, which may look at the place too, finds the first row of `chunk` that is not before what is looked for. */
+/**
+ * Lower-bound binary search: returns the index of the first row that does not sort before the
+ * target.
+ */
 export function firstNotBefore<Row>(
   chunk: readonly Row[],
   probe: (row: Row, at: number) => number,

@@ -4,24 +4,24 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Effect, RowChange } from './changes.ts';
 import type { Refusal } from './refusal.ts';
 
-/** What became of a set that was applied or refused here: the same on every member. */
+/** The outcome of applying a change set: done or refused. It is the same on every manager. */
 export type RecordedOutcome =
   | { readonly kind: 'done'; readonly revision: number }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** What `line` says became of its set. */
+/** Returns the change-set outcome recorded in a timeline line. */
 export function outcomeOf(line: TimelineLine): RecordedOutcome {
   if (line.applied) return { kind: 'done', revision: line.revision };
   // Only `refusedLine` writes this text.
   return { kind: 'refused', refusal: JSON.parse(line.refusal) as Refusal };
 }
 
-/** The line of a set that took effect at `revision`. */
+/** Builds the timeline line for a change set applied at `revision`. */
 export function appliedLine(set: ChangeSet, effect: Effect, revision: number): TimelineLine {
   return lineOf(set, { revision, applied: true, refusal: '', changes: changesOf(effect) });
 }
 
-/** The line of a set that took none; `revision` is the store's. */
+/** Builds the timeline line for a refused change set; `revision` is the store's current one. */
 export function refusedLine(set: ChangeSet, refusal: Refusal, revision: number): TimelineLine {
   const text = JSON.stringify(refusal);
   return lineOf(set, { revision, applied: false, refusal: text, changes: [] });
@@ -42,13 +42,15 @@ function changesOf({ rows }: Effect): readonly string[] {
   return [...rows.slice(0, limits.timelineChanges).map(describe), `and ${more} more`];
 }
 
-/** As `create tasks/<id>` or `update services/<id> spec`. */
+/**
+ * Formats a row change for the timeline, as in `create tasks/<id>` or `update services/<id> spec`.
+ */
 function describe({ kind, table, key, facets }: RowChange): string {
   const row = beginnings[kind][table] + key;
   return kind === 'update' ? `${row} ${facets.map(facetName).join(' ')}` : row;
 }
 
-/** What lines begin with, by table: thousands that are kept share it. */
+/** Precomputed prefixes of timeline changes, shared by the thousands of retained lines. */
 const beginnings: Readonly<Record<RowChange['kind'], Readonly<Record<Table, string>>>> = {
   create: beginningsWith('create'),
   update: beginningsWith('update'),

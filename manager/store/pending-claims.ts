@@ -1,18 +1,18 @@
 import type { Claim } from '../../proto/gen/changeset.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 
-/** What one set in flight does to one key, in its end. */
+/** The net effect of one in-flight change set on one claim. */
 interface PendingClaim {
   readonly setId: string;
-  /** Undefined when the key is given back. */
+  /** The new owner, or undefined if the key is released. */
   readonly owner: string | undefined;
 }
 
-/** Claims of sets in flight over those of the store. */
+/** Overlays the claims of in-flight change sets on the store's claims. */
 export class PendingClaims {
   readonly #base: StoreView;
   readonly #spaces = new Map<string, Map<string, PendingClaim[]>>();
-  /** Number of takes of each owner in each key, to find what it will hold. */
+  /** The keys that in-flight change sets take, by owner, with one entry per take. */
   readonly #taken = new Map<string, ClaimKey[]>();
 
   constructor(base: StoreView) {
@@ -49,7 +49,7 @@ export class PendingClaims {
     return last === undefined ? this.#base.claimOwner(space, key) : last.owner;
   }
 
-  /** What `owner` will hold, in no order that means anything. */
+  /** Returns the keys that `owner` will hold, in no particular order. */
   of(owner: string): readonly ClaimKey[] {
     const seen = new Map<string, ClaimKey>();
     for (const claim of this.#base.claimsOf(owner)) seen.set(`${claim.space}\n${claim.key}`, claim);

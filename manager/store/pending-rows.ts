@@ -22,11 +22,14 @@ export interface PendingRow {
   readonly ops: PendingOp[];
   /** The row as it will be; undefined when it will not be there. */
   row: AnyRow | undefined;
-  /** Of a task: where it stands or stood. */
+  /** For a task: the service, slot and node scopes under which it is indexed. */
   readonly scopes: Set<string>;
 }
 
-/** Rows that sets in flight change: each is the store's row with the operations of those sets done to it, in order. */
+/**
+ * The rows that in-flight change sets modify. Each is the stored row with the pending operations
+ * applied in order.
+ */
 export class PendingRows {
   readonly #base: StoreView;
   readonly #lookup: OpLookup;
@@ -52,7 +55,7 @@ export class PendingRows {
     }
   }
 
-  /** Takes the operations of one set away again; the store may have changed the same rows meanwhile. */
+  /** Removes one change set's operations and recomputes the affected rows from the store. */
   remove(setId: string, ops: readonly Op[]): void {
     for (const op of ops) {
       const target = targetOf(op);
@@ -65,13 +68,13 @@ export class PendingRows {
     }
   }
 
-  /** The store has changed the row. */
+  /** Recomputes a pending row after the store changed it. */
   touch(table: Table, key: string): void {
     const pending = this.#rows.get(nameOf(table, key));
     if (pending !== undefined) this.#refresh(pending);
   }
 
-  /** The store may have changed every row. */
+  /** Recomputes all pending rows, when any stored row may have changed. */
   touchAll(): void {
     for (const pending of this.#rows.values()) this.#refresh(pending);
   }
@@ -87,7 +90,10 @@ export class PendingRows {
     return ops.some(({ op }) => op.op?.kind !== 'put' || op.op.value.facet === facet);
   }
 
-  /** The set in flight that writes the facet last, of a row that was there before or by another set; undefined when none does. */
+  /**
+   * Returns the id of the last in-flight change set that puts the facet, or undefined. Creating the
+   * row does not count.
+   */
   writerOf({ table, key, facet }: FacetKey): string | undefined {
     const ops = this.#rows.get(nameOf(table, key))?.ops ?? [];
     return ops.findLast(({ op }) => op.op?.kind === 'put' && op.op.value.facet === facet)?.setId;
@@ -97,22 +103,25 @@ export class PendingRows {
     return this.#rows.has(nameOf(table, key));
   }
 
-  /** Rows of `table` that sets in flight change and that will be there. */
+  /** Returns the pending rows of `table`, excluding those being deleted. */
   present<Row extends AnyRow>(table: Table): Row[] {
     return rowsOf<Row>(this.#byTable.get(table));
   }
 
-  /** Pending tasks of a service (`service/<id>`), of a slot (`service/<id>/<number>`) or on a node (`node/<id>`) that will be there. */
+  /**
+   * Returns the pending tasks of a service (`service/<id>`), slot (`service/<id>/<number>`) or node
+   * (`node/<id>`), excluding those being deleted.
+   */
   tasksIn(scope: string): TaskRow[] {
     return rowsOf<TaskRow>(this.#byScope.get(scope));
   }
 
-  /** True when a set in flight changes a task of the service, be it by deleting it. */
+  /** True when an in-flight change set creates, changes or deletes a task in the scope. */
   touchesScope(scope: string): boolean {
     return this.#byScope.has(scope);
   }
 
-  /** Keys of the rows of `table` that sets in flight change, be it by deleting them. */
+  /** Returns the keys of all pending rows of `table`, including those being deleted. */
   keysIn(table: Table): string[] {
     return [...(this.#byTable.get(table) ?? [])].map(({ key }) => key);
   }
@@ -129,7 +138,9 @@ export class PendingRows {
     return made;
   }
 
-  /** Does all operations again, on the store's row as it is now. One that cannot be done any more is passed over. */
+  /**
+   * Replays the pending operations on the current stored row, skipping any that no longer apply.
+   */
   #refresh(pending: PendingRow): void {
     pending.row = this.#base.row(pending.table, pending.key);
     this.#addScopes(pending);
@@ -142,7 +153,10 @@ export class PendingRows {
     if (step.kind === 'row') pending.row = step.row;
   }
 
-  /** A task's service never changes, its node only from none to one: a scope that was right once is kept until the end. */
+  /**
+   * Indexes a pending task by service, slot and node. Entries stay until the row is dropped,
+   * because a task's service never changes and its node is set only once.
+   */
   #addScopes(pending: PendingRow): void {
     const { row } = pending;
     if (row === undefined || !('slot' in row)) return;
@@ -162,7 +176,7 @@ export class PendingRows {
 
 function rowsOf<Row extends AnyRow>(pending: ReadonlySet<PendingRow> | undefined): Row[] {
   const rows: Row[] = [];
-  // All in one of these sets are of one table.
+  // Each set holds rows of a single table, so the cast is safe.
   for (const { row } of pending ?? []) if (row !== undefined) rows.push(row as Row);
   return rows;
 }

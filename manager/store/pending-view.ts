@@ -26,17 +26,21 @@ import { isRetired } from './task-state.ts';
 import type { ClaimKey, StoreView } from './view.ts';
 import type { Watcher } from './watch.ts';
 
-/** A set in flight. */
+/** A change set that was proposed but is not yet applied. */
 export interface PendingSet extends SetContent {
   readonly id: string;
 }
 
 /**
- * The store as it will be once our own sets in flight have taken effect, for deciders that must not decide the same twice.
+ * A view of the store with the leader's in-flight change sets applied, so that deciders do not
+ * repeat a decision.
  *
- * A set leaves it by itself once it took effect. One that was refused stays until `remove`, so that whoever follows the view is told what
- * becomes of its rows. Versions of pending facets are a guess (the revision that follows if nobody else writes). A wrong guess may be what
- * another write gets, so nothing relies on one: `awaitedBy` names the set whose outcome comes first.
+ * An applied set leaves the view automatically. A refused set stays until `remove`, so that the
+ * caller can notify derived indexes about its rows.
+ *
+ * Versions of pending facets are predictions (the next revision if there is no other write), and
+ * another write may get that revision. A change set must therefore not depend on one: `awaitedBy`
+ * returns the set to wait for.
  */
 export class PendingView extends TableView implements StoreView, OpLookup {
   readonly #store: Store;
@@ -66,7 +70,10 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     return this.#sets.size;
   }
 
-  /** Adds a set that is about to be proposed; when it would be refused as things stand, says why and adds nothing. */
+  /**
+   * Adds a change set that is about to be proposed. If it would be refused, returns the refusal and
+   * adds nothing.
+   */
   add(set: PendingSet): Refusal | undefined {
     this.#follow();
     const version = this.#base.revision + this.#sets.size + 1;
@@ -83,8 +90,11 @@ export class PendingView extends TableView implements StoreView, OpLookup {
   }
 
   /**
-   * The set in flight that writes what one of `reads` is about; undefined when they can be relied on. A row that is being made can be: nobody
-   * else knows it, so it has the version that is read or is not there.
+   * Returns the id of an in-flight change set that writes something in `reads`, or undefined if the
+   * reads are safe to use.
+   *
+   * Reading a row that is still being created is safe: no other writer knows it, so it will have
+   * the predicted version or not exist.
    */
   awaitedBy(reads: readonly Read[]): string | undefined {
     this.#follow();
@@ -98,14 +108,14 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     return undefined;
   }
 
-  /** Takes a set away, because it was refused or dropped. Twice is harmless. */
+  /** Removes a refused or dropped change set. Idempotent. */
   remove(setId: string): void {
     this.#follow();
     const set = this.#sets.get(setId);
     if (set !== undefined) this.#remove(set);
   }
 
-  /** Ends it: it follows the store no more. */
+  /** Stops watching the store. */
   close(): void {
     this.#watcher.close();
   }
@@ -188,7 +198,10 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     for (const id of ids) if (this.tasksOfService(id).length > 0) yield id;
   }
 
-  /** Also revisions that the store will forget once the sets in flight have taken effect. */
+  /**
+   * Returns a spec revision, including those that the store will drop once the in-flight sets are
+   * applied.
+   */
   specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined {
     const service = this.service(id);
     if (service?.current.version === version) return service.current;
@@ -221,12 +234,15 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     return this.#buckets.get(bucket)?.version ?? this.#base.bucketVersion(bucket);
   }
 
-  /** For the evaluation of operations: the only row of a table that holds at most one, as the store has it. */
+  /** Returns the stored row of a singleton table, for evaluating operations. */
   only(table: ListedTable): AnyRow | undefined {
     return this.#base.rows(table)[0];
   }
 
-  /** Follows what the store has applied since the last look: drops sets that took effect, and mends rows that others changed. */
+  /**
+   * Catches up with the store: drops the change sets that were applied and recomputes pending rows
+   * that changed underneath.
+   */
   #follow(): void {
     const { index } = this.#store.applied;
     if (index === this.#appliedIndex) return;
@@ -249,7 +265,10 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     }
   }
 
-  /** `base`, with the pending rows of `table` that `isMember` in place of their stored versions. */
+  /**
+   * Returns `base` with the pending rows of `table` that pass `isMember` in place of their stored
+   * versions.
+   */
   #merged<Row extends AnyRow>(
     table: StoredTable,
     base: readonly Row[],
@@ -268,7 +287,10 @@ export class PendingView extends TableView implements StoreView, OpLookup {
   }
 }
 
-/** `base` with those of `keys` as `rowOf` has them, all in order: whole stretches are moved at a time, for there may be many rows. */
+/**
+ * Returns the sorted list `base` with the rows for `keys` replaced by the result of `rowOf`.
+ * Unchanged runs are copied as slices, because the list may be long.
+ */
 function replaced<Row extends { readonly id: string }>(
   base: readonly Row[],
   keys: readonly string[],
@@ -286,7 +308,7 @@ function replaced<Row extends { readonly id: string }>(
   return ([] as Row[]).concat(...parts, base.slice(from));
 }
 
-/** Both in order of id, without those of `base` that `isReplaced`. */
+/** Merges two lists sorted by id, skipping the rows of `base` for which `isReplaced` is true. */
 function* merge<Row extends { readonly id: string }>(
   base: Iterable<Row>,
   pending: readonly Row[],

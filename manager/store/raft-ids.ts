@@ -3,10 +3,16 @@ import { newClaim, type Claim } from '../../proto/gen/changeset.ts';
 import type { NodeRow } from './rows.ts';
 import type { StoreView } from './view.ts';
 
-/** Space of the claims that keep a raft id from being used twice: held by the node that has it, and by the cluster once it is given up. */
+/**
+ * Claim space that prevents the reuse of Raft ids. A manager's node owns its id, and the cluster
+ * owns it after the manager is removed.
+ */
 export const raftIdSpace = 'raft-id';
 
-/** The claims with which a node gives up its raft id, if it has one: nobody else ever gets it. */
+/**
+ * Returns the claims that transfer a node's Raft id, if it has one, to the cluster, so that it is
+ * never reused.
+ */
 export function givenUpRaftId({ id, lifecycle }: NodeRow, clusterId: ClusterId): readonly Claim[] {
   if (lifecycle.raftId === 0) return [];
   const key = String(lifecycle.raftId);
@@ -16,7 +22,7 @@ export function givenUpRaftId({ id, lifecycle }: NodeRow, clusterId: ClusterId):
   ];
 }
 
-/** Raft ids that were given up. */
+/** Returns the Raft ids of removed managers. */
 export function removedRaftIds(view: StoreView): readonly number[] {
   const clusterId = view.clusterId();
   if (clusterId === undefined) return [];

@@ -1,11 +1,14 @@
-/** Why a set took no effect, for the author to read again or to tell the user. */
+/**
+ * The reason why a change set was not applied. The proposer either retries on fresh state or
+ * reports it to the user.
+ */
 export type Refusal =
   | { readonly kind: 'read'; readonly table: number; readonly key: string; readonly facet: number }
   | {
       readonly kind: 'claim';
       readonly space: string;
       readonly key: string;
-      /** Who holds it; '' when a key was given back that nobody holds. */
+      /** The key's current owner; empty if the set released a key that was free. */
       readonly owner: string;
     }
   | { readonly kind: 'exists'; readonly table: number; readonly key: string }
@@ -15,6 +18,6 @@ export type Refusal =
   | {
       readonly kind: 'invalid';
       readonly message: string;
-      /** There is nothing wrong with it but its size. */
+      /** True when the change set is valid except for its size. */
       readonly isTooLarge?: true;
     };

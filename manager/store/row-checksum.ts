@@ -6,8 +6,8 @@ import { describeTable, type AnyRow } from './tables.ts';
 import { taskChecksumDelta } from './task-checksum.ts';
 
 /**
- * By how much one change of a row changes the sum over all rows, which is the sum of what each field of each row counts: in any order, and
- * without a look at fields that stay.
+ * Returns how much a row change alters the state checksum. The checksum is a sum over all fields of
+ * all rows, so order does not matter and unchanged fields are skipped.
  */
 export function rowChecksumDelta(change: RowChange): number {
   if (change.table === Table.tasks) return taskChecksumDelta(change.before, change.after);
@@ -19,7 +19,7 @@ export function rowChecksumDelta(change: RowChange): number {
   return (plainSum(place, after, before) - plainSum(place, before, after)) | 0;
 }
 
-/** What those fields of `row` count that are not the very same in `other`. */
+/** Sums the checksums of the fields of `row` that are not identical (`===`) in `other`. */
 function plainSum(place: number, row: AnyRow | undefined, other: AnyRow | undefined): number {
   if (row === undefined) return 0;
   let sum = other === undefined ? mix(place, 1) : 0;
@@ -32,7 +32,10 @@ function plainSum(place: number, row: AnyRow | undefined, other: AnyRow | undefi
   return sum;
 }
 
-/** Revisions of a spec count once, where they are kept: here only which it is. */
+/**
+ * Checksum of one field. A spec revision contributes only its version here, because `SpecRevisions`
+ * hashes its content.
+ */
 function fieldSum(value: unknown): number {
   return isRevision(value) ? numberSum(value.version) : contentChecksum(value);
 }

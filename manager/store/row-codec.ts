@@ -3,7 +3,10 @@ import type { CreateObject, Row, RowObject } from '../../proto/gen/changeset.ts'
 import { Facet } from '../../proto/gen/objects.ts';
 import type { AnyRow, DescribedTable } from './tables.ts';
 
-/** The snapshot record of a row of `table`. Specs of services are records of their own, named by version. */
+/**
+ * Builds the snapshot record of a row. Service specs are stored as separate records and referenced
+ * by version.
+ */
 export function encodeRowRecord(table: DescribedTable, row: AnyRow): Row {
   const versions = table.facets
     .map((each) => newFacetVersion({ facet: each.facet, version: each.version(row) }))

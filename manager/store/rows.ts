@@ -22,10 +22,12 @@ import type {
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 
 /**
- * Rows of the store. A row is never mutated: a change makes a new object and leaves the old one to whoever holds it.
+ * The cluster's row. These conventions apply to all rows of the store:
  *
- * `xVersion` is the revision of the change set that wrote facet x last; 0 while the facet is absent. `rowVersion` is that of the set that
- * created the row: read facet `row` at it to hold that the row is still there. Times are cluster time, milliseconds.
+ * Rows are immutable; a change creates a new object. `xVersion` is the revision of the change set
+ * that last wrote facet x, or 0 if the facet is absent. `rowVersion` is the revision that created
+ * the row; reading facet `row` at that version asserts that the row still exists. Times are cluster
+ * time in milliseconds.
  */
 export interface ClusterRow {
   readonly id: ClusterId;
@@ -114,8 +116,8 @@ export interface TaskUnknown {
 }
 
 /**
- * A task: flat and monomorphic, at most 400 bytes (measured for a million tasks: nested objects cost half as much again).
- * The spec is by reference to the service's revision; it is undefined only while a snapshot that lacks it is being read.
+ * A task. The row is flat and monomorphic and takes at most 400 bytes; nested objects cost 50% more
+ * (measured with a million tasks). It references the service's spec revision instead of copying it.
  */
 export interface TaskRow {
   readonly id: TaskId;
@@ -124,21 +126,22 @@ export interface TaskRow {
   readonly revision: SpecRevisionRow;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
-  // desired facet
+  // Start of the desired facet: the state that the orchestrator wants.
   readonly desiredState: TaskState;
   readonly delaySinceMs: number;
   readonly delayMs: number;
   readonly byUpdate: boolean;
-  // placement facet; node '' = none chosen, time 0 = not placed
+  // Start of the placement facet. `nodeId` is empty until a node is chosen, and `placedAtMs` is 0
+  // until the task is assigned.
   readonly nodeId: NodeId;
   readonly placedAtMs: number;
   readonly explanation: string;
   readonly genericResources: readonly GenericResource[];
-  // network facet
+  // Start of the network facet: the addresses from the allocator.
   readonly addresses: readonly TaskAddress[];
   readonly allocatedAtMs: number;
   readonly networkError: string;
-  // status facet; state NEW while the node has said nothing
+  // Start of the status facet. The state is NEW until the node's first report.
   readonly reportedState: TaskState;
   readonly timestampMs: number;
   readonly message: string;
@@ -150,7 +153,7 @@ export interface TaskRow {
   readonly appliedAtMs: number;
   readonly localRestarts: number;
   readonly runningSinceMs: number;
-  // versions of the facets
+  // Versions of the row and its facets.
   readonly rowVersion: number;
   readonly desiredVersion: number;
   readonly placementVersion: number;

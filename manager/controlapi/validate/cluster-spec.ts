@@ -8,11 +8,18 @@ import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { checkSpecSize } from './spec-size.ts';
 
 const nodeCertExpiryMinMs = 3_600_000;
-/** Nodes that are to answer sooner are down whenever they are busy, and one that is to answer later is missed by nobody. */
+/**
+ * Bounds of the heartbeat period. A shorter one would mark busy nodes as down, and a longer one
+ * would leave failures undetected.
+ */
 const heartbeatPeriodMinNs = 1e9;
 const heartbeatPeriodMaxNs = 3_600 * 1e9;
 
-/** Holds a cluster spec against what can be served. Texts are the Docker API's. @throws ShoalError `invalidSpec {field}` */
+/**
+ * Validates a cluster spec. Error texts match the Docker API.
+ *
+ * @throws ShoalError `invalidSpec {field}`
+ */
 export function checkClusterSpec(spec: ClusterSpec): void {
   if (spec.name !== 'default') refuse('Name', 'swarm spec must be named "default"');
   if (certificateValidityMs(spec) < nodeCertExpiryMinMs)

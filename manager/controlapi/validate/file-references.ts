@@ -8,7 +8,7 @@ import type { ContainerSpec, FileReference } from '../../../proto/gen/specs.ts';
 
 type Reference = FileReference & { readonly kind: FileKind };
 
-/** The largest id that chown(2) does not take for "unchanged". */
+/** The largest valid uid or gid; chown(2) treats the next value as "unchanged". */
 const ownerIdMax = 0xff_ff_ff_fe;
 
 /** The API's field that holds the references of each kind. */

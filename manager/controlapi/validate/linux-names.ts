@@ -19,7 +19,7 @@ const ulimits = setOf(`
   as core cpu data fsize locks memlock msgqueue nice nofile nproc rss rtprio rttime sigpending
   stack`);
 
-/** The engine takes any number but 0. */
+/** True when the engine accepts `text` as a signal: a known name or any number except 0. */
 export function isSignal(text: string): boolean {
   if (/^[+-]?\d+$/.test(text)) return Number(text) !== 0;
   const name = text.toUpperCase().replace(/^SIG/, '');

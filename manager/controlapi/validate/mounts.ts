@@ -3,8 +3,10 @@ import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 const propagations = ['', 'private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
 
 /**
- * Why every Linux engine would reject these mounts.
- * @param known expands a template; undefined when the result depends on the task or the node.
+ * Yields an error message for each mount that every Linux engine would reject.
+ *
+ * @param known expands a template; returns undefined when the result depends on the task or the
+ *   node.
  */
 export function* mountProblems(
   mounts: readonly Mount[],
@@ -46,7 +48,7 @@ function sourceProblem(mount: Mount, source: string | undefined): string | undef
 }
 
 function volumeProblem(mount: Mount, name: string | undefined): string | undefined {
-  // Without a driver's name the engine also looks among the volumes of plugins, whose names are freer.
+  // Without a driver name the engine also searches plugin volumes, whose naming rules are looser.
   const isInvalid = mount.volumeDriver === 'local' && !/^(?:[a-zA-Z0-9][\w.-]+)?$/.test(name ?? '');
   if (isInvalid || (mount.volumeDriver === '' && /^\.{0,2}\//.test(name ?? '')))
     return `${JSON.stringify(name)} is not a valid volume name; for a path of the host use type=bind`;
@@ -58,7 +60,10 @@ function volumeProblem(mount: Mount, name: string | undefined): string | undefin
     : undefined;
 }
 
-/** Of a path that is not known, the text before its first action decides. The engine takes a backslash for a slash here. */
+/**
+ * True when a mount path is relative. If its template cannot be expanded here, the text before the
+ * first `{{` decides. The engine treats a backslash as a slash in this check.
+ */
 function isRelative(template: string, path: string | undefined): boolean {
   if (path !== undefined) return !/^[/\\]/.test(path);
   return !/^(?:[/\\]|\s*\{\{)/.test(template);

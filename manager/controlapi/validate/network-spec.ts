@@ -18,7 +18,10 @@ import { checkSpecSize } from './spec-size.ts';
 const reservedNames: ReadonlySet<string> = new Set(['bridge', 'default', 'host', 'none']);
 /** A /30 holds the gateway and one more address. */
 const subnetPrefixMax = 30;
-/** "This network", loopback, link-local, and multicast with the reserved range above it. */
+/**
+ * Ranges that a subnet must not overlap: "this network", loopback, link-local, multicast and
+ * reserved.
+ */
 const unusableRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'] as const;
 
 /**

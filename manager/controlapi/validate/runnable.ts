@@ -17,7 +17,10 @@ type View = Pick<StoreView, 'level' | 'row'>;
 
 const hostnameBytesMax = 64;
 const memoryBytesMin = 6 * 1024 * 1024;
-/** The engine turns a limit into a quota for each 100 ms, and the kernel takes no quota below 1 ms. */
+/**
+ * The smallest CPU limit. The engine converts it to a CFS quota per 100 ms, and the kernel rejects
+ * quotas below 1 ms.
+ */
 const nanoCpusMin = 1e7;
 const oomScoreMax = 1000;
 
@@ -69,7 +72,10 @@ function problemsOf(view: View, spec: ServiceSpec): readonly Problem[] {
   ];
 }
 
-/** None if one is missing: the check of the references reports that. */
+/**
+ * Returns the container's secrets and configs, or an empty list if one is missing; `secretReads`
+ * reports that error.
+ */
 function filesOf(view: View, container: ContainerSpec): readonly SourceFile[] {
   const files: SourceFile[] = [];
   for (const { kind, id, name, target } of fileReferences(container)) {
@@ -80,7 +86,10 @@ function filesOf(view: View, container: ContainerSpec): readonly SourceFile[] {
   return files;
 }
 
-/** Problems in the fields that may hold templates, as far as their values can be known here. */
+/**
+ * Validates the fields that may contain templates, where their values do not depend on the task or
+ * node.
+ */
 function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generator<Problem> {
   const { task, node } = sampleOf(spec, 'short');
   const templates = new SpecTemplates(task, node);
@@ -95,7 +104,7 @@ function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generat
     }
   };
   for (const message of mountProblems(container.mounts, known)) yield ['Mounts', message];
-  // No task gets a shorter result from a basic template than the short sample does.
+  // The short sample gives a lower bound on the length of a basic template's result.
   const { hostname } = container;
   const bytes = utf8Length(templates.expandBasic(hostname) ?? known(hostname) ?? '');
   if (bytes > hostnameBytesMax) {
@@ -139,7 +148,7 @@ function* kernelProblems(container: ContainerSpec): Generator<Problem> {
     yield ['Isolation', `isolation ${shown(isolation)} is not available on Linux`];
 }
 
-/** The executor skips a line without a name. */
+/** Validates `--host` entries. Lines without a hostname pass, because the executor skips them. */
 function* hostsProblems(lines: readonly string[]): Generator<Problem> {
   for (const line of lines) {
     const [address = '', name] = line.trim().split(/\s+/);
@@ -158,7 +167,10 @@ function* resourceProblems({ limits }: TaskSpec): Generator<Problem> {
     yield ['Resources', `invalid cpu limit ${nanoCpus / 1e9}: Linux needs at least 0.01`];
 }
 
-/** A driver without a name may be `none`, which ignores its options. */
+/**
+ * Validates the log mode. Skipped for the `none` driver, which ignores its options, and for the
+ * default driver, which may be `none`.
+ */
 function* logProblems({ logDriver }: TaskSpec): Generator<Problem> {
   if (logDriver === undefined || ['', 'none'].includes(logDriver.name)) return;
   const mode = logDriver.options.get('mode') ?? '';

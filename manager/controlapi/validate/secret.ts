@@ -34,7 +34,11 @@ function checkTemplate(kind: FileKind, driver: string, data: Uint8Array): void {
   }
 }
 
-/** @throws ShoalError `invalidSpec {field}` when the labels are too large to travel with the largest data */
+/**
+ * Checks that the spec is small enough to fit in one message with data of the maximum size.
+ *
+ * @throws ShoalError `invalidSpec {field}`
+ */
 export function checkSecretSize(kind: FileKind, spec: SecretSpec): void {
   const bytes = encodeSecretSpec(spec).length;
   if (bytes <= limits.secretSpecBytes) return;

@@ -24,7 +24,7 @@ import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';
 import { checkSpecSize } from './spec-size.ts';
 
-/** Smallest limits and reservations, as the Docker API has them. */
+/** The Docker API's minimums for resource limits and reservations. */
 const nanoCpusMin = 1e6;
 const memoryBytesMin = 4 * 1024 * 1024;
 const healthPeriodNsMin = 1e6;
@@ -32,10 +32,12 @@ const nameLengthMax = 63;
 const portMax = 65_535;
 
 /**
- * Holds a service spec against what can be run. Texts are the Docker API's.
+ * Validates a service spec. Error texts match the Docker API.
  *
  * @param current the spec that this one replaces, if any
- * @throws ShoalError `invalidSpec {field}`; `notImplemented {field}` for what Shoal does not carry yet
+ *
+ * @throws ShoalError `invalidSpec {field}`; `notImplemented {field}` for features that Shoal does
+ *   not support
  */
 export function checkServiceSpec(spec: ServiceSpec, current?: ServiceSpec): void {
   checkName(spec.name);
@@ -188,7 +190,7 @@ function checkLimits(resources: ResourceLimits | undefined): void {
     refuse('TaskTemplate.Resources', `invalid pids value ${pids}: must be non-negative`);
 }
 
-/** Exponents have two digits there. */
+/** Formats a number as Go does, with a two-digit exponent. */
 function asGoPrints(value: number): string {
   return String(value).replace(/e([+-])(\d)$/, 'e$10$2');
 }

@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 /**
- * Holds an update against what never changes: the name of a service and its mode.
+ * Rejects an update that changes a service's name or mode.
  *
  * @throws ShoalError `notImplemented {field}`
  */

@@ -3,13 +3,17 @@ import { limits } from '../../../common/pure/limits.ts';
 
 export interface SpecSize {
   readonly kind: 'service' | 'node' | 'network' | 'swarm';
-  /** Of the encoded spec. */
+  /** Size of the encoded spec. */
   readonly bytes: number;
-  /** What of it users can make as long as they like, by the Docker API's names. */
+  /** Docker API names of the spec's unbounded fields, for the error message. */
   readonly fields: string;
 }
 
-/** A spec travels whole in change sets and in messages to nodes. @throws ShoalError `invalidSpec {field}` */
+/**
+ * Checks the size of a spec, which must fit whole in a change set and in a message to a node.
+ *
+ * @throws ShoalError `invalidSpec {field}`
+ */
 export function checkSpecSize({ kind, bytes, fields }: SpecSize): void {
   const bytesMax = kind === 'network' ? limits.networkSpecBytes : limits.specBytes;
   if (bytes <= bytesMax) return;

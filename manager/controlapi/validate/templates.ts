@@ -10,7 +10,10 @@ interface Sample {
   readonly node: NodeFacts;
 }
 
-/** Ids have their real length. The two samples differ in every value that the spec does not fix. */
+/**
+ * Builds a sample task and node for test-expanding templates. Ids have their real length, and the
+ * `short` and `long` samples differ in every value that the spec does not fix.
+ */
 export function sampleOf(spec: ServiceSpec, size: 'short' | 'long'): Sample {
   const isLong = size === 'long';
   const id = (isLong ? 'b' : 'a').repeat(25);
@@ -25,7 +28,10 @@ export function sampleOf(spec: ServiceSpec, size: 'short' | 'long'): Sample {
   };
 }
 
-/** Why each template in the container spec cannot expand. A template that expands for either sample may expand for a real task. */
+/**
+ * Returns an error for each template in the container spec that fails to expand for both samples.
+ * One that expands for either sample may work for a real task.
+ */
 export function specTemplateProblems(spec: ServiceSpec): readonly string[] {
   const templates = templatesOf(spec.task?.container);
   if (templates.length === 0) return [];
@@ -42,8 +48,9 @@ export function specTemplateProblems(spec: ServiceSpec): readonly string[] {
 }
 
 /**
- * Why the templated secrets and configs of a service cannot expand. A failure that differs between the samples depends on the task, as
- * in `{{secret (print "key-" .Node.Hostname)}}`, and is not reported.
+ * Returns the expansion errors of a service's templated secrets and configs. A failure that differs
+ * between the samples depends on the task, as in `{{secret (print "key-" .Node.Hostname)}}`, and is
+ * not reported.
  */
 export function fileTemplateProblems(
   spec: ServiceSpec,
