@@ -368,7 +368,7 @@ export class Manager implements AsyncDisposable {
   #serveNodesWhileLed(): void {
     if (this.#leadership?.leader !== undefined) {
       this.#leaderless = undefined;
-      this.#dispatcher.rejoined();
+      this.#dispatcher.resume();
       return;
     }
     if (this.#leaderless !== undefined) return;
@@ -376,7 +376,7 @@ export class Manager implements AsyncDisposable {
     this.#leaderless = leaderless;
     this.#spawn('sessions without a leader', async (signal) => {
       await this.#parts.clock.sleep(limits.sessionsLeaderlessMs, signal);
-      if (this.#leaderless === leaderless) this.#dispatcher.cutOff();
+      if (this.#leaderless === leaderless) this.#dispatcher.suspend();
     });
   }
 
@@ -429,13 +429,13 @@ export class Manager implements AsyncDisposable {
 
   #newLogBroker(): LogBroker {
     const readIds = this.#parts.random.fork('log reads');
-    const { elsewhere } = this.#dispatcher;
+    const { remoteSessions } = this.#dispatcher;
     return new LogBroker({
       view: () => this.view,
       subscribe: (handler, replaced) => this.#subscribe(handler, replaced),
       managers: {
-        managerOf: (nodeId) => elsewhere.managerOf(nodeId),
-        watch: (handler) => elsewhere.watch(handler),
+        managerOf: (nodeId) => remoteSessions.managerOf(nodeId),
+        watch: (handler) => remoteSessions.watch(handler),
         channelTo: (managerId) => this.#others.channelTo(managerId),
       },
       clock: this.#parts.clock,
@@ -454,7 +454,8 @@ export class Manager implements AsyncDisposable {
     return new CallBroker({
       ...this.#parts,
       view: () => this.view,
-      managerOf: (id) => this.#others.channelTo(this.#dispatcher.elsewhere.managerOf(id) ?? ''),
+      managerOf: (id) =>
+        this.#others.channelTo(this.#dispatcher.remoteSessions.managerOf(id) ?? ''),
       sessionSignal: (sessionId, call) => this.#dispatcher.sessionSignal(sessionId, call),
     });
   }

@@ -7,7 +7,7 @@ import { decodeUtf8 } from '../../common/pure/utf8.ts';
 import { MemoryRpcServer } from '../../common/run/rpc/memory-channel.ts';
 import type { MemoryRpcChannel } from '../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import { SessionsElsewhere } from '../../manager/dispatcher/sessions-elsewhere.ts';
+import { RemoteSessions } from '../../manager/dispatcher/remote-sessions.ts';
 import { LogBroker } from '../../manager/logbroker/log-broker.ts';
 import type { LogTarget } from '../../manager/logbroker/log-reader.ts';
 import type { StoreEvent } from '../../manager/store/events.ts';
@@ -169,7 +169,7 @@ export class LogManager {
   readonly id: string;
   readonly broker: LogBroker;
   readonly server: MemoryRpcServer;
-  readonly elsewhere = new SessionsElsewhere();
+  readonly elsewhere = new RemoteSessions();
   /** Readers that other managers have had here. */
   relayed = 0;
   readonly #rig: LogRig;

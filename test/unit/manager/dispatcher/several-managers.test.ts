@@ -263,7 +263,7 @@ describe('a node with a session at another manager', () => {
     await leadAt(a);
     await new NodeClient(b, 'one').open();
     await a.clock.advance(100);
-    b.dispatcher.cutOff();
+    b.dispatcher.suspend();
     await a.clock.advance(10_000);
     expect(a.state('one')).toBe(NodeState.nodeReady);
   });
@@ -417,9 +417,9 @@ describe('a new leader', () => {
     await a.clock.advance(limits.sessionReturnMs);
     const two = new NodeClient(a, 'two');
     await two.open();
-    a.dispatcher.cutOff();
+    a.dispatcher.suspend();
     await a.clock.advance(60_000);
-    a.dispatcher.rejoined();
+    a.dispatcher.resume();
     await leadAt(a);
     await a.clock.advance(limits.sessionReturnMs - 1000);
     expect(a.state('two')).toBe(NodeState.nodeReady);

@@ -6,7 +6,7 @@ export interface ObservedManager {
 }
 
 /** Which nodes have sessions with which other managers, as those say it. More than one may say so while a node moves. */
-export class SessionsElsewhere {
+export class RemoteSessions {
   readonly #managers = new Map<NodeId, Set<ObservedManager>>();
   readonly #watchers = new Set<(nodeId: NodeId) => void>();
 

@@ -7,13 +7,13 @@ import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { homeOf, readOf } from '../store/ops.ts';
-import { nodeStatusOp, planReports } from './reports.ts';
-import type { SeenStatus } from './reports.ts';
+import { nodeStatusOp, planReports } from './status-reports.ts';
+import type { SeenStatus } from './status-reports.ts';
 
 /** Times a report is looked at again because the store had moved on meanwhile. */
 const attemptsMax = 8;
 
-export interface NodeWriterParts {
+export interface StatusWriterParts {
   readonly proposer: ProposerPort;
   readonly newSetId: () => SetId;
 }
@@ -26,10 +26,10 @@ interface NodeChange {
 }
 
 /** Turns what nodes say into change sets of actor `node:<id>`. Each call resolves after the commit. */
-export class NodeWriter {
-  readonly #parts: NodeWriterParts;
+export class StatusWriter {
+  readonly #parts: StatusWriterParts;
 
-  constructor(parts: NodeWriterParts) {
+  constructor(parts: StatusWriterParts) {
     this.#parts = parts;
   }
 

@@ -4,7 +4,7 @@ import { NodeState } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
 
 /** Since when engines of nodes that live have been away, as this manager saw it: never replicated. */
-export class AwayEngines {
+export class EngineOutages {
   readonly #sinceMs = new Map<NodeId, number>();
 
   /** The node is like this at `nowMs`. */
