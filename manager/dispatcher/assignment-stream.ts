@@ -10,16 +10,16 @@ import type { Feed } from './feed.ts';
 import { NodeFiles } from './node-files.ts';
 
 export interface AssignmentStream {
-  /** The store as it is now. */
+  /** Returns the current state of the store. */
   readonly view: () => StoreView;
   readonly nodeId: NodeId;
-  /** Notes changes from before the first message is asked for. */
+  /** The node's changed tasks. It must be subscribed before the stream is first read. */
   readonly feed: Feed<TaskId>;
-  /** True while the node may not hear yet that the task is to stop. */
+  /** True while the drain barrier withholds the task's stop from the node. */
   readonly isHeld: (taskId: TaskId) => boolean;
 }
 
-/** A task that is the node's, or was; a secret or config that it needs, or needed. */
+/** One item of an assignments message: a task, secret or config to add or remove. */
 type Change =
   | { readonly kind: 'assign'; readonly assignment: Assignment }
   | { readonly kind: 'remove'; readonly taskId: TaskId }
@@ -27,11 +27,13 @@ type Change =
   | { readonly kind: 'drop'; readonly id: string };
 
 /**
- * Everything that is assigned to a node, then what changes, until `signal` aborts.
+ * Streams a node's complete assignments, then incremental updates, until `signal` aborts.
  *
- * Each round is cut at one version, which counts once its last message has come; what changes while it is being read follows in the next.
- * A task whose stop is held counts as wanted to run; `feed` names it again when it is released.
- * A secret or config is sent before the first task that needs it, and dropped at the end of the round in which the last one stops.
+ * An update may span several messages with the same version; the agent applies it after the last
+ * one. Changes made meanwhile go into the next update. A task held by the drain barrier is sent
+ * with the desired state `running`, and `feed` lists it again on release. A secret or config is
+ * sent before the first task that needs it, and dropped at the end of the update that stops the
+ * last one.
  */
 export async function* streamAssignments(
   stream: AssignmentStream,

@@ -8,7 +8,9 @@ import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** A task as its node needs it: the registry login goes with it, and nothing else that the node has no use for. */
+/**
+ * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
+ */
 export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   const { spec, serviceId } = task.revision;
   return newAssignment({
@@ -27,7 +29,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   });
 }
 
-/** The cluster's log driver is for those tasks that name none. */
+/** Applies the cluster's default log driver to a task spec that sets none. */
 function withLogDriver(spec: TaskSpec, byDefault: LogDriver | undefined): TaskSpec {
   if (spec.logDriver !== undefined || byDefault === undefined) return spec;
   return { ...spec, logDriver: byDefault };
@@ -42,7 +44,7 @@ function networksOf(view: StoreView, task: TaskRow): NodeNetwork[] {
   );
 }
 
-/** A network as nodes need it. */
+/** Converts a network row to the form that is sent to agents. */
 export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork {
   return newNodeNetwork({
     id,
@@ -61,7 +63,10 @@ export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork
   });
 }
 
-/** True when a change from `before` to `after` is news to the task's node, which wrote the status itself. */
+/**
+ * True if a task change must be sent to the task's node. Status changes are not: the node reported
+ * them.
+ */
 export function concernsNode(before: TaskRow, after: TaskRow): boolean {
   return (
     before.desiredState !== after.desiredState ||

@@ -1,18 +1,20 @@
 import { limits } from '../../common/pure/limits.ts';
 
-/** Rows in one message. */
+/** Maximum number of rows in one RPC message. */
 const batchRows = 64;
 
 export interface Batch<Row> {
   readonly rows: readonly Row[];
-  /** No other batch follows. */
+  /** True for the final batch. */
   readonly isLast: boolean;
 }
 
 /**
- * Cuts `rows` into batches that fit one message each: at most 64 rows and `limits.rpcBatchBytes`, unless a single row is larger.
+ * Splits `rows` into batches that fit one RPC message each: at most 64 rows and
+ * `limits.rpcBatchBytes`, unless a single row is larger.
  *
- * Reads `rows` as it is read itself. No rows are one empty batch: the reader must hear that there are none.
+ * Consumes `rows` lazily. Empty input yields one empty batch, so that the receiver still gets a
+ * message.
  */
 export function* batches<Row>(
   rows: Iterable<Row>,

@@ -10,28 +10,28 @@ import type { StoreView } from '../store/view.ts';
 import { isWell, publishesPorts, servesTraffic } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
 
-/** How long a node that is slow is waited for, milliseconds. */
+/** How long the drain barrier waits for a node's acknowledgement, in milliseconds. */
 const slowNodeMs = 2_000;
 
-/** A task whose stop is held back. */
+/** A task whose stop the drain barrier withholds from its node. */
 export interface DrainingTask {
   readonly taskId: TaskId;
   readonly nodeId: NodeId;
 }
 
 export interface DrainBarrierParts {
-  /** The store as it is now. */
+  /** Returns the current state of the store. */
   readonly view: () => StoreView;
   readonly clock: Clock;
   readonly log: Log;
   readonly hasSession: (nodeId: NodeId) => boolean;
-  /** Up to which revision the node's picks follow the endpoints. */
+  /** The store revision up to which the node's load balancer has applied all endpoint changes. */
   readonly followed: (nodeId: NodeId) => number;
-  /** What is wanted of the task may be told to its node now. */
+  /** Called when a held task's desired state may be sent to its node. */
   readonly released: (task: DrainingTask) => void;
 }
 
-/** What one change set took out of the endpoint sets. */
+/** The tasks that one change set removed from the endpoint sets. They are released together. */
 interface Gate {
   readonly revision: number;
   readonly deadlineMs: number;
@@ -41,21 +41,28 @@ interface Gate {
 }
 
 /**
- * Holds back the stop of a task that serves traffic until no node's published ports, VIPs or DNS answers lead to it any more.
+ * Delays the stop of a task that serves traffic until no node's published ports, VIPs or DNS
+ * responses lead to it any more.
  *
- * It waits for every node that may serve the port and whose picks do not follow the change yet; not for one that is down, unless it has a session
- * and lacks only its engine, and not longer than 2 s for one that is slow: that one is suspect, and nobody waits for it before it has caught up.
- * A task that never served, or that ended by itself, is not held. Leader-local: a new leader holds anew what is to stop and still runs, and the
- * hellos of the nodes release it.
+ * The barrier waits for each node that may serve traffic to acknowledge the endpoint change. It
+ * skips a node that is down, unless that node still has a session (only its engine is lost). It
+ * waits 2 s at most; a slower node becomes suspect and is skipped until it has caught up. A task
+ * that never served traffic, or that exited by itself, is not held.
+ *
+ * The state is not replicated. A new barrier holds every running task that is to stop, and the
+ * endpoint versions in the agents' session requests release them.
  */
 export class DrainBarrier {
   readonly #parts: DrainBarrierParts;
-  /** By revision, and by deadline as well. */
+  /** Gates that are still closed, ordered by revision and therefore by deadline. */
   #gates: Gate[] = [];
   readonly #held = new Map<TaskId, Gate>();
-  /** Nodes that were too slow, with the revision that they have to catch up with. */
+  /**
+   * Nodes that missed a drain deadline, each with the revision that it must acknowledge to count
+   * again.
+   */
   readonly #suspects = new Map<NodeId, number>();
-  /** Services that are gone while they have tasks, with the change that closed their ports. */
+  /** Removed services that still have tasks, each with the revision that closed its ports. */
   readonly #closed = new Map<ServiceId, number>();
   readonly #changed = new Wakeup();
 
@@ -68,7 +75,7 @@ export class DrainBarrier {
     return this.#held.has(taskId);
   }
 
-  /** Takes a change of the store, before any node is told of it. */
+  /** Handles a store event. Must be called before the event reaches any session's feed. */
   note(event: StoreEvent): void {
     if (event.table === Table.nodes) this.#noteNode(event);
     if (event.table === Table.services) this.#noteService(event);
@@ -81,7 +88,7 @@ export class DrainBarrier {
     }
   }
 
-  /** The node follows more than before. */
+  /** Handles a node's endpoint acknowledgement, and releases the tasks that waited only for it. */
   followed(nodeId: NodeId): void {
     const revision = this.#parts.followed(nodeId);
     const missed = this.#suspects.get(nodeId);
@@ -90,7 +97,7 @@ export class DrainBarrier {
     this.#openPassed();
   }
 
-  /** Ends the wait for slow nodes in time, until `signal` aborts. */
+  /** Enforces the deadline for slow nodes, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     while (!signal.aborted) {
@@ -105,8 +112,9 @@ export class DrainBarrier {
   }
 
   /**
-   * Who begins does not know who has acknowledged what, nor which stops were told already: those are told again. Each waits for the change
-   * that took the task out of service, and no later one: nodes acknowledge only what moves an endpoint.
+   * Holds every running task that is to stop, because a new barrier does not know which stops were
+   * already acknowledged and sent. Each task waits for the revision that took it out of service,
+   * not a later one: nodes acknowledge only revisions that change an endpoint.
    */
   #holdWhatStops(): void {
     const view = this.#parts.view();
@@ -122,8 +130,9 @@ export class DrainBarrier {
   }
 
   /**
-   * The change that took a task which stops at `revision` out of service: where the service had lost its ports before, the nodes were told then,
-   * and have nothing to acknowledge now.
+   * Returns the revision that took a task out of service, given that its stop was written at
+   * `revision`. If the service lost its ports earlier, that earlier revision counts, because the
+   * stop gives the nodes nothing new to acknowledge.
    */
   #outOfServiceAt({ serviceId }: TaskRow, revision: number): number {
     const service = this.#parts.view().service(serviceId);
@@ -157,7 +166,7 @@ export class DrainBarrier {
     this.#held.set(task.id, gate);
   }
 
-  /** Undefined when nobody has to be waited for. */
+  /** Creates a gate for `revision`; undefined if no node lags behind that revision. */
   #newGate(revision: number): Gate | undefined {
     const lagging = new Set(this.#laggingAt(revision));
     if (lagging.size === 0) return undefined;

@@ -7,10 +7,13 @@ import { Feed } from './feed.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
 import { isSamePeer } from './topology.ts';
 
-/** The feed's name for the topology. Every other name is the id of a service or an attachment. */
+/**
+ * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
+ * id.
+ */
 export const topologyKey = 'topology';
 
-/** Notes the endpoint sets that changed, and the topology. */
+/** Creates a feed of changes to the endpoint sets and the topology. */
 export function endpointFeed(): Feed<string> {
   return new Feed(keyOf);
 }

@@ -21,7 +21,9 @@ type Part =
   | { readonly kind: 'network'; readonly network: NodeNetwork }
   | { readonly kind: 'peer'; readonly peer: Peer };
 
-/** Splits an update into messages that fit the size limit. The node joins them again. */
+/**
+ * Splits a network update into messages that fit the RPC size limit. The agent reassembles them.
+ */
 export function* endpointMessages(
   update: NetworkUpdate,
   versions: { readonly appliesTo: number; readonly version: number },

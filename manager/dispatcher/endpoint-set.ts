@@ -9,10 +9,11 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 /**
- * Where connections to the published ports of a service go, or undefined when it publishes none in ingress mode.
+ * Returns the endpoints behind a service's published ports; undefined if it publishes none in
+ * ingress mode.
  *
- * Only tasks that run (hence are healthy), are wanted and have an address on the ingress network are endpoints; of very many, the first
- * `limits.endpointSetTasks`.
+ * An endpoint is a task that is running (and hence healthy), is desired to run, and has an address
+ * on the ingress network. Only the first `limits.endpointSetTasks` are included.
  */
 export function endpointSetOf(
   view: StoreView,
@@ -33,7 +34,7 @@ export function endpointSetOf(
   });
 }
 
-/** True when connections to ports of every node lead to the service. */
+/** True if the service publishes a port in ingress mode, that is, on every node. */
 export function publishesPorts({ endpoint }: ServiceRow): boolean {
   return endpoint?.ports.some(isIngress) === true;
 }
@@ -57,12 +58,15 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
   return endpoints;
 }
 
-/** True while connections may be sent to the task. One that runs with an error is being stopped by its node: it is unhealthy, say. */
+/**
+ * True if the task may receive new connections. A running task with an error may not: its agent is
+ * stopping it, for example because it is unhealthy.
+ */
 export function servesTraffic(task: TaskRow): boolean {
   return isWell(task) && task.desiredState === TaskState.running;
 }
 
-/** True when the task runs, and its node has nothing against it. */
+/** True if the task is running and its agent reports no error. */
 export function isWell({ reportedState, error }: TaskRow): boolean {
   return reportedState === TaskState.running && error === '';
 }
@@ -72,7 +76,7 @@ function addressOn(task: TaskRow, network: NetworkId): string | undefined {
   return found?.address.split('/')[0];
 }
 
-/** The one ingress network, if there is one. */
+/** Returns the id of the cluster's ingress network, if it has one. */
 function ingressId(view: StoreView): NetworkId | undefined {
   return view.networks().find((network) => network.spec.ingress)?.id;
 }

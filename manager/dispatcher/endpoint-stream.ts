@@ -10,28 +10,32 @@ import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyOf } from './topology.ts';
 
 export interface EndpointStream {
-  /** The store as it is now. */
+  /** Returns the current state of the store. */
   readonly view: () => StoreView;
-  /** Notes changes from before the first message is asked for. */
+  /** Changed endpoint sets and topology. It must be subscribed before the stream is first read. */
   readonly feed: Feed<string>;
   /** False for a node without the `networks` capability: it gets the sets of published ports only, without members and topology. */
   readonly readsNetworks: boolean;
-  /** Says how far it is, before the message of that version goes out. */
+  /** Called with the stream's progress before the messages of that version are sent. */
   readonly told: (progress: EndpointProgress) => void;
 }
 
-/** How far a node was told of the endpoints. */
+/** How far the endpoint stream to one node has progressed. */
 export interface EndpointProgress {
-  /** Version of the newest message. */
+  /** Version of the newest endpoints message sent to the node. */
   readonly version: number;
-  /** Whoever follows `version` follows everything up to this revision: what came after it moved no endpoint. */
+  /**
+   * The latest store revision that the stream has examined. No endpoint changed after `version`, so
+   * a node that has applied `version` is up to date as of this revision.
+   */
   readonly revision: number;
 }
 
 /**
- * All endpoint sets and the topology, then what changes, until `signal` aborts.
+ * Streams all endpoint sets and the topology, then incremental updates, until `signal` aborts.
  *
- * Every node gets every set, so a task's first network needs no round trip. Services without ports and networks cost a node no message.
+ * Every node gets every set, so a task's first network needs no round trip. Services without ports
+ * and networks cause no messages.
  */
 export async function* streamEndpoints(
   stream: EndpointStream,
@@ -61,7 +65,10 @@ export async function* streamEndpoints(
   }
 }
 
-/** Reads what `keys` name at one revision, and keeps `known`, the ids of the sets that the node has, up to date. */
+/**
+ * Builds the update for the changed `keys` from one store revision. Also updates `known`, the ids
+ * of the endpoint sets that the node has.
+ */
 function updateOf(
   { view, readsNetworks }: EndpointStream,
   keys: readonly string[],

@@ -3,11 +3,11 @@ import { limits } from '../../common/pure/limits.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
 
-/** Since when engines of nodes that live have been away, as this manager saw it: never replicated. */
+/** Tracks since when the Docker Engine of each ready node has been unavailable. Not replicated. */
 export class EngineOutages {
   readonly #sinceMs = new Map<NodeId, number>();
 
-  /** The node is like this at `nowMs`. */
+  /** Starts or ends the node's engine outage according to its row at `nowMs`. */
   note({ id, status }: NodeRow, nowMs: number): void {
     const isAway = status.description?.engineAvailable === false;
     if (!isAway || status.state !== NodeState.nodeReady) this.#sinceMs.delete(id);
@@ -18,7 +18,7 @@ export class EngineOutages {
     this.#sinceMs.delete(nodeId);
   }
 
-  /** Nodes whose engine has been away for so long that it counts as lost. */
+  /** Returns the nodes whose engine has been unavailable for `limits.engineAwayMs` or longer. */
   lost(nowMs: number): NodeId[] {
     const away = [...this.#sinceMs];
     return away

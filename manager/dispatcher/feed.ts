@@ -7,16 +7,17 @@ import type { NodeRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
 
 /**
- * What may have changed for one stream since it was last told: names only, each once, so a slow reader costs no more than there are rows.
- *
- * One stream reads one feed.
+ * The keys of the objects that changed since a stream last sent an update. Each stream has its own
+ * feed. Keys are deduplicated, so a slow stream buffers at most one key per object.
  */
 export class Feed<Key> {
   readonly #nameOf: (event: StoreEvent) => Key | undefined;
   readonly #names = new Set<Key>();
   readonly #noted = new Wakeup();
 
-  /** @param nameOf what an event means to the stream; undefined when nothing. */
+  /**
+   * @param nameOf maps a store event to the changed key; undefined if the stream ignores the event
+   */
   constructor(nameOf: (event: StoreEvent) => Key | undefined) {
     this.#nameOf = nameOf;
   }
@@ -26,26 +27,28 @@ export class Feed<Key> {
     if (name !== undefined) this.add(name);
   }
 
-  /** Has the stream look at something again. */
+  /** Marks a key as changed and wakes the stream. */
   add(name: Key): void {
     this.#names.add(name);
     this.#noted.notify();
   }
 
-  /** Takes everything noted so far. */
+  /** Returns and clears the changed keys. */
   take(): Key[] {
     const names = [...this.#names];
     this.#names.clear();
     return names;
   }
 
-  /** Resolves when something is noted, or `signal` aborts. */
+  /** Resolves when the feed has a changed key, or when `signal` aborts. */
   async wait(signal: AbortSignal): Promise<void> {
     while (this.#names.size === 0 && !signal.aborted) await this.#noted.wait(signal);
   }
 }
 
-/** The tasks of a node, as far as others than the node change them. */
+/**
+ * Creates a feed of a node's changed tasks. It ignores the statuses that the node itself reported.
+ */
 export function taskFeed(nodeId: NodeId): Feed<TaskId> {
   return new Feed((event) => {
     if (event.table !== Table.tasks) return undefined;
@@ -57,7 +60,10 @@ export function taskFeed(nodeId: NodeId): Feed<TaskId> {
   });
 }
 
-/** One node's own row, where managers are, and the cluster's certificate policy: every node is told of these. */
+/**
+ * Creates a feed for a session's own stream. It fires when the node's row, a manager's address or
+ * the cluster row (with the certificate policy) changes.
+ */
 export function nodeFeed(nodeId: NodeId): Feed<NodeId> {
   return new Feed((event) => {
     if (event.table === Table.clusters) return nodeId;
@@ -68,7 +74,9 @@ export function nodeFeed(nodeId: NodeId): Feed<NodeId> {
   });
 }
 
-/** What the address book says of a manager; undefined of all others. */
+/**
+ * Returns a manager's entry in the agents' address book as comparable text; undefined for a worker.
+ */
 function placeOf(row: NodeRow | undefined): string | undefined {
   if (row?.lifecycle.role !== NodeRole.manager) return undefined;
   return `${row.id} ${row.lifecycle.managerAddress} ${row.lifecycle.raftId}`;

@@ -9,12 +9,17 @@ import type { StoreView } from '../store/view.ts';
 /** The secrets and configs that one assignment stream has sent to its node, and the tasks that need them. */
 export class NodeFiles {
   readonly #idsOfTask = new Map<TaskId, readonly string[]>();
-  /** For each id that was sent and not dropped, the number of tasks that need it. */
+  /**
+   * Reference counts: for each secret or config that the node holds, the number of tasks that need
+   * it.
+   */
   readonly #users = new Map<string, number>();
 
   /**
-   * Notes what a task of the node needs now: nothing once it has ended or is to stop.
-   * @returns the data that the node lacks for it. What was removed from the cluster is left out, and the node rejects the task.
+   * Updates the task's references to secrets and configs. A task that has ended or is to stop has
+   * none.
+   * @returns the secrets and configs that the node lacks. One that was removed from the cluster is
+   *   left out, and the agent rejects the task.
    */
   need(view: StoreView, task: TaskRow): FileData[] {
     this.forget(task.id);
@@ -35,7 +40,7 @@ export class NodeFiles {
     return lacking;
   }
 
-  /** The task needs nothing any more. */
+  /** Releases the task's references to secrets and configs. */
   forget(taskId: TaskId): void {
     for (const id of this.#idsOfTask.get(taskId) ?? [])
       this.#users.set(id, (this.#users.get(id) ?? 1) - 1);

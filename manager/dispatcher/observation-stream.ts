@@ -5,19 +5,22 @@ import type { Observation, ObservedNode } from '../../proto/gen/managers.ts';
 import { batches } from './batches.ts';
 import { Feed } from './feed.ts';
 
-/** What nodes say within this time is told together, milliseconds. */
+/** Batching delay for session state sent to a peer manager, in milliseconds. */
 const coalesceMs = 20;
 
 export interface ObservationStream {
   readonly clock: Clock;
-  /** Nodes that have a session now. */
+  /** Returns the nodes that currently have a session with this manager. */
   readonly sessions: () => readonly NodeId[];
   readonly observed: (nodeId: NodeId) => ObservedNode;
-  /** Where the stream puts the feed that it reads, for as long as it lives. */
+  /** The feeds of all open observation streams. This stream registers its own while it runs. */
   readonly feeds: Set<Feed<NodeId>>;
 }
 
-/** What nodes with sessions here say: first all of them, then who has said something since, until `signal` aborts. */
+/**
+ * Streams the state of this manager's sessions to a peer: first all nodes, then those with a new
+ * heartbeat, acknowledgement or disconnect, until `signal` aborts.
+ */
 export async function* streamObservations(
   { clock, sessions, observed, feeds }: ObservationStream,
   signal: AbortSignal,

@@ -9,7 +9,10 @@ import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
 
-/** Characters of a container's id that `docker ps` shows, and that name the container on a network. */
+/**
+ * Length of the short container id that `docker ps` shows, which is also a DNS name of the
+ * container.
+ */
 const shortIdLength = 12;
 
 /** The endpoint set of a service or an attachment, with overlay networks and members; undefined when it has no ports, names or members. */

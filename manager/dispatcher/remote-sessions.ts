@@ -1,11 +1,14 @@
 import type { NodeId } from '../../common/pure/ids.ts';
 
-/** Another manager, as one stream of it says what its nodes do. */
+/** A peer manager that reports sessions. Each `Observe` stream has its own object. */
 export interface ObservedManager {
   readonly managerId: string;
 }
 
-/** Which nodes have sessions with which other managers, as those say it. More than one may say so while a node moves. */
+/**
+ * The sessions that nodes have with peer managers, as those managers report them. While a node
+ * switches managers, several may report it.
+ */
 export class RemoteSessions {
   readonly #managers = new Map<NodeId, Set<ObservedManager>>();
   readonly #watchers = new Set<(nodeId: NodeId) => void>();
@@ -14,7 +17,7 @@ export class RemoteSessions {
     return this.#managers.has(nodeId);
   }
 
-  /** Node id of the manager that was the last to say that it has a session of the node. */
+  /** Returns the node id of the manager that most recently reported a session of the node. */
   managerOf(nodeId: NodeId): string | undefined {
     return [...(this.#managers.get(nodeId) ?? [])].at(-1)?.managerId;
   }
@@ -23,17 +26,20 @@ export class RemoteSessions {
     const managers = this.#managers.get(nodeId) ?? new Set();
     managers.add(manager);
     this.#managers.set(nodeId, managers);
-    this.#tell(nodeId);
+    this.#notify(nodeId);
   }
 
   delete(nodeId: NodeId, manager: ObservedManager): void {
     const managers = this.#managers.get(nodeId);
     if (managers?.delete(manager) !== true) return;
     if (managers.size === 0) this.#managers.delete(nodeId);
-    this.#tell(nodeId);
+    this.#notify(nodeId);
   }
 
-  /** Calls `handler`, which must not throw, after the answer for a node may have changed; the result ends it. */
+  /**
+   * Calls `handler` when a node's remote sessions change. `handler` must not throw. Returns an
+   * unsubscribe function.
+   */
   watch(handler: (nodeId: NodeId) => void): () => void {
     this.#watchers.add(handler);
     return () => {
@@ -41,7 +47,7 @@ export class RemoteSessions {
     };
   }
 
-  #tell(nodeId: NodeId): void {
+  #notify(nodeId: NodeId): void {
     for (const watcher of this.#watchers) watcher(nodeId);
   }
 }

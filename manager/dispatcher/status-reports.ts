@@ -11,10 +11,10 @@ import type { TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** What a report comes to. */
+/** The store operations that result from a node's task status report. */
 export interface ReportPlan {
   readonly ops: readonly Op[];
-  /** Tasks that are not this node's, or not known. */
+  /** Ids of reported tasks that do not exist or are not assigned to the node. */
   readonly unknown: readonly string[];
 }
 
@@ -33,10 +33,10 @@ const reportedStates: ReadonlySet<TaskState> = new Set([
 ]);
 
 /**
- * Decides which statuses of a report become changes.
+ * Decides which task statuses in a node's report are written to the store.
  *
- * A task of another node is as good as unknown; a state only moves forward until the task has ended, and only to where a node may bring a
- * task; what says nothing new costs no change.
+ * Another node's task is treated as unknown. A task's state only moves forward, only to a state
+ * that an agent may report, and not after a terminal state. An unchanged status is not written.
  */
 export function planReports(
   view: StoreView,
@@ -60,7 +60,7 @@ export function planReports(
   return { ops, unknown };
 }
 
-/** A status as it is stored: texts cut to their limit, stamped with cluster time. */
+/** Prepares a task status for the store: truncates its texts and stamps it with cluster time. */
 function bounded(status: TaskStatus, clusterMs: number): TaskStatus {
   return {
     ...status,
@@ -73,7 +73,8 @@ function bounded(status: TaskStatus, clusterMs: number): TaskStatus {
 function isNews(task: TaskRow, status: TaskStatus): boolean {
   if (!reportedStates.has(status.state)) return false;
   if (status.state !== task.reportedState) {
-    // How it ended is known: a node that lost its memory cannot tell it better.
+    // A terminal state is final: an agent that lost its state must not overwrite how the task
+    // ended.
     return !isTerminal(task) && status.state > task.reportedState;
   }
   return (
@@ -84,7 +85,7 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
   );
 }
 
-/** How a node was seen. An absent description keeps the last known one. */
+/** A node status to be written. An undefined description keeps the stored one. */
 export interface SeenStatus {
   readonly state: NodeState;
   readonly message: string;
@@ -92,8 +93,8 @@ export interface SeenStatus {
 }
 
 /**
- * The change that gives a node another status, or undefined when it has it or is not there. A node that is down is ready again when its engine is
- * there too.
+ * Returns the operation that sets a node's status; undefined if the status is unchanged or the node
+ * is unknown. A node that is down stays down while its engine is unavailable.
  */
 export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus): Op | undefined {
   const before = view.node(nodeId)?.status;

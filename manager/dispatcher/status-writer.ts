@@ -10,7 +10,7 @@ import { homeOf, readOf } from '../store/ops.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 
-/** Times a report is looked at again because the store had moved on meanwhile. */
+/** How often a status report is planned again after concurrent changes to the store. */
 const attemptsMax = 8;
 
 export interface StatusWriterParts {
@@ -25,7 +25,10 @@ interface NodeChange {
   readonly reads: readonly Read[];
 }
 
-/** Turns what nodes say into change sets of actor `node:<id>`. Each call resolves after the commit. */
+/**
+ * Writes node and task statuses as change sets of the actor `node:<id>`. Each call resolves after
+ * the commit.
+ */
 export class StatusWriter {
   readonly #parts: StatusWriterParts;
 
@@ -34,10 +37,12 @@ export class StatusWriter {
   }
 
   /**
-   * Gives a node that is there another status, where it has another.
-   * @param term of the leader that says so, of the status as it is now; undefined for what the node says itself, which always counts.
-   * @throws ShoalError as `report`, and `limitExceeded` where the description is too long to be kept; `outOfSequence` where the leader has to look
-   * again.
+   * Writes a node's status. Does nothing if the node is unknown or the status is unchanged.
+   * @param term the leader's term when the leader sets the status; the write then requires that
+   *   term and an unchanged status version. Undefined for the node's own report, which is
+   *   unconditional.
+   * @throws ShoalError as `report` does; `limitExceeded` if the description is too large;
+   *   `outOfSequence` if the leader's write conflicted
    */
   async setStatus(
     nodeId: NodeId,
@@ -58,8 +63,10 @@ export class StatusWriter {
   }
 
   /**
-   * Takes the statuses of a node's tasks; gives the tasks that are not its own.
-   * @throws ShoalError `notLeader`, `tooBusy`, `unknownOutcome` (say it again); `conflict` when it never fits
+   * Writes the task statuses that a node reported. Returns the ids of the tasks that are not
+   * assigned to it.
+   * @throws ShoalError `notLeader`, `tooBusy` or `unknownOutcome` (the agent must retry);
+   *   `conflict` if every attempt was rejected
    */
   async report(
     nodeId: NodeId,
@@ -71,12 +78,13 @@ export class StatusWriter {
       if (ops.length === 0) return unknown;
       const change = { nodeId, reason: 'status report', term: 0, reads: [] };
       for (const part of setsOf(ops)) await this.#submit(change, part, signal);
-      // What was refused (a task went away meanwhile) or is new shows in the next look.
+      // The next attempt plans again: it covers rejected operations (a task was removed meanwhile),
+      // or finds nothing left.
     }
-    throw new ShoalError('conflict', 'tasks of the report change all the time; report again');
+    throw new ShoalError('conflict', 'the reported tasks keep changing; retry the report');
   }
 
-  /** Resolves when the set took effect, or the store had moved on and nothing was read of it. */
+  /** Submits one change set. A conflict is an error only if the change set has a read condition. */
   async #submit(
     { nodeId, ...change }: NodeChange,
     ops: readonly Op[],
@@ -95,11 +103,11 @@ export class StatusWriter {
         if (outcome.refusal.kind === 'invalid')
           throw new ShoalError('internal', `the change is not valid: ${outcome.refusal.message}`);
         if (change.reads.length === 0) return;
-        throw new ShoalError('outOfSequence', 'what was read has changed');
+        throw new ShoalError('outOfSequence', 'the node status has changed since it was read');
       case 'dropped':
         throw new ShoalError(
           outcome.reason === 'tooBusy' || outcome.reason === 'diskFull' ? 'tooBusy' : 'notLeader',
-          'the change was not taken',
+          'the status change was not accepted',
         );
       case 'unknown':
         throw new ShoalError('unknownOutcome', 'the change may or may not have been made');
@@ -107,7 +115,10 @@ export class StatusWriter {
   }
 }
 
-/** Cuts operations into as few sets as the limits allow; half of a set's bytes are left to all else. */
+/**
+ * Splits operations into as few change sets as the limits allow. Operations use at most half of
+ * `limits.setBytes`.
+ */
 function setsOf(ops: readonly Op[]): Op[][] {
   const sets: Op[][] = [];
   let set: Op[] = [];

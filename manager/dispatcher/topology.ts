@@ -7,7 +7,10 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
 
-/** How a node describes an address of its own. The engine's bridges come and go, and their addresses never leave the host. */
+/**
+ * Matches a host address in a node's description. Addresses of Docker bridges are excluded: they
+ * change often and never leave the host.
+ */
 const hostAddress = /^address (\S+) of (?!docker|br-)/;
 
 /** The overlay networks of the cluster and the nodes that carry them. */
@@ -25,7 +28,7 @@ export function topologyOf(view: StoreView): Topology {
   });
 }
 
-/** True when the topology says the same of both versions of a node. */
+/** True if both versions of a node's row yield the same peer in the topology. */
 export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
   const was = before && peerOf(before);
   const is = after && peerOf(after);
@@ -41,7 +44,8 @@ export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefin
 function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
   const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
   const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};
-  // A node writes its own description, and every other node puts this text into kernel commands.
+  // Validate the addresses: a node writes its own description, and other nodes put it into kernel
+  // commands.
   if (tunnelAddress === '' || parseIpv4(dataPathAddress) === undefined) return undefined;
   const key = status.description?.wireguardKey ?? '';
   const wireguardKey = isWireGuardKey(key) ? key : '';
