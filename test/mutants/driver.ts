@@ -20,8 +20,7 @@ export const driverMutants: readonly Mutant[] = [
       from: "appends.unshift([{ kind: 'snapshotMark', mark: installed }]);",
       to: "appends.push([{ kind: 'snapshotMark', mark: installed }]);",
       reason: 'etcd: a Ready may hold both, and tocommit is out of range then',
-      survives:
-        'the snapshot of another member is flushed in the turn in which the library hears of it, so that it is written alone',
+      survives: 'a received snapshot is flushed at once, so no entries share its write',
     },
     {
       name: 'applied-told-before-main-has-applied',
@@ -172,7 +171,7 @@ export const driverMutants: readonly Mutant[] = [
       from: 'const isCommitted = proposal.term === term && proposal.type === type;',
       to: 'const isCommitted = proposal.type === type;',
       reason: 'committed is told of what another leader put there',
-      survives: 'who leads no more gives up all proposals before it hears what is committed',
+      survives: 'a deposed leader fails all proposals before it learns what is committed',
     },
   ]),
   ...inFile('manager/consensus/reads.ts', [

@@ -6,7 +6,7 @@ import { groupOf, type Mutant } from './mutant.ts';
 import { isKilled, pageWith, reportOf, type Judged } from './report.ts';
 import { Runner, type Outcome, type Verdict } from './runner.ts';
 import { suitesOf, type Suite } from './suites.ts';
-import { git, root, Tree } from './tree.ts';
+import { root, Tree } from './tree.ts';
 
 /**
  * Plants each bug of the catalogue in a copy of the tree and runs all that should find it: `--only NAME,NAME` some of
@@ -105,7 +105,7 @@ async function judgeAll(mutants: readonly Mutant[], trees: DisposableStack): Pro
   };
   await Promise.all([first, ...more].map((tree) => work(tree)));
   const all = mutants.flatMap((mutant) => judged.get(mutant) ?? []);
-  const measured = `Commit ${git('rev-parse', '--short', 'HEAD')}.\n\n${reportOf(all, suites)}`;
+  const measured = reportOf(all, suites);
   console.log(measured);
   if (values.write) writeFileSync(page, pageWith(readFileSync(page, 'utf8'), measured));
   const killed = all.filter((one) => isKilled(one)).length;

@@ -17,10 +17,10 @@ const cells: Readonly<Record<Verdict, string>> = { passed: '–', failed: '✔',
 /** Who killed what, as a Markdown table of one group. */
 function tableOf(judged: readonly Judged[], suites: readonly Suite[]): string {
   const names = suites.map(({ name }) => name);
-  const head = ['mutant', 'why it is wrong', ...names];
+  const head = ['mutant', ...names];
   const rows = judged.map(({ mutant, verdicts }) => {
     const marks = names.map((name) => cells[verdicts.get(name) ?? 'passed']);
-    return [`\`${mutant.name}\``, mutant.reason, ...marks];
+    return [`\`${mutant.name}\``, ...marks];
   });
   return [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 }

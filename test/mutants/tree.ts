@@ -18,7 +18,7 @@ import { planted, type Mutant } from './mutant.ts';
 export const root: string = fileURLToPath(new URL('../..', import.meta.url));
 
 /** What git knows of the tree, and what is new in it. */
-export function git(...args: readonly string[]): string {
+function git(...args: readonly string[]): string {
   return execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 1 << 26 }).trim();
 }
 

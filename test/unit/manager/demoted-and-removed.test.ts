@@ -1,4 +1,4 @@
-// A manager is demoted and removed at once, as operations.md says: whoever removes it need not ask twice, and those that are left go on.
+// A manager is demoted and removed at once, as docs/nodes.md says: whoever removes it need not ask twice, and those that are left go on.
 import { expect, test } from 'vitest';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { context, spec } from '../../lib/control-rig.ts';
