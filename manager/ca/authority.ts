@@ -8,7 +8,7 @@ import type { CertificateSigner, KeyPair } from './port.ts';
 import { defaultNodeCertificateMs, nodeTemplate, rootTemplate } from './templates.ts';
 import type { NodeCertificateRequest } from './templates.ts';
 
-/** What a new cluster is founded on. */
+/** The root CA and join tokens of a new cluster. */
 export interface NewAuthority {
   readonly keys: AuthorityKeys;
   readonly trustRootPem: string;
@@ -16,7 +16,7 @@ export interface NewAuthority {
   readonly issuerPublicKey: Uint8Array;
 }
 
-/** Makes the root of a new cluster and its two join tokens. */
+/** Creates the root CA and the two join tokens of a new cluster. */
 export async function createAuthority(
   signer: CertificateSigner,
   entropy: Entropy,
@@ -56,7 +56,7 @@ export interface IssuedCredentials {
   readonly certificateDer: Uint8Array;
 }
 
-/** Makes a node's key and signs its certificate: the founding node's, whose key is in reach. */
+/** Generates a key pair and a manager certificate for the node that initialises the cluster. */
 export async function issueNode(
   signer: CertificateSigner,
   keys: AuthorityKeys,
@@ -65,7 +65,7 @@ export async function issueNode(
     readonly clusterId: ClusterId;
     readonly raftId: number;
     readonly wallMs: number;
-    /** 90 days when absent. */
+    /** Lifetime of the certificate; 90 days by default. */
     readonly validityMs?: number;
   },
 ): Promise<IssuedCredentials> {

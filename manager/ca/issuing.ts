@@ -32,7 +32,12 @@ export function validityFor(spec: ClusterSpec, levelMax: number): number {
     : Math.max(wantedMs, defaultNodeCertificateMs);
 }
 
-/** @throws ShoalError `failedPrecondition` during a root rotation, for a node that could not verify its certificate */
+/**
+ * Rejects a join during a root CA rotation if the node is too old to verify a certificate from the
+ * new root.
+ *
+ * @throws ShoalError `failedPrecondition`
+ */
 export function requireCanFollow({ authority }: IssuingState, levelMax: number): void {
   if (authority.keys.rotation === undefined || canManage(levelMax, renewalLevel)) return;
   throw new ShoalError(

@@ -5,8 +5,10 @@ import { nodeAddress } from '../../common/pure/node-address.ts';
 const defaultPort = 2377;
 
 /**
- * The address as it is written down: one of IPv4 always as such.
- * @throws ShoalError `invalidArgument {field}` unless others can reach a node under `address`
+ * Validates an advertised address and returns its canonical form; an IPv4 address is always in
+ * dotted notation.
+ *
+ * @throws ShoalError `invalidArgument {field}` unless other nodes could connect to it
  */
 export function checkAddress(address: string): string {
   const written = nodeAddress(address);
@@ -18,7 +20,11 @@ export function checkAddress(address: string): string {
   );
 }
 
-/** @throws ShoalError `invalidArgument {field}` */
+/**
+ * Validates a manager's port; 0 means the default.
+ *
+ * @throws ShoalError `invalidArgument {field}`
+ */
 export function checkPort(port: number): number {
   if (port === 0) return defaultPort;
   if (port < 65_535) return port;
@@ -29,7 +35,7 @@ export function checkPort(port: number): number {
   );
 }
 
-/** host:port, an IPv6 address in brackets. */
+/** Formats `host:port`, with an IPv6 address in brackets. */
 export function hostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

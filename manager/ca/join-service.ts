@@ -36,7 +36,7 @@ import { nodeKeySpace, notNodeKey, requireNodeKey } from './node-key.ts';
 import type { NodeSigner } from './port.ts';
 import { judgeReissue } from './reissue.ts';
 
-/** Times a join is computed again because the store had moved on. */
+/** Maximum number of attempts when a join's change set is refused because of a conflict. */
 const attemptsMax = 8;
 
 export interface JoinServiceParts {
@@ -47,20 +47,22 @@ export interface JoinServiceParts {
   readonly newSetId: () => SetId;
   readonly newNodeId: () => NodeId;
   readonly newRaftId: () => number;
-  /** The set that gives a manager another raft id: what it had under the old one is lost. */
+  /** Builds the change that gives a manager a new Raft id after it lost its log. */
   readonly renumber: (row: NodeRow, fresh: NodeLifecycle) => NodeChange;
   /** Every manager with its address. */
   readonly managers: () => readonly ManagerAddress[];
-  /** That manager is there now, whether it can be written or not. */
+  /** Reports a manager's new address at once, even if it cannot be stored yet. */
   readonly moved: (nodeId: NodeId, managerAddress: string) => void;
 }
 
 type NodeChange = Pick<SetRequest, 'reads' | 'claims' | 'ops' | 'reason'>;
 
 /**
- * Takes nodes into the cluster and signs their keys, on any manager: all hold the cluster's key, and each reads behind a barrier first.
+ * Admits nodes to the cluster and signs their certificates. It runs on any manager, since all hold
+ * the CA key, and reads after a read barrier.
  *
- * What is asked for decides only whose key it is; role, ids and addresses are the cluster's to say.
+ * A request supplies only the public key for the certificate; the cluster decides the role, ids and
+ * addresses.
  */
 export class JoinService {
   readonly #parts: JoinServiceParts;
@@ -69,7 +71,11 @@ export class JoinService {
     this.#parts = parts;
   }
 
-  /** The root that the cluster trusts. @throws ShoalError `unavailable` while this manager has none */
+  /**
+   * Returns the cluster's root CA certificates.
+   *
+   * @throws ShoalError `unavailable` until this manager has loaded the cluster's state
+   */
   root(): RootResponse {
     const state = this.#cluster();
     return newRootResponse({
@@ -79,7 +85,12 @@ export class JoinService {
     });
   }
 
-  /** @throws ShoalError `unauthenticated`, `invalidArgument {field}`, `levelTooLow`, `lostQuorum`, `tooBusy`, `unknownOutcome` */
+  /**
+   * Checks the join token, adds the node to the store and signs its certificate.
+   *
+   * @throws ShoalError `unauthenticated`, `invalidArgument {field}`, `levelTooLow`, `lostQuorum`,
+   *   `tooBusy`, `unknownOutcome`
+   */
   async join(request: JoinRequest, peer: PeerIdentity, signal: AbortSignal): Promise<JoinResponse> {
     await this.#awaitLeader(signal);
     const role = this.#roleOf(request.token);
@@ -92,7 +103,8 @@ export class JoinService {
     const key = encodeBase64(this.#parts.signer.sha256(request.publicKey));
     const row = await this.#admit({ request, role, host, managerAddress, key }, signal);
     const response = await this.#sign(row, request);
-    // A join does not prove the key, and anyone can read a manager's public key from its certificate.
+    // A join does not prove possession of the key, and a manager's public key is in its
+    // certificate. So a worker token never yields the unlock key.
     return role === NodeRole.manager ? response : { ...response, unlockKey: '' };
   }
 
@@ -136,7 +148,11 @@ export class JoinService {
     return { ...response, unlockKey: '' };
   }
 
-  /** The caller is somewhere else than before. @throws as `join`, and `notFound` when the node was removed */
+  /**
+   * Records the calling node's new address.
+   *
+   * @throws as `join`, and `notFound` when the node was removed
+   */
   async move(
     request: MoveRequest,
     { nodeId, host }: PeerIdentity,
@@ -151,13 +167,20 @@ export class JoinService {
     await this.#place(request, nodeId, signal);
   }
 
-  /** Before anything is changed for a key that nobody can sign. @throws ShoalError `invalidArgument {field}` */
+  /**
+   * Validates a node's public key before anything is stored for it.
+   *
+   * @throws ShoalError `invalidArgument {field}`
+   */
   async #requireKey(publicKeySpki: Uint8Array): Promise<void> {
     requireNodeKey(publicKeySpki);
     if (!(await this.#parts.signer.isPublicKey(publicKeySpki))) throw notNodeKey();
   }
 
-  /** Before the caller loses patience, and learns nothing. */
+  /**
+   * Waits for a read barrier. It fails with `lostQuorum` before the client's own timeout, so that
+   * the client sees the cause.
+   */
   async #awaitLeader(signal: AbortSignal): Promise<void> {
     const { proposer, clock } = this.#parts;
     const deadline = { clock, durationMs: limits.joinLeaderMs, signal };
@@ -180,13 +203,17 @@ export class JoinService {
     throw new ShoalError('unauthenticated', 'a valid join token is necessary to join this cluster');
   }
 
-  /** The node that this key belongs to: the same one however often it is asked. */
+  /**
+   * Adds the node to the store and returns its row. Idempotent: the same key always maps to the
+   * same node.
+   */
   async #admit(node: NewNode, signal: AbortSignal): Promise<NodeRow> {
     const { proposer, newSetId, newNodeId, newRaftId } = this.#parts;
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const known = proposer.view.claimOwner(nodeKeySpace, node.key);
       if (known !== undefined) return this.#requireJoinKey(asId<'node'>(known), node.key);
-      // The token may be rotated until the set takes effect.
+      // Check the token on every attempt, because it may be rotated before the change set is
+      // applied.
       this.#roleOf(node.request.token);
       const { authority } = this.#cluster();
       const tokens = readOf(
@@ -201,7 +228,12 @@ export class JoinService {
     throw restless();
   }
 
-  /** A join is repeated with the same key only until the node has replaced that key. @throws ShoalError `unauthenticated` */
+  /**
+   * Returns the node for a repeated join. The join key is accepted only until the node has replaced
+   * it.
+   *
+   * @throws ShoalError `unauthenticated`
+   */
   #requireJoinKey(nodeId: NodeId, key: string): NodeRow {
     const row = this.#requireNode(nodeId);
     const reported = row.status.description?.certificate;
@@ -225,7 +257,9 @@ export class JoinService {
   }
 
   /**
-   * A manager that cannot apply the log would get a vote and then stop. The returned read holds the level until the set takes effect.
+   * Rejects a manager that is too old for the cluster level, since it would get a vote and then
+   * stop. Returns the precondition that the level is unchanged.
+   *
    * @throws ShoalError `levelTooLow`
    */
   #requireLevel(levelMax: number): Read {
@@ -234,7 +268,10 @@ export class JoinService {
     return readOf({ ...homeOf.clusterLifecycle, key: id }, lifecycleVersion);
   }
 
-  /** A node is where it says: it has moved, or is a manager now and was not asked for its port before. */
+  /**
+   * Stores the address that a node reports after it moved, or after a promotion, when its manager
+   * port is first needed.
+   */
   async #place({ address, port }: MoveRequest, nodeId: NodeId, signal: AbortSignal): Promise<void> {
     const host = checkAddress(address);
     const managerAddress = hostPort(host, checkPort(port));
@@ -242,8 +279,9 @@ export class JoinService {
   }
 
   /**
-   * Changes the row of a node; what the store refuses is decided anew.
-   * @param decide the change to the row as it is now; undefined when there is nothing to do.
+   * Changes a node's row, recomputing the change if the store refuses it.
+   *
+   * @param decide returns the change for the current row, or undefined if there is nothing to do.
    */
   async #change(
     nodeId: NodeId,
@@ -261,7 +299,7 @@ export class JoinService {
     throw restless();
   }
 
-  /** False when the set took no effect, because the store had moved on. */
+  /** Submits a change set. Returns false if it was refused because of a conflict. */
   async #submit(set: SetRequest, signal: AbortSignal): Promise<boolean> {
     const outcome = await this.#parts.proposer.submit(set, signal);
     if (outcome.kind === 'unknown')
@@ -322,7 +360,7 @@ export class JoinService {
   }
 }
 
-/** What is to be written so that a node is found there; undefined when all of it is known. */
+/** Builds the change that stores a node's addresses, or returns undefined if they are unchanged. */
 function placeChange(
   { id, status, statusVersion, lifecycle, lifecycleVersion }: NodeRow,
   address: string,
@@ -346,7 +384,11 @@ function restless(): ShoalError {
   return new ShoalError('conflict', 'the cluster changes all the time; try again');
 }
 
-/** @throws ShoalError `invalidArgument {field}` for one that this version does not know */
+/**
+ * Rejects an availability value that this version does not know.
+ *
+ * @throws ShoalError `invalidArgument {field}`
+ */
 function requireAvailability(availability: NodeAvailability): void {
   if (Object.values(NodeAvailability).includes(availability)) return;
   throw new ShoalError(
@@ -359,10 +401,10 @@ function requireAvailability(availability: NodeAvailability): void {
 interface NewNode {
   readonly request: JoinRequest;
   readonly role: NodeRole;
-  /** Address without a port. */
+  /** The node's address, without a port. */
   readonly host: string;
   readonly managerAddress: string;
-  /** Digest of its key. */
+  /** Base64 SHA-256 digest of the node's public key. */
   readonly key: string;
 }
 

@@ -19,11 +19,11 @@ function newSecret(entropy: Entropy): string {
   return base36(entropy.bytes(secretBytes)).padStart(secretLength, '0');
 }
 
-/** What a join token says. */
+/** The parts of a parsed join token. */
 export interface JoinToken {
-  /** As `rootDigestText` gives it. */
+  /** Digest of the root CA certificate, formatted by `rootDigestText`. */
   readonly rootDigest: string;
-  /** Decides the role; only managers can tell which. */
+  /** The secret, from which a manager determines the joining node's role. */
   readonly secret: string;
 }
 
@@ -31,13 +31,16 @@ const form = new RegExp(
   `^SWMTKN-1-([0-9a-z]{${String(digestLength)}})-([0-9a-z]{${String(secretLength)}})$`,
 );
 
-/** Undefined when `text` is no join token. */
+/** Parses a join token. Returns undefined if `text` is malformed. */
 export function parseJoinToken(text: string): JoinToken | undefined {
   const [, rootDigest, secret] = form.exec(text) ?? [];
   return rootDigest === undefined || secret === undefined ? undefined : { rootDigest, secret };
 }
 
-/** True when `text` is `token`. Takes as long wherever the two differ. A token that was never made lets nobody in. */
+/**
+ * Compares a presented join token with the stored one in constant time. An empty stored token never
+ * matches.
+ */
 export function hasSecretOf(text: string, token: string): boolean {
   if (token === '') return false;
   let difference = text.length ^ token.length;
@@ -47,7 +50,7 @@ export function hasSecretOf(text: string, token: string): boolean {
   return difference === 0;
 }
 
-/** A digest as join tokens have it. @param rootDigest SHA-256 of a root certificate's DER */
+/** Formats the SHA-256 digest of a root certificate's DER as it appears in join tokens. */
 export function rootDigestText(rootDigest: Uint8Array): string {
   return base36(rootDigest).padStart(digestLength, '0');
 }

@@ -3,9 +3,14 @@ import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { parseIpv6 } from '../../common/pure/ipv6.ts';
 
 /**
- * Loopback and link-local addresses name somebody else on every host and link: a node has one for its managers only where it comes from such an address itself. Else
- * these would dial themselves, or the metadata service of their machine, in its name.
- * @param address as `checkAddress` gives it. @param source where the connection comes from; undefined: from this process.
+ * Rejects a loopback or link-local advertised address unless the connection comes from the same
+ * kind of address. Otherwise managers would dial themselves, or their host's metadata service,
+ * instead of the node.
+ *
+ * @param address the result of `checkAddress`.
+ *
+ * @param source the connection's source address; undefined for a call from this process.
+ *
  * @throws ShoalError `invalidArgument {field}`
  */
 export function checkReach(address: string, source: string | undefined): void {

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 
-/** Space of the claims that tell which node joined with a key. */
+/** Claim space that maps the digest of a public key to the node that joined with it. */
 export const nodeKeySpace = 'node-key';
 
 /** SubjectPublicKeyInfo of an uncompressed point on P-256, up to the point (RFC 5480). */
@@ -10,7 +10,11 @@ const prefix: readonly number[] = [
 ];
 const pointBytes = 64;
 
-/** @throws ShoalError `invalidArgument {field}` unless `spki` has the form of the one kind of key that nodes have, P-256 */
+/**
+ * Checks that `spki` is encoded as a P-256 public key, the only kind that nodes use.
+ *
+ * @throws ShoalError `invalidArgument {field}`
+ */
 export function requireNodeKey(spki: Uint8Array): void {
   const isLong = spki.length === prefix.length + pointBytes;
   if (!isLong || prefix.some((byte, at) => spki[at] !== byte)) throw notNodeKey();

@@ -1,19 +1,19 @@
 import type { GivenRoot } from '../../common/ports/cluster-api.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
 
-/** Who a certificate names: CN = node id, OU = role, O = cluster id (swarm mode's convention). */
+/** A certificate's subject, following swarm mode: CN = node id, OU = role, O = cluster id. */
 export interface CertificateSubject {
   readonly commonName: string;
   readonly organizationalUnit: string;
   readonly organization: string;
 }
 
-/** Everything that a certificate says; a signer adds nothing of its own but the serial number and the key identifiers. */
+/** The content of a certificate. The signer adds only the serial number and the key identifiers. */
 export interface CertificateTemplate {
   readonly subject: CertificateSubject;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** A root, which may sign others; otherwise a leaf for both ends of mutual TLS. */
+  /** True for a CA certificate; false for a node's client and server certificate. */
   readonly isAuthority: boolean;
   readonly dnsNames: readonly string[];
 }
@@ -24,13 +24,16 @@ export interface KeyPair {
   readonly publicKeySpki: Uint8Array;
 }
 
-/** A certificate with the key that signs under it. */
+/** A CA certificate and its private key. */
 export interface Issuer {
   readonly certificateDer: Uint8Array;
   readonly privateKeyPkcs8: Uint8Array;
 }
 
-/** The one place that makes keys and signs. Real ones use the platform's cryptography; the simulator has a deterministic one. */
+/**
+ * Generates keys and signs certificates. Production uses the platform's cryptography; the simulator
+ * has a deterministic implementation.
+ */
 export interface CertificateSigner {
   newKeyPair(): Promise<KeyPair>;
   selfSign(template: CertificateTemplate, keys: KeyPair): Promise<Uint8Array>;
@@ -39,7 +42,7 @@ export interface CertificateSigner {
     publicKeySpki: Uint8Array,
     issuer: Issuer,
   ): Promise<Uint8Array>;
-  /** False for what has the form of a key on P-256 and is none: its point is not on the curve. */
+  /** True when `spki` is a valid P-256 public key, with its point on the curve. */
   isPublicKey(spki: Uint8Array): Promise<boolean>;
   sha256(bytes: Uint8Array): Uint8Array;
   /** DER of the subject and of the public key, as `TLSInfo` shows the issuer. */
@@ -60,16 +63,16 @@ export interface ProvenCertificate {
 
 export interface NextRootRequest {
   readonly current: Issuer;
-  /** Undefined: a root is generated. */
+  /** A user-supplied root CA, or undefined to generate one. */
   readonly given: GivenRoot | undefined;
   readonly wallMs: number;
 }
 
 /** A root that can replace the current one. */
 export interface NextRoot extends Issuer {
-  /** Its name and key, signed by the current root. */
+  /** The new root's subject and public key, cross-signed by the current root. */
   readonly crossSignedDer: Uint8Array;
-  /** DER, as `TLSInfo` shows them. */
+  /** The new root's DER-encoded subject, as `TLSInfo` shows it. */
   readonly subject: Uint8Array;
   readonly publicKey: Uint8Array;
 }

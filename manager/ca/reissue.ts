@@ -52,8 +52,10 @@ export function judgeReissue(view: StoreView, asked: ReissueCase): NodeRow | Sho
 }
 
 /**
- * The key that the node last reported is its key, whichever root signed it. Another key counts only in a newer certificate of a current
- * root: the node stopped before it could report that one. A replaced key is refused, as is a key that only an earlier root signed.
+ * True when the proven key belongs to the node. The key that the node last reported counts,
+ * whichever root signed it. Another key counts only in a newer certificate from a current root,
+ * which means the node stopped before reporting it. A replaced key is refused, as is a key that
+ * only an earlier root signed.
  */
 function isKeyOf(view: StoreView, row: NodeRow, { certificate, keySha256 }: ReissueCase): boolean {
   const reported = row.status.description?.certificate;

@@ -38,7 +38,7 @@ export class RootRotationDecider implements Decider {
     const behind = view.nodes().filter((row) => !hasFollowed(row, lifecycle));
     if (behind.some(({ status }) => status.state !== NodeState.nodeDown)) return noDecision;
     if (countManagers(behind) * 2 >= countManagers(view.nodes())) return noDecision;
-    // The rotation's start wrote the authority's row.
+    // The authority row was last written when the rotation started.
     const graceMs = authority.updatedAtMs + limits.rootRotationGraceMs - now.clusterMs;
     if (behind.length > 0 && graceMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + graceMs };
     const next = completeRotation({ keys: authority.keys, lifecycle }, rotation);

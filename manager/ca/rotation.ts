@@ -12,7 +12,7 @@ import { newJoinToken } from './join-token.ts';
 import { toPem } from './pem.ts';
 import type { NextRoot } from './port.ts';
 
-/** Nodes that an error names before it only counts them. */
+/** Maximum number of nodes listed by name in an error message. */
 const namedNodesMax = 5;
 
 /** The stored state of the CA. Both parts change in one set. */
@@ -27,7 +27,11 @@ export interface RotationStart {
   readonly rootDigest: Uint8Array;
 }
 
-/** @throws ShoalError `failedPrecondition` while the cluster has nodes that a rotation would lock out */
+/**
+ * Rejects a root CA rotation while the cluster has nodes that are too old to follow it.
+ *
+ * @throws ShoalError `failedPrecondition`
+ */
 export function requireRotatable(view: StoreView): void {
   const names = view.nodes().flatMap(({ id, status: { description } }) => {
     const isOld = description !== undefined && description.certificate === undefined;
@@ -42,8 +46,9 @@ export function requireRotatable(view: StoreView): void {
 }
 
 /**
- * Makes `root` the issuer. It replaces the target of a rotation in progress, whose nodes still trust the current root; the current root
- * itself cancels that rotation.
+ * Starts a rotation to the new root CA, which issues certificates from now on. It replaces the
+ * target of a rotation in progress, whose nodes still trust the current root. Passing the current
+ * root cancels that rotation.
  */
 export function startRotation(state: CaState, start: RotationStart, entropy: Entropy): CaState {
   const { root, rootDigest } = start;

@@ -5,12 +5,12 @@ import type { CertificateTemplate } from './port.ts';
 const hourMs = 3_600_000;
 const yearMs = 365 * 24 * hourMs;
 
-/** Life of a root. */
+/** Lifetime of a root CA certificate. */
 const rootYears = 20;
-/** Life of a node's certificate unless the cluster says otherwise: 90 days. */
+/** Default lifetime of a node certificate: 90 days. */
 export const defaultNodeCertificateMs: number = 90 * 24 * hourMs;
 
-/** The root of a new cluster. */
+/** Returns the certificate template for a new root CA. */
 export function rootTemplate(nowMs: number): CertificateTemplate {
   return {
     subject: { commonName: 'swarm-ca', organizationalUnit: '', organization: '' },
@@ -25,13 +25,16 @@ export interface NodeCertificateRequest {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
   readonly role: 'manager' | 'worker';
-  /** A manager's number in consensus; 0 for a worker. */
+  /** A manager's Raft id; 0 for a worker. */
   readonly raftId: number;
   readonly nowMs: number;
   readonly validityMs: number;
 }
 
-/** A node's certificate: the request decides only whose key it is, never what the certificate says. */
+/**
+ * Returns the certificate template for a node. The cluster chooses all of its content; the node
+ * supplies only the key.
+ */
 export function nodeTemplate(request: NodeCertificateRequest): CertificateTemplate {
   const role = `swarm-${request.role}`;
   return {

@@ -13,7 +13,7 @@ export function newUnlockKey(entropy: Entropy): string {
   return formatUnlockKey(entropy.bytes(unlockKeyBytes));
 }
 
-/** Empty while autolock is off. */
+/** Returns the cluster's unlock key, or an empty string if autolock is off. */
 export function storedUnlockKey(view: StoreView): string {
   return view.authority()?.keys.unlockKey ?? '';
 }
@@ -38,7 +38,7 @@ export interface UnlockKeySyncParts {
 /** Keeps this manager's key file sealed with the cluster's unlock key. */
 export class UnlockKeySync {
   readonly #parts: UnlockKeySyncParts;
-  /** The latest write, until it has succeeded. */
+  /** The most recent write of the key file, until it succeeds. */
   #unfinished: Promise<void> | undefined;
 
   constructor(parts: UnlockKeySyncParts) {
@@ -63,7 +63,7 @@ export class UnlockKeySync {
     return key;
   }
 
-  /** Follows the store until `signal` aborts. */
+  /** Keeps the key file in sync with the store until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { watch, clock, log } = this.#parts;
     const changed = new Wakeup();

@@ -3,10 +3,11 @@ import { encodeTaskSpec } from '../../proto/gen/specs.ts';
 import type { ServiceSpec, TaskSpec } from '../../proto/gen/specs.ts';
 
 /**
- * `spec` with the very task object of one of `others` that says the same, byte for byte, if there is one.
+ * Returns `spec` with its task spec replaced by an identical one from `others`, if there is one.
  *
- * Scaling and labels make new revisions of a service with the task as it was: sharing it keeps them small, and a comparison by identity
- * tells at once that tasks of the older revision are up to date.
+ * Scaling or relabelling a service creates a revision with the same task spec. Sharing the object
+ * saves memory, and an identity comparison then shows that the older revision's tasks are up to
+ * date.
  */
 export function shareTask(spec: ServiceSpec, others: readonly ServiceSpec[]): ServiceSpec {
   if (spec.task === undefined || others.length === 0) return spec;

@@ -20,9 +20,11 @@ import { StateHash } from './state-hash.ts';
 import { tableOfKind } from './tables.ts';
 
 /**
- * Reads a snapshot into a state of its own, little by little; `Store.replace` takes that when it is whole and its hash is right.
+ * Incrementally decodes a snapshot into a new `State`, which `Store.replace` installs once it is
+ * complete and its hash matches.
  *
- * Feed it the bytes in order, in pieces of any length, and `step` until there is nothing more to do.
+ * Call `feed` with the bytes in order, in pieces of any length, and call `step` until it returns
+ * false.
  */
 export class SnapshotInstaller {
   readonly #state = new State();
@@ -36,17 +38,18 @@ export class SnapshotInstaller {
   feed(bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     const joined = concatBytes([this.#bytes.subarray(this.#position), bytes]);
-    // Whatever was decoded has copies.
+    // The old buffer can be freed, because decoded records hold copies.
     freeBytes(this.#bytes);
     this.#bytes = joined;
     this.#position = 0;
   }
 
   /**
-   * Decodes at most `records` of what was fed, and no further one once `isOver`: the first of each kind take many times as long as the
-   * rest. True when whole records are left.
+   * Decodes up to `records` records and returns true if complete records remain. Stops early when
+   * `isOver` returns true, since the first record of each kind takes much longer than the rest.
    *
-   * @throws ShoalError `corrupt` when the bytes are no snapshot, `levelTooLow` when only a newer version can read it.
+   * @throws ShoalError `corrupt` for an invalid snapshot, `levelTooLow` if only a newer version can
+   *   read it
    */
   step(records: number, isOver?: () => boolean): boolean {
     for (let count = 0; count < records; count += 1) {
@@ -59,8 +62,9 @@ export class SnapshotInstaller {
   }
 
   /**
-   * The state that was read.
-   * @throws ShoalError `corrupt` when the snapshot is not whole, or not the one that was written.
+   * Verifies the snapshot and returns the decoded state.
+   *
+   * @throws ShoalError `corrupt` if the snapshot is incomplete or its hash does not match
    */
   finish(): State {
     const header = this.#header;
@@ -86,7 +90,10 @@ export class SnapshotInstaller {
     return this.#bytes.subarray(start, this.#position);
   }
 
-  /** Length of the next record, and how many bytes say so; undefined when it is not all there. */
+  /**
+   * Returns the next record's length and the size of its length prefix, or undefined if the record
+   * is incomplete.
+   */
   #peekLength(): { readonly length: number; readonly bytes: number } | undefined {
     let length = 0;
     for (let bytes = 1; bytes <= 4; bytes += 1) {
@@ -133,7 +140,10 @@ export class SnapshotInstaller {
     }
   }
 
-  /** Revisions share what they have in common, as they do when they are written. */
+  /**
+   * Restores a spec revision, sharing an identical task spec with earlier revisions as `apply`
+   * does.
+   */
   #takeRevision(record: SpecRevision): void {
     const row = revisionRow(record);
     const older = this.#state.revisions.list(row.serviceId).slice(-2);

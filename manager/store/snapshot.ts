@@ -15,18 +15,19 @@ import { StateHash } from './state-hash.ts';
 import type { Store } from './store.ts';
 import { tables } from './tables.ts';
 
-/** Format of the records; a higher one is for newer versions only. */
+/** Version of the snapshot format. A snapshot with a higher one is rejected. */
 export const snapshotFormat = 1;
 
 type Content = Exclude<SnapshotRecordRecord, { readonly kind: 'header' | 'end' }>;
 
 /**
- * The whole store at one revision, to be encoded little by little while the store goes on.
+ * A point-in-time snapshot of the store, encoded incrementally while the store keeps changing.
  *
- * The bytes are records, each with its length (varint) before it: header, spec revisions, rows, claims, buckets, timeline, end.
+ * The encoding is a sequence of varint-length-prefixed records: header, spec revisions, rows,
+ * claims, buckets, timeline, end.
  */
 export class StoreSnapshot {
-  /** The entry that the snapshot includes last. */
+  /** The last log entry that the snapshot includes. */
   readonly applied: AppliedPoint;
   readonly #header: SnapshotHeader;
   readonly #content: ContentSnapshot;
@@ -49,12 +50,12 @@ export class StoreSnapshot {
     this.#content = captureContent(state);
   }
 
-  /** True when `encodeSlice` has given everything. */
+  /** True when `encodeSlice` has returned all records. */
   get isDone(): boolean {
     return this.#stage === 'done';
   }
 
-  /** The next records, at most `records` of them, and a bounded number of bytes. */
+  /** Encodes the next records, up to `records` of them and about `limits.snapshotSliceBytes`. */
   encodeSlice(records: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let bytes = 0;
@@ -66,7 +67,10 @@ export class StoreSnapshot {
     return concatBytes(parts);
   }
 
-  /** Ends it: the store keeps nothing for it any more. Not needed once it is done; twice is harmless. */
+  /**
+   * Releases the data that the store retains for this snapshot. Idempotent, and not needed once
+   * `isDone`.
+   */
   close(): void {
     this.#content.close();
   }
@@ -91,12 +95,18 @@ export class StoreSnapshot {
   }
 }
 
-/** Cuts a snapshot of `store` as it is now: what it holds is copied when its turn comes, or just before it changes. */
+/**
+ * Takes a point-in-time snapshot of `store`. Data is copied lazily: when it is encoded, or just
+ * before it changes.
+ */
 export function captureSnapshot(store: Store): StoreSnapshot {
   return new StoreSnapshot(store.state);
 }
 
-/** Hash of the whole state of `store`: equal on all members after the same entry. Takes as long as a snapshot. */
+/**
+ * Returns a hash of the whole store, equal on all managers after the same log entry. It costs as
+ * much as encoding a snapshot.
+ */
 export function stateHash(store: Store): number {
   const hash = new StateHash();
   const { revision, clusterMs, level } = store.view;
@@ -113,19 +123,25 @@ export function hashContent(hash: StateHash, kind: Content['kind'], bytes: Uint8
   else hash.add(bytes);
 }
 
-/** The bytes that stand for the header in the hash: entries that change nothing have an index too, so it is left out. */
+/**
+ * Encodes the header fields that go into the state hash. The log index is left out, because no-op
+ * entries advance it too.
+ */
 export function hashedHeader({ revision, clusterMs, level }: SnapshotHeader): Uint8Array {
   const value = newSnapshotHeader({ revision, clusterMs, level });
   return encodeSnapshotRecord({ record: { kind: 'header', value } });
 }
 
-/** What a state holds at one moment, in the order of a snapshot. */
+/** The content of the state at one point in time, in snapshot order. */
 interface ContentSnapshot {
   readonly records: Generator<Content, undefined>;
   readonly close: () => void;
 }
 
-/** Rows never change, lists that were handed out do not either: only tables and the index of tasks need a cut. */
+/**
+ * Captures the state's content. Rows and returned lists are immutable, so only the hash tables and
+ * the task index need copy-on-write snapshots.
+ */
 function captureContent(state: State): ContentSnapshot {
   const revisions = state.revisions.snapshot();
   const tasks = state.snapshotTasks();

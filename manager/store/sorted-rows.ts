@@ -1,26 +1,38 @@
 import { compareText } from './order.ts';
 import { firstNotBefore } from './ordered-rows.ts';
 
-/** Rows in one chunk before it is split: an insertion moves at most so many pointers, and for each the collector's barrier looks at what it points to. */
+/**
+ * Maximum rows per chunk before it is split. It bounds the pointers that an insertion moves, each
+ * of which costs a garbage-collector write barrier.
+ */
 const chunkRows = 64;
 
-/** Rows that stand together, and where: rows lie anywhere in memory, and a look at one costs more than all else here. */
+/**
+ * A run of adjacent rows with their numeric sort keys (`places`). Searching the keys avoids
+ * dereferencing rows, whose cache misses would dominate the cost.
+ */
 interface Chunk<Row> {
   readonly places: number[];
   readonly rows: Row[];
-  /** How often `rows` had been called when the chunk was made: whoever called it since reads it too. */
+  /**
+   * The value of `#readings` when the chunk was created. If that has grown since, an iterator
+   * shares the chunk and it must be copied before a write.
+   */
   readonly madeAt: number;
 }
 
-/** Rows by id, and in order of it. They are put into one list when somebody looks: of a thousand changes in a row hardly one is looked at. */
+/**
+ * Rows sorted by id, with lookup by id. The flat list is built only on demand, because writes are
+ * far more frequent than listings.
+ */
 export class SortedRows<Row extends { readonly id: string }> {
-  /** Each sorted, in order; only the first may be empty. */
+  /** Sorted chunks, in order. Only the first may be empty. */
   readonly #chunks: Chunk<Row>[] = [{ places: [], rows: [], madeAt: 0 }];
-  /** Where each chunk begins; the first one has all that is before the second. */
+  /** The lowest sort key of each chunk. The first chunk holds everything before the second. */
   readonly #starts: number[] = [0];
-  /** What `list` gave last, while it is still right. */
+  /** Cached result of `list`; cleared by every change. */
   #listed: readonly Row[] | undefined;
-  /** How often `rows` was called. */
+  /** Number of calls of `rows`, used for copy-on-write of chunks. */
   #readings = 0;
   #size = 0;
 
@@ -35,7 +47,7 @@ export class SortedRows<Row extends { readonly id: string }> {
     return row?.id === id ? row : undefined;
   }
 
-  /** Takes over what became of a row. */
+  /** Applies the creation, change or deletion of a row. */
   commit(before: Row | undefined, after: Row | undefined): void {
     if (after !== undefined) this.put(after);
     else if (before !== undefined) this.remove(before.id);
@@ -74,21 +86,21 @@ export class SortedRows<Row extends { readonly id: string }> {
 
   /** All rows. The same array until the next change. */
   list(): readonly Row[] {
-    // A few milliseconds for a hundred thousand rows: whole chunks are moved at a time.
+    // Concatenating whole chunks takes a few milliseconds for 100,000 rows.
     this.#listed ??= ([] as Row[]).concat(...this.#chunks.map(({ rows }) => rows));
     return this.#listed;
   }
 
   /**
-   * All rows as they are now, to be read little by little while others change: a change copies the chunk that it meets, where a list would
-   * have copied all of them.
+   * Returns a point-in-time iterator over all rows. A later write copies only the chunk it touches,
+   * which is cheaper than copying the whole list.
    */
   rows(): Iterable<Row> {
     this.#readings += 1;
     return rowsOf([...this.#chunks]);
   }
 
-  /** The chunk at `index`, safe to change. */
+  /** Returns the chunk at `index` for writing, copying it first if an iterator may share it. */
   #writable(index: number): Chunk<Row> | undefined {
     this.#listed = undefined;
     const chunk = this.#chunks[index];
@@ -99,7 +111,7 @@ export class SortedRows<Row extends { readonly id: string }> {
     return copy;
   }
 
-  /** The last chunk that begins before `id`, or with it. */
+  /** Returns the index of the last chunk that starts at or before `id`. */
   #chunkFor(place: number, id: string): number {
     const isAfter = (start: number, at: number): boolean =>
       start === place ? (this.#chunks[at]?.rows[0]?.id ?? '') > id : start > place;
@@ -120,7 +132,7 @@ function* rowsOf<Row>(chunks: readonly Chunk<Row>[]): Generator<Row, undefined> 
   return undefined;
 }
 
-/** Where `id` stands in the chunk, or would. */
+/** Returns the index of `id` in the chunk, or the index at which to insert it. */
 function positionIn(
   { places, rows }: Chunk<{ readonly id: string }>,
   place: number,
@@ -131,11 +143,14 @@ function positionIn(
   );
 }
 
-/** As many characters as a number holds exactly, of 7 bits each: 36 bits of an id that is drawn. */
+/** Number of 7-bit characters that fit exactly in a double. They cover 36 random bits of an id. */
 const placeChars = 7;
 const placeBase = 128;
 
-/** A number in the order of ids, the same for some that begin alike: what comes behind a character beyond ASCII does not count. */
+/**
+ * Returns a numeric sort key made from the first characters of an id. It preserves id order, but
+ * ids with a common prefix share a key. Characters after a non-ASCII one are ignored.
+ */
 function placeOf(id: string): number {
   let place = 0;
   let isPlain = true;

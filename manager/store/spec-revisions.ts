@@ -7,30 +7,31 @@ import { Table } from './table.ts';
 
 interface Kept {
   readonly row: SpecRevisionRow;
-  /** What it counts in the sum over all. */
+  /** This revision's contribution to the state checksum. */
   readonly sum: number;
-  /** Tasks that run it. */
+  /** Reference count: the number of tasks that use this revision. */
   tasks: number;
-  /** The next older one of the service that is kept. */
+  /** The service's next older retained revision. */
   readonly older: Kept | undefined;
 }
 
 /**
- * Spec revisions of services, each stored once: the newest `limits.specRevisions` of a service (its current and previous one are
- * among them), and those that tasks run. Of a service that is gone only the latter.
+ * Stores each service's spec revisions once. It retains the newest `limits.specRevisions`
+ * (including the current and previous one) and any that tasks reference. For a deleted service it
+ * retains only the latter.
  */
 export class SpecRevisions {
   readonly #isThere: (id: ServiceId) => boolean;
-  /** The newest of each service: most have one, which needs no list. */
+  /** Each service's newest revision, the head of a linked list. Most services have only one. */
   readonly #newest = new Table<Kept>();
   #sum = 0;
 
-  /** @param isThere whether there is such a service now */
+  /** @param isThere returns whether the service currently exists */
   constructor(isThere: (id: ServiceId) => boolean) {
     this.#isThere = isThere;
   }
 
-  /** Sum over all revisions that are kept, 32 bits. */
+  /** The 32-bit checksum of all retained revisions. */
   get sum(): number {
     return this.#sum;
   }
@@ -44,7 +45,7 @@ export class SpecRevisions {
     return rowsUntil(this.#newest.get(id));
   }
 
-  /** Adds a revision, newer than those of the service so far. */
+  /** Adds a revision, which must be newer than the service's existing ones. */
   add(row: SpecRevisionRow): void {
     const older = this.#newest.get(row.serviceId);
     invariant(row.version > (older?.row.version ?? 0), 'a new spec revision is the newest');
@@ -53,14 +54,14 @@ export class SpecRevisions {
     this.#newest.set(row.serviceId, { row, sum, tasks: 0, older });
   }
 
-  /** A task runs `row`. */
+  /** Increments a revision's reference count for a new task. */
   retain(row: SpecRevisionRow): void {
     const kept = this.#find(row.serviceId, row.version);
     invariant(kept !== undefined, 'a task runs a revision that is kept');
     kept.tasks += 1;
   }
 
-  /** A task that ran `row` is gone. */
+  /** Decrements a revision's reference count for a deleted task. */
   release(row: SpecRevisionRow): void {
     const kept = this.#find(row.serviceId, row.version);
     invariant(kept !== undefined && kept.tasks > 0, 'what is released was retained');
@@ -68,7 +69,7 @@ export class SpecRevisions {
     if (kept.tasks === 0) this.prune(row.serviceId);
   }
 
-  /** Forgets those of a service that nobody needs any more. */
+  /** Drops the service's revisions that are neither recent nor referenced by a task. */
   prune(id: ServiceId): void {
     let spared = this.#isThere(id) ? limits.specRevisions : 0;
     const left: Kept[] = [];
@@ -84,7 +85,7 @@ export class SpecRevisions {
     else this.#newest.set(id, newest);
   }
 
-  /** All revisions as they are now, service by service, oldest first. */
+  /** Returns a point-in-time snapshot of all revisions, by service and oldest first. */
   snapshot(): { readonly rows: () => Iterable<SpecRevisionRow>; readonly close: () => void } {
     const services = this.#newest.snapshot();
     return {
@@ -104,14 +105,14 @@ export class SpecRevisions {
   }
 }
 
-/** `newest` and those before it, oldest first. */
+/** Returns the revisions of a linked list, oldest first. */
 function rowsUntil(newest: Kept | undefined): SpecRevisionRow[] {
   const rows: SpecRevisionRow[] = [];
   for (let kept = newest; kept !== undefined; kept = kept.older) rows.push(kept.row);
   return rows.reverse();
 }
 
-/** What a kept revision of a spec counts. */
+/** Returns a spec revision's contribution to the state checksum. */
 export function revisionChecksum(row: SpecRevisionRow): number {
   const place = mix(mix(0x5bec, textSum(row.serviceId)), numberSum(row.version));
   return mix(mix(place, contentChecksum(row.spec)), numberSum(row.writtenAtMs));

@@ -1,36 +1,47 @@
 import type { StateCheck } from '../../proto/gen/changeset.ts';
 import type { RecordedOutcome } from './outcome.ts';
 
-/** Entries whose sums are kept: a check names one that the leader applied a moment before it proposed. */
+/**
+ * Number of recent log entries whose checksums are retained. The leader's check refers to an entry
+ * that it applied just before proposing.
+ */
 const keptEntries = 4096;
 
-/** What a member made of the last entries, and what its rows were after each. Two members that made the same of the log have the same sums. */
+/**
+ * This manager's state checksums after each recent log entry. Managers that applied the log
+ * identically have equal checksums.
+ */
 export class StateChecks {
   readonly #checks = new Map<number, StateCheck>();
 
   note(check: StateCheck): void {
     const { index } = check;
     this.#checks.set(index, check);
-    // Indexes are left out where consensus writes entries of its own, and by a snapshot.
+    // Indexes can have gaps, because of Raft's own entries and installed snapshots.
     for (const old of this.#checks.keys()) {
       if (old > index - keptEntries) break;
       this.#checks.delete(old);
     }
   }
 
-  /** Undefined when it is not known any more, or was not yet. */
+  /**
+   * Returns the checksums at a log index, or undefined if that entry is too old or not yet applied.
+   */
   at(index: number): StateCheck | undefined {
     return this.#checks.get(index);
   }
 }
 
-/** True when two members that made these of the same entries have the same state. One that says nothing of the content of rows is compared without. */
+/**
+ * True when two managers' checksums for the same log index match. The content checksum is compared
+ * only if both report one.
+ */
 export function agrees(one: StateCheck, other: StateCheck): boolean {
   const isComparable = one.content !== 0 && other.content !== 0;
   return one.sum === other.sum && (!isComparable || one.content === other.content);
 }
 
-/** The sum after an entry. @param results what became of its sets. */
+/** Extends the running outcome checksum with one log entry and the results of its change sets. */
 export function nextChecksum(
   sum: number,
   after: { readonly index: number; readonly revision: number; readonly clusterMs: number },

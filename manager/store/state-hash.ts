@@ -1,25 +1,25 @@
 import { spread } from './checksum.ts';
 
-/** Offset basis of FNV-1a, 32 bits, and another one. */
+/** Seeds of the two 32-bit hashes: the FNV-1a offset basis and a second constant. */
 const [basis, otherBasis] = [0x811c9dc5, 0x9e3779b9];
 const prime = 0x01000193;
 
 /**
- * Hash of a whole state, from the canonical bytes of its records, as they stand in a snapshot; 53 bits, against divergence and damage,
- * not against an adversary.
+ * A 53-bit hash of the whole state, computed from its snapshot records. It detects divergence and
+ * corruption and is not cryptographic.
  *
- * Rows, claims and buckets have no order: their hashes are added up, so that a store that was filled in another order has the same
- * one. Lines of the timeline are chained, because their order is state.
+ * The hashes of rows, claims and buckets are added, so insertion order does not matter. Timeline
+ * lines are chained, because their order is part of the state.
  */
 export class StateHash {
   #low = 0;
   #high = 0;
   #chain = basis;
 
-  /** Adds a record that has no place among the others. */
+  /** Adds a record whose position does not matter. */
   add(record: Uint8Array): void {
     let [low, high] = [basis, otherBasis];
-    // Both at one go: this is a quarter of what a snapshot costs.
+    // Compute both halves in one pass: hashing is a quarter of a snapshot's cost.
     for (const byte of record) {
       low = Math.imul(low ^ byte, prime);
       high = Math.imul(high ^ byte, prime);
@@ -28,13 +28,13 @@ export class StateHash {
     this.#high = (this.#high + spread(high)) >>> 0;
   }
 
-  /** Adds a record that comes after those before. */
+  /** Adds a record whose position matters. */
   addInOrder(record: Uint8Array): void {
     for (const byte of record) this.#chain = Math.imul(this.#chain ^ byte, prime);
     this.#chain = spread(this.#chain);
   }
 
-  /** A whole number in [0, 2^53). */
+  /** Returns the hash as an integer in [0, 2^53). */
   value(): number {
     const low = (this.#low ^ this.#chain) >>> 0;
     const high = (this.#high ^ Math.imul(this.#chain, 0x85ebca6b)) >>> 11;

@@ -32,17 +32,20 @@ export interface BucketRow {
   readonly version: number;
 }
 
-/** Everything that is replicated, with its indexes. Changed by `commit` only, one set at a time. */
+/** All replicated state, with its indexes. Only `commit` changes it, one change set at a time. */
 export class State extends TableView implements StoreView {
   revision = 0;
   clusterMs = 0;
   applied: AppliedPoint = { index: 0, term: 0 };
-  /** Sum over the outcomes of all that was applied: equal at all members after the same entry. */
+  /**
+   * Running checksum of the outcomes of all applied change sets; equal on all managers after the
+   * same entry.
+   */
   outcomeSum = 0;
   readonly timeline: Timeline = new Timeline();
   readonly claims: ClaimTable = new ClaimTable();
   readonly revisions: SpecRevisions = new SpecRevisions((id) => this.service(id) !== undefined);
-  /** Every table but that of tasks. */
+  /** All tables except tasks. */
   readonly #tables = new Map<TableName, IndexedRows>(
     tables
       .filter(({ table }) => table !== TableName.tasks)
@@ -58,8 +61,8 @@ export class State extends TableView implements StoreView {
   }
 
   /**
-   * Sum over the content of all rows, spec revisions and claims, 32 bits: equal at all members after the same entry. Kept as they change, and
-   * so made anew by whoever reads them from a snapshot.
+   * The 32-bit checksum of all rows, spec revisions and claims; equal on all managers after the
+   * same entry. It is maintained incrementally, and so is rebuilt when a snapshot is loaded.
    */
   get contentChecksum(): number {
     return (this.#rowSum + this.revisions.sum + this.claims.sum) >>> 0;
@@ -136,17 +139,20 @@ export class State extends TableView implements StoreView {
     return this.#buckets.get(bucket)?.version ?? 0;
   }
 
-  /** All tasks as they are now, in the order of `tasks`: whoever reads them back inserts at the end. */
+  /**
+   * Returns a point-in-time snapshot of all tasks in the order of `tasks`, so that restoring them
+   * only appends.
+   */
   snapshotTasks(): TaskSnapshot {
     return this.#taskIndex.snapshot();
   }
 
-  /** All buckets that have a version. */
+  /** Returns a point-in-time snapshot of all bucket versions. */
   snapshotBuckets(): TableSnapshot<BucketRow> {
     return this.#buckets.snapshot();
   }
 
-  /** Takes over what one set does. Its reads and claims were checked against this very state. */
+  /** Applies the effect of a change set, which must have been evaluated against this same state. */
   commit(effect: Effect, at: Stamp): void {
     this.revision = at.revision;
     for (const change of effect.rows) this.commitRow(change);
@@ -162,13 +168,16 @@ export class State extends TableView implements StoreView {
     else this.#tables.get(change.table)?.commit(change.before, change.after);
   }
 
-  /** Sets a bucket's version; 0 forgets it. */
+  /** Sets a bucket's version; version 0 deletes the bucket. */
   setBucket(bucket: BucketRow): void {
     if (bucket.version === 0) this.#buckets.delete(bucket.name);
     else this.#buckets.set(bucket.name, bucket);
   }
 
-  /** Takes `claim`, whose key is free. Its owner's id is shared with the owner's row, as most owners have one. */
+  /**
+   * Records a claim on a free key. The owner's id string is shared with the owner's row to save
+   * memory.
+   */
   takeClaim(claim: ClaimRow): void {
     const task = this.#tasks.get(claim.owner);
     const owner = task?.id ?? this.row(TableName.services, claim.owner)?.id ?? claim.owner;
@@ -186,7 +195,10 @@ export class State extends TableView implements StoreView {
     this.#taskIndex.commit(before, after);
   }
 
-  /** New revisions first, then the tasks that run them, and only then is forgotten what nobody needs. */
+  /**
+   * Updates the spec revisions in a safe order: add new ones, retain them for new tasks, and only
+   * then release and prune.
+   */
   #commitRevisions(rows: readonly RowChange[]): void {
     for (const { table, before, after } of rows) {
       if (table !== TableName.services || after === undefined) continue;
@@ -206,7 +218,10 @@ export class State extends TableView implements StoreView {
     }
   }
 
-  /** Buckets that changed get the version; those that are empty then, and whose object is gone, are forgotten. */
+  /**
+   * Sets the version of the changed buckets, and deletes empty buckets whose object no longer
+   * exists.
+   */
   #commitBuckets(rows: readonly RowChange[], version: number): void {
     const changed = changedBuckets(rows, this.level);
     for (const name of changed) this.setBucket({ name, version });

@@ -15,43 +15,47 @@ import type { StoreView } from './view.ts';
 import { WatchHub } from './watch.ts';
 import type { Watcher } from './watch.ts';
 
-/** A committed entry of the log; `data` is an encoded `Batch`, or empty when consensus made the entry. */
+/** A committed Raft log entry. `data` is an encoded `Batch`, or empty for Raft's own entries. */
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
   readonly data: Uint8Array;
 }
 
-/** Revisions that a new incarnation of the cluster leaves out. */
+/** Number of revisions skipped when a new cluster incarnation starts. */
 const incarnationRevisions = 2 ** 32;
 
-/** What became of one set of an entry. */
+/** The result of one change set of a log entry. */
 export interface SetResult {
   readonly setId: string;
   readonly outcome: RecordedOutcome;
-  /** True when the set was known already and its outcome was only looked up. */
+  /** True when the change set was a duplicate and its recorded outcome was returned. */
   readonly repeated: boolean;
 }
 
 export interface ApplyResult {
-  /** One for each set of the entry, in its order. */
+  /** One result per change set of the entry, in order. */
   readonly results: readonly SetResult[];
   /** Revision of the store after the entry. */
   readonly revision: number;
-  /** What the leader and this member had at an earlier entry, if this one says so and it is known here still. */
+  /**
+   * This manager's and the leader's checksums for an earlier entry. Set if the entry carries the
+   * leader's check and the local one is still retained.
+   */
   readonly compared: { readonly own: StateCheck; readonly leader: StateCheck } | undefined;
 }
 
-/** What happens to each row that is published; tests freeze here. */
+/** Hook called with each newly written row. Tests use it to freeze rows. */
 export type RowGuard = (row: object) => void;
 
 /**
- * The replicated state of the cluster, and the only thing that changes it: entries of the log, in order.
+ * The cluster's replicated state machine. Only Raft log entries change it, in order.
  *
- * `apply` is deterministic and total: the same entries give the same state and outcomes on every member. It reads no clock.
+ * `apply` is deterministic and total: the same entries give the same state and outcomes on every
+ * manager. It reads no clock.
  */
 export class Store {
-  /** The state as it is now, whenever it is read; the same object for the life of the store. */
+  /** A live view of the current state. The object stays the same for the life of the store. */
   readonly view: StoreView;
   #state = new State();
   readonly #hub = new WatchHub(0);
@@ -63,7 +67,7 @@ export class Store {
     this.view = new LiveView(() => this.#state);
   }
 
-  /** What the snapshot and the installer read. Nobody else changes the store past `apply`. */
+  /** The raw state, for snapshots. Callers must not modify it. */
   get state(): State {
     return this.#state;
   }
@@ -74,10 +78,10 @@ export class Store {
   }
 
   /**
-   * Applies one entry: each of its sets takes effect as a whole or not at all.
+   * Applies one log entry. Each of its change sets is atomic.
    *
-   * @throws ShoalError `levelTooLow` when only a newer version can apply it, `corrupt` when it cannot be decoded. The state
-   * is then as it was before the entry or in the middle of it: the node must end.
+   * @throws ShoalError `levelTooLow` if only a newer version can apply it, `corrupt` if it cannot
+   *   be decoded. The entry may then be partly applied, so the node must stop.
    */
   apply(entry: LogEntry): ApplyResult {
     const state = this.#state;
@@ -97,7 +101,10 @@ export class Store {
     return { results, revision: state.revision, compared: this.#compare(check) };
   }
 
-  /** What became of the set with `setId`; undefined when it was not applied, or too long ago. */
+  /**
+   * Returns the recorded outcome of a change set, or undefined if it was not applied or has left
+   * the timeline.
+   */
   outcomeOf(setId: string): RecordedOutcome | undefined {
     const line = this.#state.timeline.get(setId);
     return line && outcomeOf(line);
@@ -114,20 +121,21 @@ export class Store {
   }
 
   /**
-   * Watches what comes after `fromRevision`, or after now when it is undefined. See `WatchHub.watch`.
+   * Watches changes after `fromRevision`, or from now if it is undefined. See `WatchHub.watch`.
+   *
    * @throws ShoalError `limitExceeded`
    */
   watch(fromRevision: number | undefined, wake: () => void): Watcher {
     return this.#hub.watch(fromRevision, wake);
   }
 
-  /** Replaces the whole state by one that was read from a snapshot: watchers are told to list again. */
+  /** Replaces the state with one loaded from a snapshot. All watchers get a `resync`. */
   replace(state: State): void {
     this.#state = state;
     this.#hub.reset(state.revision);
   }
 
-  /** What this member has made of the log so far, for others to compare with. */
+  /** This manager's current state checksums, for comparison with other managers. */
   get check(): StateCheck {
     const { applied, outcomeSum: sum, contentChecksum: content } = this.#state;
     return newStateCheck({ index: applied.index, sum, content });
@@ -162,7 +170,10 @@ export class Store {
     return { setId: set.id, outcome, repeated: false };
   }
 
-  /** A new incarnation begins far beyond all that the old one may have given out: no resume token of that one is of this one. */
+  /**
+   * Returns how far a change set advances the revision. A new incarnation jumps far ahead, so that
+   * watch resume points of the old one cannot be mistaken for its own.
+   */
   #step(set: ChangeSet): number {
     const incarnation = this.#state.cluster()?.lifecycle.incarnation;
     if (incarnation === undefined) return 1;

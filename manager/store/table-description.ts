@@ -4,7 +4,7 @@ import type { Facet, Table } from '../../proto/gen/objects.ts';
 import type { Refusal } from './refusal.ts';
 import type { ServiceRow, SpecRevisionRow } from './rows.ts';
 
-/** What apply stamps on what a set writes. */
+/** The revision and time recorded on everything that a change set writes. */
 export interface Stamp {
   /** Revision of the set: the version of the facets that it writes. */
   readonly revision: number;
@@ -30,15 +30,15 @@ export interface RowLookup {
 /** One facet of a table. */
 export interface FacetDescription<Row> {
   readonly facet: Facet;
-  /** The case of `Put.value` that replaces it. Absent for a facet that never changes. */
+  /** The `Put.value` case that overwrites this facet. Absent for an immutable facet. */
   readonly kind?: PutValue['kind'];
-  /** The cluster level that introduced it, if that is later than the table's. */
+  /** The cluster level that introduced the facet, if later than the table's. */
   readonly level?: number;
   /** The cluster level that `value` needs, for a facet whose message has gained fields since. */
   levelOf?(value: object): number;
-  /** True when a put without a value may remove it. */
+  /** True when a `Put` without a value may delete the facet. */
   readonly isDeletable?: boolean;
-  /** The revision that wrote it last; 0 while it is absent. */
+  /** Returns the revision that last wrote the facet, or 0 if it is absent. */
   version(row: Row): number;
   /** Returns the row with the facet replaced by `value`, which is of `kind`, or the reason why that is invalid. */
   put(row: Row, value: object | undefined, at: Stamp, lookup: RowLookup): Row | string;
@@ -48,7 +48,7 @@ export interface FacetDescription<Row> {
 export interface IndexDescription<Row> {
   /** The buckets of the objects that the row refers to. A bucket gets a new version when a row enters or leaves it. */
   references?(row: Row): readonly string[];
-  /** Keys without a version. */
+  /** Plain index keys, which unlike buckets have no version. */
   keys?(row: Row): readonly string[];
 }
 
@@ -59,7 +59,7 @@ export interface TableDescription<
 > extends IndexDescription<Row> {
   /** The case of `Create.object` and `Row.object`, and the prefix of its rows' buckets. */
   readonly kind: CreateObject['kind'];
-  /** The cluster level that introduced it. */
+  /** The cluster level that introduced the table. */
   readonly level: number;
   /** The cluster level from which rows can be created and deleted, if that is later. */
   readonly createLevel?: number;
@@ -69,7 +69,7 @@ export interface TableDescription<
   checksumForm?(row: Row): Row;
   /** True when the table holds at most one row. */
   readonly isSingle?: boolean;
-  /** In ascending order of their numbers, which is the order in snapshots. */
+  /** The table's facets, by ascending facet number, which is their order in snapshots. */
   readonly facets: readonly FacetDescription<Row>[];
   create(message: Message, at: Stamp, lookup: RowLookup): Row | Refusal;
   toMessage(row: Row): Message;

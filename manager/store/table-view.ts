@@ -28,7 +28,10 @@ export abstract class TableView {
 
   abstract rows<TableKey extends ListedTable>(table: TableKey): readonly RowOf[TableKey][];
 
-  /** As `rows`, without copying: the caller may read them over several turns and still sees them as they are now. */
+  /**
+   * Like `rows`, but without copying. The iterator is a point-in-time snapshot and may be read
+   * across event-loop iterations.
+   */
   abstract eachRow<TableKey extends ListedTable>(table: TableKey): Iterable<RowOf[TableKey]>;
 
   /** The rows under one key of the table's indexes; see `IndexDescription`. */
@@ -104,7 +107,7 @@ export abstract class TableView {
     return this.row(Table.tasks, id);
   }
 
-  /** As `eachRow`, of services. */
+  /** Point-in-time iterator over all services; see `eachRow`. */
   eachService(): Iterable<ServiceRow> {
     return this.eachRow(Table.services);
   }
@@ -127,7 +130,7 @@ export abstract class TableView {
     return this.rowsBy(Table.services, bucket);
   }
 
-  /** The networks, secrets or configs with `name`, in any case. */
+  /** Returns the networks, secrets or configs called `name`, ignoring case. */
   named<TableKey extends NamedTable>(table: TableKey, name: string): readonly RowOf[TableKey][] {
     return this.rowsBy(table, nameKey(name));
   }

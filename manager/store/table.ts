@@ -1,8 +1,12 @@
-/** Number of Maps of one table: a Map of millions of entries stalls for a quarter of a second when it grows. */
+/**
+ * Number of shards per table. A single `Map` with millions of entries would stall for 250 ms when
+ * it resizes.
+ */
 const shardCount = 256;
 
 /**
- * Rows by key, in 256 Maps, so that no growth of one is long. Without order: see `OrderedRows` for lists.
+ * An unordered hash table of rows, sharded over 256 `Map`s to keep resize pauses short. See
+ * `OrderedRows` for sorted lists.
  */
 export class Table<Row> {
   readonly #shards: (Map<string, Row> | undefined)[] = [];
@@ -30,21 +34,24 @@ export class Table<Row> {
     if (this.#shards[shardOf(key)]?.delete(key) === true) this.#size -= 1;
   }
 
-  /** Every row, in no order that means anything. */
+  /** Yields all rows, in no particular order. */
   *values(): Iterable<Row> {
     for (const shard of this.#shards) {
       if (shard !== undefined) yield* shard.values();
     }
   }
 
-  /** Every key with its row, in no order that means anything. */
+  /** Yields all keys with their rows, in no particular order. */
   *entries(): Iterable<readonly [string, Row]> {
     for (const shard of this.#shards) {
       if (shard !== undefined) yield* shard.entries();
     }
   }
 
-  /** All rows as they are now, to be read little by little while the table goes on. Close it when it was not read to its end. */
+  /**
+   * Returns a point-in-time snapshot that can be read while the table changes. Close it if it is
+   * not read to the end.
+   */
   snapshot(): TableSnapshot<Row> {
     const snapshot = new TableSnapshot<Row>(this.#shards, () => this.#snapshots.delete(snapshot));
     this.#snapshots.add(snapshot);
@@ -66,9 +73,10 @@ export class Table<Row> {
 }
 
 /**
- * The rows of a table as they were at one moment, in no order that means anything.
+ * An unordered copy-on-write snapshot of a table.
  *
- * Nothing is copied at that moment: a shard is when its turn comes. A change keeps only the row that it replaces: the changes of one entry may touch every shard.
+ * Each shard is copied only when the reader reaches it. A write saves just the row that it
+ * replaces, because one log entry may touch every shard.
  */
 export class TableSnapshot<Row> {
   readonly #shards: readonly (Map<string, Row> | undefined)[];
@@ -83,18 +91,19 @@ export class TableSnapshot<Row> {
     this.#ended = ended;
   }
 
-  /** To be called before `key` gets the row `next`, or none. */
+  /** Saves a key's before-image. Must be called before the key is set to `next` or deleted. */
   willChange(key: string, next: Row | undefined): void {
     const index = shardOf(key);
     if (index < this.#next) return;
     const before = this.#before.get(index) ?? new Map<string, Row | undefined>();
     this.#before.set(index, before);
     if (!before.has(key)) before.set(key, this.#shards[index]?.get(key));
-    // Rows that come and go must not add up while a reader is slow.
+    // Drop the before-image when the key is back to it, so short-lived rows do not accumulate
+    // behind a slow reader.
     if (before.get(key) === next) before.delete(key);
   }
 
-  /** Gives each row once, and closes the cut at the end. */
+  /** Yields each row once, then closes the snapshot. */
   *rows(): Generator<Row, undefined> {
     while (this.#next < shardCount) {
       const rows = this.#copy(this.#next);
@@ -105,7 +114,7 @@ export class TableSnapshot<Row> {
     this.close();
   }
 
-  /** Ends it: changes keep nothing for it any more. Twice is harmless. */
+  /** Releases the snapshot, so that writes stop saving rows for it. Idempotent. */
   close(): void {
     this.#before.clear();
     this.#next = shardCount;
@@ -122,21 +131,24 @@ export class TableSnapshot<Row> {
   }
 }
 
-/** What varies in ids, addresses and ports stands within so many characters of the end. */
+/**
+ * Only this many trailing characters of a key are hashed: that is where ids, addresses and ports
+ * vary.
+ */
 const mixedChars = 6;
 const mixedBits = 12;
 
 /**
- * The shard of each value of the hash: shard i gets a share of 2^(i/256), from 1 to 2.
+ * Maps a hash value to a shard. Shard i gets a share of keys proportional to 2^(i/256).
  *
- * Maps grow by doubling. Shards of one size would all grow at the same moment, together as long as one large Map; of these, each grows
- * at another size of the table, and between one size and its double every shard does once.
+ * A `Map` grows by doubling. Equal shards would all resize at once and pause as long as one large
+ * `Map`. With unequal shares, their resizes are spread over each doubling of the table.
  */
 const shards = Uint8Array.from({ length: 1 << mixedBits }, (_, hash) =>
   Math.floor(shardCount * Math.log2(1 + hash / (1 << mixedBits))),
 );
 
-/** FNV-1a, and a last mixing. */
+/** Returns a key's shard, using FNV-1a with a final mixing step. */
 function shardOf(key: string): number {
   let hash = 0x811c9dc5;
   for (let at = Math.max(0, key.length - mixedChars); at < key.length; at += 1) {

@@ -3,7 +3,10 @@ import { contentChecksum, idSum, mix, placedNumber, placedSum, textSum } from '.
 import type { TaskRow } from './rows.ts';
 import { noTask } from './task-row.ts';
 
-/** As `rowChecksumDelta`, of a task. Most of what a cluster writes are tasks, so each field is named here: to walk over names takes ten times as long. */
+/**
+ * `rowChecksumDelta` specialised for tasks, which are most of a cluster's writes. Each field is
+ * listed explicitly, because iterating over property names takes ten times as long.
+ */
 export function taskChecksumDelta(before: TaskRow | undefined, after: TaskRow | undefined): number {
   const place = mix(Table.tasks, idSum((after ?? before ?? noTask).id));
   const presence = Number(after !== undefined) - Number(before !== undefined);

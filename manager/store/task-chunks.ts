@@ -1,6 +1,9 @@
 import { limits } from '../../common/pure/limits.ts';
 
-/** Cuts tasks into the chunks of one change set each. Every address adds a claim to the set, so tasks on many networks make smaller chunks. */
+/**
+ * Splits tasks into chunks that each fit one change set. Every address adds a claim to the set, so
+ * tasks on many networks make smaller chunks.
+ */
 export function* taskChunks<Task>(
   tasks: Iterable<Task>,
   addressesOf: (task: Task) => readonly unknown[],

@@ -1,25 +1,25 @@
 import { OrderedRows } from './ordered-rows.ts';
 import type { TaskRow } from './rows.ts';
 
-/** Tasks of one service that have `Traits` in common: what is known of one is known of all, however many there are. */
+/** Tasks of one service that share `Traits`, so that one verdict covers the whole group. */
 export type TraitGroup<Traits> = Traits & {
-  /** Never none; the lower slots first. */
+  /** The group's tasks, lowest slot first. Never empty. */
   readonly tasks: Pick<OrderedRows<TaskRow>, 'rows' | 'size'>;
 };
 
-/** Tasks by service and by what they have in common. */
+/** Tasks grouped by service and by caller-defined traits. */
 export class TaskGroups<Traits extends object> {
   readonly #nameOf: (task: TaskRow) => string;
   readonly #traitsOf: (task: TaskRow) => Traits;
   readonly #services = new Map<string, Map<string, Traits & { tasks: OrderedRows<TaskRow> }>>();
 
-  /** @param nameOf the same text for tasks with the same traits */
+  /** @param nameOf returns the group key, which must be equal for tasks with the same traits */
   constructor(nameOf: (task: TaskRow) => string, traitsOf: (task: TaskRow) => Traits) {
     this.#nameOf = nameOf;
     this.#traitsOf = traitsOf;
   }
 
-  /** Ids of services with such tasks. */
+  /** Ids of the services that have at least one group. */
   get services(): Iterable<string> {
     return this.#services.keys();
   }
@@ -48,7 +48,7 @@ export class TaskGroups<Traits extends object> {
     group.tasks.put(task);
   }
 
-  /** Takes away a task as it was added. */
+  /** Removes a task. Pass the same row version that was added. */
   remove(task: TaskRow): void {
     const groups = this.#services.get(task.serviceId);
     const name = this.#nameOf(task);
@@ -59,7 +59,7 @@ export class TaskGroups<Traits extends object> {
   }
 }
 
-/** The lower slots first, then the lower ids. */
+/** Orders tasks by slot, then id. */
 export function bySlot(left: TaskRow, right: TaskRow): number {
   if (left.slot !== right.slot) return left.slot - right.slot;
   if (left.id === right.id) return 0;

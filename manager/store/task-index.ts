@@ -11,10 +11,10 @@ interface ServiceTasks {
 }
 
 /**
- * Tasks by service, slot and node, and those that are retired, each in ascending order of id.
+ * Indexes tasks by service, slot and node, and lists the retired ones, each sorted by id.
  *
- * Services hold rows, because their lists are read most; the others hold ids, so that a status, the most frequent change, leaves
- * them alone.
+ * The service index holds rows, because it is read most. The others hold ids, so that status
+ * updates, the most frequent change, do not touch them.
  */
 export class TaskIndex {
   readonly #find: (id: TaskId) => TaskRow | undefined;
@@ -24,12 +24,12 @@ export class TaskIndex {
   readonly #snapshots = new Set<TaskSnapshot>();
   readonly #serviceIds = new OrderedRows<ServiceId>(compareText);
 
-  /** @param find gives a task that is in the index, as it is now. */
+  /** @param find returns the current row of an indexed task */
   constructor(find: (id: TaskId) => TaskRow | undefined) {
     this.#find = find;
   }
 
-  /** Follows one change of one task. */
+  /** Updates the indexes for a created, changed or deleted task. */
   commit(before: TaskRow | undefined, after: TaskRow | undefined): void {
     const serviceId = (after ?? before)?.serviceId;
     if (serviceId !== undefined) for (const snapshot of this.#snapshots) snapshot.hold(serviceId);
@@ -66,7 +66,7 @@ export class TaskIndex {
     }
   }
 
-  /** All tasks as they are now, in the order of `all`, to be read little by little while the index goes on. */
+  /** Returns a point-in-time snapshot of all tasks, in the order of `all`. */
   snapshot(): TaskSnapshot {
     const snapshot: TaskSnapshot = new TaskSnapshot({
       services: this.services(),
@@ -92,7 +92,7 @@ export class TaskIndex {
     }
   }
 
-  /** Takes `before` out of the buckets in which `after` is not. */
+  /** Removes `before` from the indexes that `after` no longer belongs to. */
   #removeMoved(before: TaskRow, after: TaskRow | undefined): void {
     if (after === undefined) {
       const tasks = this.#services.get(before.serviceId);

@@ -5,13 +5,13 @@ import type { StoreView } from './view.ts';
 const pageSize = 256;
 
 /**
- * All tasks of `view`, in its order, in pages, between which the view may change: a task that came since may be passed over, one that
- * went may still be given.
+ * Yields all tasks of `view` in pages. The view may change between pages, so a new task may be
+ * missed and a deleted one may still be yielded.
  */
 export function* taskPages(view: StoreView): Generator<readonly TaskRow[], undefined> {
   let page: TaskRow[] = [];
   for (const serviceId of view.servicesWithTasks()) {
-    // A list that was handed out never changes.
+    // The returned list is immutable, so it is safe to iterate across yields.
     for (const task of view.tasksOfService(serviceId)) {
       page.push(task);
       if (page.length < pageSize) continue;

@@ -12,10 +12,10 @@ import type { NodeId } from '../../common/pure/ids.ts';
 import type { Stamp } from './table-description.ts';
 import type { SpecRevisionRow, TaskRow, TaskUnknown } from './rows.ts';
 
-/** A task row before others see it. */
+/** A mutable task row, before it is published. */
 type TaskDraft = { -readonly [Key in keyof TaskRow]: TaskRow[Key] };
 
-/** The task that `object` describes, without the versions of its facets. */
+/** Builds a task row from its protobuf message, without facet versions. */
 export function taskRowOf(object: Task, revision: SpecRevisionRow): TaskDraft {
   const task = emptyTask(object.id, revision);
   task.slot = object.slot;
@@ -28,7 +28,7 @@ export function taskRowOf(object: Task, revision: SpecRevisionRow): TaskDraft {
   return task;
 }
 
-/** The row of a task that is created by `object`. */
+/** Builds the row of a newly created task. */
 export function createTask(object: Task, revision: SpecRevisionRow, at: Stamp): TaskRow {
   const task = taskRowOf(object, revision);
   if (task.createdAtMs === 0) task.createdAtMs = at.clusterMs;
@@ -45,7 +45,7 @@ export function createTask(object: Task, revision: SpecRevisionRow, at: Stamp): 
   return task;
 }
 
-/** `task` with another desired facet. */
+/** Returns a copy of `task` with a new desired facet. */
 export function putTaskDesired(task: TaskRow, value: TaskDesired, at: Stamp): TaskRow {
   const next = changed(task, at);
   setDesired(next, value);
@@ -53,7 +53,10 @@ export function putTaskDesired(task: TaskRow, value: TaskDesired, at: Stamp): Ta
   return next;
 }
 
-/** `task` with another placement; text when it cannot be: a placed task never moves. */
+/**
+ * Returns a copy of `task` with a new placement, or an error message if that would move it to
+ * another node.
+ */
 export function putTaskPlacement(
   task: TaskRow,
   value: TaskPlacement | undefined,
@@ -66,7 +69,7 @@ export function putTaskPlacement(
   return next;
 }
 
-/** `task` with another network facet, or without one. */
+/** Returns a copy of `task` with its network facet replaced or removed. */
 export function putTaskNetwork(task: TaskRow, value: TaskNetwork | undefined, at: Stamp): TaskRow {
   const next = changed(task, at);
   setNetwork(next, value);
@@ -74,7 +77,10 @@ export function putTaskNetwork(task: TaskRow, value: TaskNetwork | undefined, at
   return next;
 }
 
-/** `task` with another status; text when it cannot be: a task's state never goes back. */
+/**
+ * Returns a copy of `task` with a new status, or an error message if its state would move
+ * backwards.
+ */
 export function putTaskStatus(task: TaskRow, value: TaskStatus, at: Stamp): TaskRow | string {
   if (value.state < task.reportedState) return 'the state of a task never goes back';
   const next = changed(task, at);
@@ -90,7 +96,7 @@ function runningSince(task: TaskRow, value: TaskStatus, at: Stamp): number {
   return at.clusterMs;
 }
 
-/** The object that `task` is the row of; facets that are absent are left out. */
+/** Converts a task row to its protobuf message, omitting absent facets. */
 export function taskObject(task: TaskRow): Task {
   const unknown = task.unknown;
   return {
@@ -136,7 +142,7 @@ function networkOf(task: TaskRow): TaskNetwork {
   };
 }
 
-/** What the task's node said last. */
+/** Returns the task's last reported status. */
 export function statusOf(task: TaskRow): TaskStatus {
   return {
     state: task.reportedState,
@@ -266,7 +272,10 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
   });
 }
 
-/** The only place where task rows are made, so that all have one shape for the engine, with every field in the object itself. */
+/**
+ * The only constructor of task rows, so that V8 gives them all one hidden class with in-object
+ * fields.
+ */
 function copyTask(task: TaskRow): TaskDraft {
   return {
     id: task.id,
@@ -306,7 +315,7 @@ function copyTask(task: TaskRow): TaskDraft {
   };
 }
 
-/** A row whose fields all hold what nobody has set. */
+/** A task row with every field at its default value. */
 export const noTask: TaskRow = emptyTask('', {
   serviceId: asId<'service'>(''),
   version: 0,

@@ -3,14 +3,16 @@ import { taskPages } from './task-pages.ts';
 import type { StoreView } from './view.ts';
 
 /**
- * Reads all tasks of a view for an index, while changes of the view go on and are told: a row comes out of a list, which is far cheaper than a
- * look by its id, unless it may have changed since that list was made.
+ * Incrementally scans all tasks of a view to build an index, while the view keeps changing.
+ *
+ * Rows come from lists, which is much cheaper than a lookup by id. Tasks that changed during the
+ * scan are skipped, because their listed row may be stale.
  */
 export class TaskScan {
-  /** Tasks that were told of since this began; undefined once it is over. */
+  /** Ids of the tasks that changed during the scan; undefined when no scan is running. */
   #told: Set<string> | undefined;
 
-  /** Gives every task that was not told of to `add`, some a step. */
+  /** Passes each unchanged task to `add`, one page per step. */
   *steps(view: StoreView, add: (task: TaskRow) => void): Generator<undefined, undefined> {
     const told = new Set<string>();
     this.#told = told;
@@ -22,7 +24,7 @@ export class TaskScan {
     return undefined;
   }
 
-  /** The task has changed, and whoever keeps the index has read it again. */
+  /** Records that a task changed and the index has already re-read it, so the scan skips it. */
   tell(taskId: string): void {
     this.#told?.add(taskId);
   }

@@ -4,20 +4,21 @@ import type { TaskRow } from './rows.ts';
 interface TaskSource {
   /** Services that have tasks, ascending; the list never changes. */
   readonly services: readonly ServiceId[];
-  /** The tasks of a service as they are now, in a list that never changes. */
+  /** Returns a service's current tasks as an immutable list. */
   readonly tasksOf: (id: ServiceId) => readonly TaskRow[];
   readonly ended: () => void;
 }
 
 /**
- * All tasks as they were at one moment: services ascending, within one by id.
+ * A copy-on-write snapshot of all tasks, ordered by service id and then task id.
  *
- * Nothing is copied at that moment: the list of a service is kept when its turn comes, or just before one of its tasks changes.
+ * A service's task list is captured only when the reader reaches it, or just before one of its
+ * tasks changes.
  */
 export class TaskSnapshot {
   readonly #source: TaskSource;
   readonly #held = new Map<ServiceId, readonly TaskRow[]>();
-  /** The service that is being read; those up to it need not be kept any more. */
+  /** The service being read. Changes to it and to earlier services no longer matter. */
   #current: ServiceId | undefined;
   #isClosed = false;
 
@@ -25,14 +26,14 @@ export class TaskSnapshot {
     this.#source = source;
   }
 
-  /** Keeps the tasks of a service as they are, unless they were read or kept before. */
+  /** Captures a service's tasks before they change, unless they were already read or captured. */
   hold(id: ServiceId): void {
     const isRead = this.#current !== undefined && id <= this.#current;
     if (isRead || this.#held.has(id)) return;
     this.#held.set(id, this.#source.tasksOf(id));
   }
 
-  /** Gives each task once, and closes the cut at the end. */
+  /** Yields each task once, then closes the snapshot. */
   *rows(): Generator<TaskRow, undefined> {
     for (const id of this.#source.services) {
       if (this.#isClosed) return;
@@ -44,7 +45,7 @@ export class TaskSnapshot {
     this.close();
   }
 
-  /** Ends it: changes keep nothing for it any more. Twice is harmless. */
+  /** Releases the snapshot, so that writes stop capturing tasks for it. Idempotent. */
   close(): void {
     this.#isClosed = true;
     this.#held.clear();

@@ -3,9 +3,11 @@ import type { TaskRow } from './rows.ts';
 import type { StoreView } from './view.ts';
 
 /**
- * Where a task is, from its facets: each has one writer, so NEW, PENDING and ASSIGNED are not stored but follow.
+ * Derives a task's state from its facets. NEW, PENDING and ASSIGNED are not stored, because each
+ * facet has a single writer.
  *
- * The node's report wins once there is one; then placement makes it ASSIGNED, allocation PENDING.
+ * A state reported by the node takes precedence. Otherwise a placed task is ASSIGNED and an
+ * allocated one PENDING.
  */
 export function taskState(task: TaskRow): TaskState {
   if (task.reportedState > TaskState.assigned) return task.reportedState;
@@ -15,9 +17,8 @@ export function taskState(task: TaskRow): TaskState {
 }
 
 /**
- * True when the scheduler gave the task to its node, so that something of it may run there.
- *
- * A task that is made for one node, a global service's, names it from the beginning: it is placed once the scheduler has confirmed it.
+ * True when the scheduler has assigned the task to a node, so its container may exist. A global
+ * service's task names its node from the start, but is placed only once the scheduler confirms it.
  */
 export function isPlaced(task: TaskRow): boolean {
   return task.nodeId !== '' && task.placedAtMs > 0;
@@ -28,27 +29,33 @@ export function isTerminal(task: TaskRow): boolean {
   return task.reportedState > TaskState.running;
 }
 
-/** True when nothing of the task runs or ever will: it ended, or it is not wanted any more and no node was given it. */
+/**
+ * True when the task is not running and never will: it ended, or it was shut down before being
+ * assigned.
+ */
 export function isOver(task: TaskRow): boolean {
   return isTerminal(task) || (task.desiredState > TaskState.running && !isPlaced(task));
 }
 
-/** True when the task runs or is on its way to, and is meant to. */
+/** True when the task is desired to run and has not ended. */
 export function isLive(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running && !isTerminal(task);
 }
 
-/** True when the task could run if it had a node, or if the one that it is made for were confirmed. */
+/** True when the task is allocated and waiting for the scheduler to assign or confirm its node. */
 export function isUnplaced(task: TaskRow): boolean {
   return task.allocatedAtMs > 0 && isLive(task) && !isPlaced(task);
 }
 
-/** The task's error as people see it: the first reason that keeps it from running. */
+/** Returns the error shown for a task: the node's, else the allocator's, else the scheduler's. */
 export function taskError(task: TaskRow, view: StoreView): string {
   return task.error || task.networkError || (isUnplaced(task) ? whyUnplaced(task, view) : '');
 }
 
-/** What the scheduler says of the task, or of all that wait for any node and run its spec. */
+/**
+ * Returns why a task is not scheduled. The text is stored on a preassigned task, and otherwise on
+ * the service, per spec version.
+ */
 function whyUnplaced(task: TaskRow, view: StoreView): string {
   if (task.nodeId !== '') return task.explanation;
   const unplaced = view.service(task.serviceId)?.placement?.unplaced;

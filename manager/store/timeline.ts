@@ -1,14 +1,15 @@
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
 import { limits } from '../../common/pure/limits.ts';
 
-/** What a line counts beside its texts. */
+/** Fixed size charged per timeline line, in addition to its strings. */
 const lineAllowance = 64;
 
 /**
- * The last change sets, oldest first: what people read of them, and the outcome that a retry is answered with.
+ * The history of recent change sets, oldest first. It serves as an audit log and holds the outcomes
+ * that deduplicate retries.
  *
- * Bounded by `limits.timelineSets` and `limits.timelineBytes`; the bound is part of the replicated state, so it counts characters,
- * which every member counts alike.
+ * It is bounded by `limits.timelineSets` and `limits.timelineBytes`. Eviction is part of the
+ * replicated state, so sizes are counted in characters, which is deterministic.
  */
 export class Timeline {
   readonly #bySet = new Map<string, TimelineLine>();
@@ -21,7 +22,7 @@ export class Timeline {
     return this.#bySet.size;
   }
 
-  /** The line of the set with `setId`, if it is not too long ago. */
+  /** Returns the line of a change set, unless it was evicted. */
   get(setId: string): TimelineLine | undefined {
     return this.#bySet.get(setId);
   }
@@ -32,7 +33,7 @@ export class Timeline {
     return oldest === undefined || oldest.revision <= revision;
   }
 
-  /** Adds `line`, whose set is not known, and drops the oldest ones beyond the limits. */
+  /** Appends the line of a new change set and evicts the oldest lines beyond the limits. */
   add(line: TimelineLine): void {
     this.#lines.push(line);
     this.#bySet.set(line.setId, line);

@@ -3,8 +3,9 @@ import { limits } from '../../common/pure/limits.ts';
 import type { StoreEvent } from './events.ts';
 
 /**
- * events: what happened since the last `take`, whole revisions in order. resync: too much has happened; list again, what follows are
- * the changes after `revision`. empty: nothing new.
+ * The result of `Watcher.take`. `events` holds the changes since the last take, in order and in
+ * whole revisions. `resync` means the watcher fell too far behind and must list again; later takes
+ * continue after `revision`. `empty` means nothing changed.
  */
 export type WatchTake =
   | { readonly kind: 'events'; readonly events: readonly StoreEvent[] }
@@ -12,19 +13,24 @@ export type WatchTake =
   | { readonly kind: 'empty' };
 
 export interface Watcher {
-  /** What the watcher has not seen. Resume later from the revision of the last event of a take, which is whole. */
+  /**
+   * Returns the events that the watcher has not seen. The last event's revision is complete, so it
+   * is a valid resume point.
+   */
   take(): WatchTake;
-  /** Ends it; twice is harmless. */
+  /** Stops watching. Idempotent. */
   close(): void;
 }
 
 /**
- * Hands the store's events to watchers: each sees every revision after the one that it starts from exactly once, or is told to list again.
+ * Delivers store events to watchers. Each watcher sees every revision after its starting point
+ * exactly once, or gets a `resync`.
  *
- * All read one history that is bounded; a watcher that lies too far behind loses its place, never the store its memory.
+ * All watchers share one bounded history, so a slow watcher loses its position instead of growing
+ * memory.
  */
 export class WatchHub {
-  /** Events since `#start`, each numbered by its place. */
+  /** Retained events; the first has sequence number `#start`. */
   #history: StoreEvent[] = [];
   #start = 0;
   /** Everything after this revision is in the history. */
@@ -38,10 +44,10 @@ export class WatchHub {
   }
 
   /**
-   * Watches what comes after `fromRevision`, or after now when it is undefined.
+   * Watches changes after `fromRevision`, or from now if it is undefined. `wake` is called once
+   * when events are available, and again only after a `take`; it must not throw.
    *
-   * `wake` is called once when something new is there, and again only after a `take`; it must not throw.
-   * @throws ShoalError `limitExceeded` when there are too many watchers.
+   * @throws ShoalError `limitExceeded` when there are too many watchers
    */
   watch(fromRevision: number | undefined, wake: () => void): Watcher {
     if (this.#watchers.size >= limits.watchers) {
@@ -52,19 +58,19 @@ export class WatchHub {
     return watcher;
   }
 
-  /** Adds the events of one set. Watchers hear of them at the next `flush`. */
+  /** Appends the events of one change set. Watchers are woken at the next `flush`. */
   publish(revision: number, events: readonly StoreEvent[]): void {
     this.#revision = revision;
     for (const event of events) this.#history.push(event);
   }
 
-  /** Wakes those for whom something new is there. */
+  /** Trims the history and wakes the watchers that have unseen events. */
   flush(): void {
     this.#trim();
     for (const watcher of this.#watchers) watcher.wakeIfBehind(this.#end);
   }
 
-  /** The state was replaced by another one: everybody lists again. */
+  /** Clears the history after the state was replaced, so that every watcher gets a `resync`. */
   reset(revision: number): void {
     this.#start = this.#end + 1;
     this.#history = [];
@@ -73,7 +79,7 @@ export class WatchHub {
     this.flush();
   }
 
-  /** What `watcher` at `place` has not seen, and its next place. */
+  /** Returns the events from sequence number `place` on, and the watcher's next position. */
   takeFrom(place: number): { readonly take: WatchTake; readonly place: number } {
     const end = this.#end;
     if (place < this.#start || end - place > limits.watchQueueEvents) {
@@ -94,7 +100,10 @@ export class WatchHub {
     return this.#start + this.#history.length;
   }
 
-  /** Place of the first event after `revision`; before the history when not all that came after it is there. */
+  /**
+   * Returns the sequence number of the first event after `revision`. If the history does not cover
+   * it, returns a position that forces a `resync`.
+   */
   #placeAfter(revision: number | undefined): number {
     if (revision === undefined || revision === this.#revision) return this.#end;
     if (revision < this.#floor || revision > this.#revision) return this.#start - 1;
@@ -102,7 +111,10 @@ export class WatchHub {
     return index < 0 ? this.#end : this.#start + index;
   }
 
-  /** Keeps at most `limits.watchHistoryEvents`; drops a good part at once, and only whole revisions. */
+  /**
+   * Enforces `limits.watchHistoryEvents` by dropping about a quarter of the history at once, in
+   * whole revisions.
+   */
   #trim(): void {
     if (this.#history.length <= limits.watchHistoryEvents) return;
     let drop = this.#history.length - (limits.watchHistoryEvents * 3) / 4;

@@ -9,7 +9,10 @@ import type { Issuer } from '../port.ts';
 
 const yearMs = 365 * 86_400_000;
 const rsaBitsMin = 2048;
-/** Managers send their root in every handshake, and the history of roots in one message. */
+/**
+ * Size limit of a root certificate. Managers send it in every handshake, and all past roots in one
+ * message.
+ */
 const certificateBytesMax = 4096;
 const curves: readonly string[] = ['prime256v1', 'secp384r1', 'secp521r1'];
 
@@ -37,7 +40,7 @@ export function readGivenRoot(given: GivenRoot, wallMs: number): Issuer | string
   };
 }
 
-/** `trim` also removes a BOM. */
+/** Normalises a PEM's line endings and whitespace. `trim` also removes a BOM. */
 function cleaned(pem: string): string {
   const lines = pem.split(/[\r\n]+/).map((line) => line.trim());
   return lines.filter((line) => line !== '').join('\n');

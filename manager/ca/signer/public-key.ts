@@ -2,7 +2,7 @@ import { createHash, webcrypto } from 'node:crypto';
 
 const curve = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 
-/** A key to verify with. Rejects for what is none. */
+/** Imports a P-256 public key for verification. Rejects if the key is invalid. */
 export function importPublicKey(spki: Uint8Array): Promise<webcrypto.CryptoKey> {
   return webcrypto.subtle.importKey('spki', Uint8Array.from(spki), curve, true, ['verify']);
 }

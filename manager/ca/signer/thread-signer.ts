@@ -17,12 +17,12 @@ const entry = new URL(
   import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js',
   import.meta.url,
 );
-/** How long the thread stays for the next certificate, in milliseconds. */
+/** How long the signing thread stays alive without work, in milliseconds. */
 const idleMs = 30_000;
 
 /**
- * Signs in a thread of its own, which is there while there is something to sign: to load what writes certificates takes a quarter of a second
- * and 20 MB, and a leader has other things to do when a node joins.
+ * Signs certificates in a worker thread that is started on demand. Loading the X.509 library takes
+ * 250 ms and 20 MB, which must not block a leader when a node joins.
  */
 export class ThreadSigner implements NodeSigner {
   readonly isPublicKey: NodeSigner['isPublicKey'] = isPublicKey;
@@ -46,7 +46,8 @@ export class ThreadSigner implements NodeSigner {
   }
 
   async #run(job: SigningJob): Promise<SigningResult> {
-    // To start a thread takes as long as several slices, and the caller is in the one that applied its node.
+    // Yield first: starting a thread takes several time slices, and the caller's slice has just
+    // applied the node's join.
     if (this.#worker === undefined) await nextTurn();
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
@@ -73,7 +74,7 @@ export class ThreadSigner implements NodeSigner {
     worker.on('exit', () => {
       this.#ended(worker, new Error('the signing thread ended'));
     });
-    // Not before: whoever listens for messages keeps the process.
+    // Unref last, because adding a message listener refs the worker again.
     worker.unref();
     return worker;
   }
@@ -85,7 +86,7 @@ export class ThreadSigner implements NodeSigner {
     }, idleMs).unref();
   }
 
-  /** The next certificate gets another thread. */
+  /** Fails the pending requests of a thread that ended. The next request starts a new thread. */
   #ended(worker: Worker, error: unknown): void {
     if (this.#worker !== worker) return;
     this.#worker = undefined;

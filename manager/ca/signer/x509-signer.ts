@@ -130,7 +130,10 @@ function rootContent(der: Uint8Array): Content {
   return { name, publicKey, keyId, notBefore, notAfter, extensions: authorityExtensions() };
 }
 
-/** Both key identifiers always: with two roots of one name, they say which signed. */
+/**
+ * Generates and signs a certificate. It always has both key identifiers, which distinguish two
+ * roots with the same name.
+ */
 async function generate(
   content: Content,
   issuer: Pick<Content, 'name' | 'keyId'>,
@@ -184,7 +187,10 @@ function subjectName(template: CertificateTemplate): x509.Name {
   ]);
 }
 
-/** 16 random bytes with the top bit clear: positive, and never the same twice. */
+/**
+ * Returns a unique certificate serial number: 16 random bytes, with the top bit cleared so that it
+ * is positive.
+ */
 function newSerialNumber(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(16));
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x01;

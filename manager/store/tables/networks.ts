@@ -8,7 +8,7 @@ import type { TableDescription } from '../table-description.ts';
 export const networks: TableDescription<NetworkRow, Network> = plainTable({
   kind: 'network',
   level: 1,
-  // At level 1 the only network is the ingress network that the cluster was founded with.
+  // At cluster level 1 the only network is the ingress network created at init.
   createLevel: 2,
   facets: [
     {

@@ -76,8 +76,9 @@ const levelOneFields = {
 } satisfies Partial<NodeDescription>;
 
 /**
- * An upgraded node reports its whole description at any cluster level. A manager of level 1 keeps the newer fields as `unknown` bytes and
- * hashes those, so every version hashes them that way.
+ * Returns a node description in the form that level-1 managers hash. An upgraded node reports its
+ * whole description at any cluster level. A level-1 manager keeps the newer fields as `unknown`
+ * bytes and hashes those, so every version must do the same.
  */
 function asLevelOneHoldsIt(description: NodeDescription): NodeDescription {
   const known = Object.entries(description).filter(([name]) => name in levelOneFields);

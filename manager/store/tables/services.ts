@@ -85,9 +85,9 @@ function serviceRow(
   };
 }
 
-/** Makes a new revision current; the one that was becomes the previous one. */
+/** Writes a new spec revision; the current one becomes the previous one. */
 function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): ServiceRow | string {
-  // Revisions are named by the set that wrote them, so one set cannot write two.
+  // A spec revision's version is the revision of its change set, so one set cannot write two.
   if (service.current.version === at.revision) return 'a set writes the spec of a service once';
   // The id of the row, so that all revisions and tasks of a service share one string.
   const serviceId = service.id;

@@ -4,7 +4,7 @@ import { invariant } from '../../../../common/pure/invariant.ts';
 import { X509Signer } from '../x509-signer.ts';
 import type { SigningAnswer, SigningRequest } from './message.ts';
 
-/** Entry of the thread that signs certificates, one after the other. */
+/** Entry point of the worker thread that signs certificates. */
 const port = parentPort;
 invariant(port !== null, 'runs as a thread only');
 const signer = new X509Signer();
