@@ -45,6 +45,7 @@ import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { GlobalDecider } from './orchestrator/global/global.ts';
+import { JobDecider } from './orchestrator/job/job.ts';
 import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
 import { RestartDecider } from './orchestrator/restart/restart.ts';
@@ -591,6 +592,7 @@ export function standardDeciders(): readonly Decider[] {
   return [
     new ReplicatedDecider(),
     new GlobalDecider(),
+    new JobDecider(),
     new UpdateDecider(hasRoom),
     new Allocator(),
     new Scheduler(),

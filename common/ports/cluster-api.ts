@@ -5,6 +5,7 @@ import type {
   NodeLifecycle,
   NodeStatus,
   ServiceEndpoint,
+  ServiceJob,
   ServiceLifecycle,
   TaskAddress,
   TaskStatus,
@@ -76,6 +77,8 @@ export interface ServiceView {
   readonly previousSpec: ServiceSpec | undefined;
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
+  /** The runs of a job. Other services have none. */
+  readonly job?: ServiceJob | undefined;
   readonly status: ServiceStatusView | undefined;
 }
 
@@ -85,6 +88,8 @@ export interface TaskView {
   readonly serviceName: string;
   readonly serviceLabels: ReadonlyMap<string, string>;
   readonly slot: number;
+  /** The run that a job's task belongs to. */
+  readonly jobIteration?: number | undefined;
   readonly nodeId: string;
   readonly spec: TaskSpec;
   readonly specVersion: number;

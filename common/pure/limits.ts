@@ -51,6 +51,8 @@ export const limits = {
   configBytes: 1_024_000,
   /** Replicas of one service. */
   serviceReplicas: 1_000_000,
+  /** Newest runs of a job that are kept with their tasks, and so with their logs. */
+  jobRunsKept: 5,
   /** Networks of one service. */
   serviceNetworks: 100,
   /**

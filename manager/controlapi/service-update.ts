@@ -19,6 +19,8 @@ import { checkBalancing } from './validate/balancing.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
+import { putJob, readJob } from '../orchestrator/job/runs.ts';
+import { jobAfterDeploy } from './job.ts';
 
 /** A service update request: a new spec, or a rollback to the previous one. */
 export type ServiceUpdate =
@@ -52,13 +54,16 @@ export function updateServiceChange(
     reads: [
       readOf(facet, version),
       readOf(lifecycleOf(row), row.lifecycleVersion),
+      ...readJob(row),
       ...networks.reads,
       ...secretReads(view, wanted),
     ],
     claims: portClaims(view, { id: row.id, before: row.current.spec, after: wanted }),
     ops: [
       putOp(facet, { kind: 'serviceSpec', value: wanted }),
-      ...(update.kind === 'rollback' ? [rollbackOp(row)] : statusOps(row, wanted)),
+      ...(update.kind === 'rollback' && row.job === undefined
+        ? [rollbackOp(row)]
+        : statusOps(row, wanted)),
       ...networks.ops,
     ],
     result: [...serviceLabelWarnings(wanted), ...dormantLabelWarnings(wanted)],
@@ -112,6 +117,8 @@ function rollbackOp(row: ServiceRow): Op {
  * `wanted`.
  */
 export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
+  const job = jobAfterDeploy(wanted, row);
+  if (job !== undefined) return [putJob(row, job)];
   if (row.lifecycle === undefined) return [];
   const isSameWork = equalBytes(workOf(row.current.spec), workOf(wanted));
   if (isSameWork && isInProgress(row.lifecycle)) return [];

@@ -8,6 +8,7 @@ import { createOp, deleteOp, giveBack, readOf, take, type FacetKey } from '../st
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
+import { jobAfterDeploy } from './job.ts';
 import { lookUp } from './lookup.ts';
 import { withHostOptions } from './service-labels.ts';
 import { resolveNetworks } from './service-networks.ts';
@@ -70,7 +71,9 @@ export function createServiceChange(
       take(nameSpace, spec.name.toLowerCase(), id),
       ...portClaims(view, { id, before: undefined, after: spec }),
     ],
-    ops: [createOp({ kind: 'service', value: newService({ id, spec }) })],
+    ops: [
+      createOp({ kind: 'service', value: newService({ id, spec, job: jobAfterDeploy(spec) }) }),
+    ],
     result: id,
     needsFreshView: publishesPorts(spec),
   };

@@ -6,6 +6,7 @@ import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { taskError, taskState } from '../store/task-state.ts';
+import { isJobSpec, shownDesiredState, shownSlot } from '../store/job.ts';
 
 /** A task as the API shows it. */
 export function taskView(task: TaskRow, view: StoreView): TaskView {
@@ -26,11 +27,12 @@ export function taskView(task: TaskRow, view: StoreView): TaskView {
     serviceId: task.serviceId,
     serviceName: spec.name,
     serviceLabels: spec.labels,
-    slot: task.slot,
+    slot: shownSlot(task),
+    jobIteration: isJobSpec(spec) ? task.jobIteration : undefined,
     nodeId: task.nodeId,
     spec: spec.task ?? newTaskSpec(),
     specVersion: task.revision.version,
-    desiredState: task.desiredState,
+    desiredState: shownDesiredState(task),
     status: shownStatus(task, view),
     addresses: shownAddresses(task, view),
     genericResources: task.genericResources,

@@ -9,13 +9,14 @@ import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { lookUp } from './lookup.ts';
 import { findNode } from './node.ts';
 import { findService } from './service.ts';
+import { latestRun, shownDesiredState, shownSlot } from '../store/job.ts';
 
 /**
  * Returns swarm mode's task name: `web.1.<task id>` for a replica, `web.<node id>.<task id>` for a
  * global service.
  */
 export function taskName(task: TaskRow): string {
-  return `${task.revision.spec.name}.${task.slot === 0 ? task.nodeId : task.slot}.${task.id}`;
+  return `${task.revision.spec.name}.${shownSlot(task) || task.nodeId}.${task.id}`;
 }
 
 /**
@@ -94,7 +95,7 @@ function matches(task: TaskRow, filters: Filters, upToDate: UpToDate): boolean {
   return (
     anyOf(filters, 'id', (value) => task.id.startsWith(value)) &&
     anyOf(filters, 'name', (value) => taskName(task).startsWith(value)) &&
-    anyOf(filters, 'desired-state', (value) => value === taskStateName(task.desiredState)) &&
+    anyOf(filters, 'desired-state', (value) => value === taskStateName(shownDesiredState(task))) &&
     anyOf(filters, 'runtime', (value) => value === 'container') &&
     anyOf(filters, '_up-to-date', (value) => value === String(upToDate.isSo(task))) &&
     labelsMatch(filters, 'label', task.revision.spec.labels)
@@ -114,6 +115,9 @@ class UpToDate {
   }
 
   isSo(task: TaskRow): boolean {
+    const service = this.#view.service(task.serviceId);
+    // A run of a cron job outlasts an update of the spec, and clients wait for the newest run.
+    if (service?.job !== undefined) return task.jobIteration === latestRun(service)?.iteration;
     const freshness = this.#of(task.serviceId);
     return freshness !== undefined && !freshness.isStale(task);
   }

@@ -10,6 +10,8 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from './node-status.ts';
 import { previousRevision } from './service-update.ts';
+import { latestRun } from '../store/job.ts';
+import { isLive } from '../store/task-state.ts';
 
 export function clusterView(row: ClusterRow): ClusterView {
   return { meta: meta(row, row.specVersion), spec: row.spec, lifecycle: row.lifecycle };
@@ -62,7 +64,8 @@ export function serviceView(row: ServiceRow, tasks: ServiceTasks | undefined): S
     previousSpec: previousRevision(row)?.spec,
     endpoint: row.endpoint,
     lifecycle: row.lifecycle,
-    status: tasks && serviceStatus(row, tasks),
+    job: row.job,
+    status: tasks && (row.job === undefined ? serviceStatus : jobStatus)(row, tasks),
   };
 }
 
@@ -84,6 +87,21 @@ function serviceStatus(row: ServiceRow, { all, liveNodes }: ServiceTasks): Servi
     runningTasks: running.length,
     desiredTasks: mode?.kind === 'replicated' ? mode.value.replicas : wanted.length,
     completedTasks: 0,
+  };
+}
+
+/** Counts the tasks of a job's newest run, as swarm mode does. */
+function jobStatus(row: ServiceRow, { all, liveNodes }: ServiceTasks): ServiceStatusView {
+  const mode = row.current.spec.mode?.mode;
+  const iteration = latestRun(row)?.iteration;
+  const tasks = all.filter((task) => task.jobIteration === iteration);
+  const completed = tasks.filter((task) => task.reportedState === TaskState.complete);
+  return {
+    runningTasks: serviceStatus(row, { all: tasks, liveNodes }).runningTasks,
+    desiredTasks:
+      mode?.kind === 'replicatedJob' ? mode.value.maxConcurrent : tasks.filter(isLive).length,
+    // A slot completes twice if its task was replaced while its node was unreachable.
+    completedTasks: new Set(completed.map((task) => task.slot || task.nodeId)).size,
   };
 }
 

@@ -7,6 +7,7 @@ import { networkWithId } from '../allocator/predefined-networks.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { shownSlot } from '../store/job.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -17,7 +18,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     taskId: task.id,
     serviceId,
     serviceName: spec.name,
-    slot: task.slot,
+    slot: shownSlot(task),
     desiredState: task.desiredState,
     spec: spec.task && withLogDriver(spec.task, view.cluster()?.spec.taskLogDriver),
     serviceLabels: spec.labels,

@@ -8,6 +8,7 @@ import type { AttachmentRow } from '../store/tables/attachments.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
+import { shownSlot } from '../store/job.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the
@@ -84,7 +85,7 @@ function memberOf(task: TaskRow): NetworkMember {
   return newNetworkMember({
     id: task.id,
     nodeId: task.nodeId,
-    name: `${name}.${task.slot === 0 ? task.nodeId : String(task.slot)}.${task.id}`,
+    name: `${name}.${String(shownSlot(task) || task.nodeId)}.${task.id}`,
     addresses: task.addresses,
     serving: servesTraffic(task),
     nameservers: spec?.container?.dns?.nameservers ?? [],

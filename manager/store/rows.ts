@@ -6,6 +6,7 @@ import type {
   NodeStatus,
   NodeTunnel,
   ServiceEndpoint,
+  ServiceJob,
   ServiceLifecycle,
   ServicePlacement,
   TaskAddress,
@@ -87,6 +88,9 @@ export interface ServiceRow {
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly placement: ServicePlacement | undefined;
+  /** The desired facet. Only jobs have it. */
+  readonly job: ServiceJob | undefined;
+  readonly desiredVersion: number;
   readonly networkVersion: number;
   readonly lifecycleVersion: number;
   readonly placementVersion: number;
@@ -123,6 +127,8 @@ export interface TaskRow {
   readonly id: TaskId;
   readonly serviceId: ServiceId;
   readonly slot: number;
+  /** The run of a job that the task belongs to; 0 for other tasks. */
+  readonly jobIteration: number;
   readonly revision: SpecRevisionRow;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;

@@ -21,6 +21,7 @@ function fieldsChange(place: number, before: TaskRow, after: TaskRow): number {
   let sum = 0;
   sum += text(place, 1, before.serviceId, after.serviceId);
   sum += number(place, 2, before.slot, after.slot);
+  sum += number(place, 40, before.jobIteration, after.jobIteration);
   sum += number(place, 3, before.revision.version, after.revision.version);
   sum += number(place, 4, before.createdAtMs, after.createdAtMs);
   sum += number(place, 5, before.updatedAtMs, after.updatedAtMs);

@@ -19,6 +19,7 @@ type TaskDraft = { -readonly [Key in keyof TaskRow]: TaskRow[Key] };
 export function taskRowOf(object: Task, revision: SpecRevisionRow): TaskDraft {
   const task = emptyTask(object.id, revision);
   task.slot = object.slot;
+  task.jobIteration = object.jobIteration;
   task.createdAtMs = object.createdAtMs;
   if (object.unknown !== undefined) setUnknown(task, 'row', object.unknown);
   if (object.desired !== undefined) setDesired(task, object.desired);
@@ -103,6 +104,7 @@ export function taskObject(task: TaskRow): Task {
     id: task.id,
     serviceId: task.serviceId,
     slot: task.slot,
+    jobIteration: task.jobIteration,
     specVersion: task.revision.version,
     createdAtMs: task.createdAtMs,
     desired: task.desiredVersion === 0 ? undefined : desiredOf(task),
@@ -238,6 +240,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     id: asId<'task'>(id),
     serviceId: revision.serviceId,
     slot: 0,
+    jobIteration: 0,
     revision,
     createdAtMs: 0,
     updatedAtMs: 0,
@@ -281,6 +284,7 @@ function copyTask(task: TaskRow): TaskDraft {
     id: task.id,
     serviceId: task.serviceId,
     slot: task.slot,
+    jobIteration: task.jobIteration,
     revision: task.revision,
     createdAtMs: task.createdAtMs,
     updatedAtMs: task.updatedAtMs,

@@ -26,6 +26,7 @@ import {
   readSecret,
   readService,
   readServiceEndpoint,
+  readServiceJob,
   readServiceLifecycle,
   readServicePlacement,
   readTask,
@@ -37,6 +38,7 @@ import {
   type Secret,
   type Service,
   type ServiceEndpoint,
+  type ServiceJob,
   type ServiceLifecycle,
   type ServicePlacement,
   Table,
@@ -60,6 +62,7 @@ import {
   writeSecret,
   writeService,
   writeServiceEndpoint,
+  writeServiceJob,
   writeServiceLifecycle,
   writeServicePlacement,
   writeTask,
@@ -728,7 +731,8 @@ export type PutValue =
   | { readonly kind: 'secretSpec'; readonly value: SecretSpec }
   | { readonly kind: 'configSpec'; readonly value: SecretSpec }
   | { readonly kind: 'attachmentSpec'; readonly value: AttachmentSpec }
-  | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress };
+  | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress }
+  | { readonly kind: 'serviceJob'; readonly value: ServiceJob };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -894,13 +898,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'serviceJob': {
+      const mark = writer.begin(226);
+      writeServiceJob(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1045,6 +1055,12 @@ export function readPut(reader: Reader): Put {
       case 194: {
         const outerEnd = reader.enter('attachmentAddress');
         value.value = { kind: 'attachmentAddress', value: readTaskAddress(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 226: {
+        const outerEnd = reader.enter('serviceJob');
+        value.value = { kind: 'serviceJob', value: readServiceJob(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -142,6 +142,53 @@ export function nodeStateName(nodeState: number): string {
   }
 }
 
+export const JobTrigger = {
+  byDeploy: 0,
+  bySchedule: 1,
+  byUser: 2,
+} as const;
+export type JobTrigger = (typeof JobTrigger)[keyof typeof JobTrigger];
+
+/** Key of `jobTrigger` in `JobTrigger`; the number itself when this version does not know it. */
+export function jobTriggerName(jobTrigger: number): string {
+  switch (jobTrigger) {
+    case 0:
+      return 'byDeploy';
+    case 1:
+      return 'bySchedule';
+    case 2:
+      return 'byUser';
+    default:
+      return String(jobTrigger);
+  }
+}
+
+export const JobRunState = {
+  runActive: 0,
+  runComplete: 1,
+  /** At least one slot failed, and the restart policy allows no further attempt. */
+  runFailed: 2,
+  /** Stopped in favour of a newer run. */
+  runReplaced: 3,
+} as const;
+export type JobRunState = (typeof JobRunState)[keyof typeof JobRunState];
+
+/** Key of `jobRunState` in `JobRunState`; the number itself when this version does not know it. */
+export function jobRunStateName(jobRunState: number): string {
+  switch (jobRunState) {
+    case 0:
+      return 'runActive';
+    case 1:
+      return 'runComplete';
+    case 2:
+      return 'runFailed';
+    case 3:
+      return 'runReplaced';
+    default:
+      return String(jobRunState);
+  }
+}
+
 export const UpdateState = {
   updateNone: 0,
   updating: 1,
@@ -1893,6 +1940,7 @@ export interface Service {
   readonly network: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly placement: ServicePlacement | undefined;
+  readonly job: ServiceJob | undefined;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -1906,6 +1954,7 @@ export function newService(fields: Partial<Service> = {}): Service {
     network: fields.network,
     lifecycle: fields.lifecycle,
     placement: fields.placement,
+    job: fields.job,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1945,10 +1994,15 @@ export function writeService(writer: Writer, value: Service): void {
     writeServicePlacement(writer, value.placement);
     writer.finish(mark);
   }
+  if (value.job !== undefined) {
+    const mark = writer.begin(58);
+    writeServiceJob(writer, value.job);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readService(reader: Reader): Service {
   const value: Draft<Service> = {
@@ -1958,6 +2012,7 @@ export function readService(reader: Reader): Service {
     network: undefined,
     lifecycle: undefined,
     placement: undefined,
+    job: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1993,8 +2048,191 @@ export function readService(reader: Reader): Service {
         reader.leave(outerEnd);
         break;
       }
+      case 58: {
+        const outerEnd = reader.enter('job');
+        value.job = readServiceJob(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/**
+ * The runs of a job: the desired facet of its service. Written by the API and by the job and cron
+ * deciders. Other services do not have it.
+ */
+export interface ServiceJob {
+  /** Oldest first. */
+  readonly runs: readonly JobRun[];
+  /** When the schedule fires next. 0 without a schedule, and until the cron decider has seen a new one. */
+  readonly nextRunAtMs: number;
+  /** Scheduled runs that were skipped because an earlier run was still active, and the time of the last. */
+  readonly skippedRuns: number;
+  readonly lastSkippedAtMs: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ServiceJob of `fields`, with defaults for the rest. */
+export function newServiceJob(fields: Partial<ServiceJob> = {}): ServiceJob {
+  const value: ServiceJob = {
+    runs: fields.runs ?? noItems,
+    nextRunAtMs: fields.nextRunAtMs ?? 0,
+    skippedRuns: fields.skippedRuns ?? 0,
+    lastSkippedAtMs: fields.lastSkippedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeServiceJob(value: ServiceJob): Uint8Array {
+  const writer = new Writer();
+  writeServiceJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeServiceJob(bytes: Uint8Array): ServiceJob {
+  return readServiceJob(new Reader(bytes, 'ServiceJob'));
+}
+
+export function writeServiceJob(writer: Writer, value: ServiceJob): void {
+  for (const item of value.runs) {
+    const mark = writer.begin(10);
+    writeJobRun(writer, item);
+    writer.finish(mark);
+  }
+  if (value.nextRunAtMs !== 0) writer.uint64(16, value.nextRunAtMs, 'ServiceJob.nextRunAtMs');
+  if (value.skippedRuns !== 0) writer.uint64(24, value.skippedRuns, 'ServiceJob.skippedRuns');
+  if (value.lastSkippedAtMs !== 0) writer.uint64(32, value.lastSkippedAtMs, 'ServiceJob.lastSkippedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const serviceJobFields: readonly number[] = [1, 2, 3, 4];
+
+export function readServiceJob(reader: Reader): ServiceJob {
+  const value: Draft<ServiceJob> = {
+    runs: noItems,
+    nextRunAtMs: 0,
+    skippedRuns: 0,
+    lastSkippedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('runs');
+        value.runs = reader.added('runs', value.runs, readJobRun(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.nextRunAtMs = reader.uint64('nextRunAtMs');
+        break;
+      case 24:
+        value.skippedRuns = reader.uint64('skippedRuns');
+        break;
+      case 32:
+        value.lastSkippedAtMs = reader.uint64('lastSkippedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, serviceJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface JobRun {
+  /** Swarm mode's JobIteration: 0, 1, 2, ... */
+  readonly iteration: number;
+  readonly trigger: JobTrigger;
+  readonly state: JobRunState;
+  /** The time that the schedule named; 0 for other triggers. */
+  readonly scheduledAtMs: number;
+  /** Cluster time. The store fills both in. */
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A JobRun of `fields`, with defaults for the rest. */
+export function newJobRun(fields: Partial<JobRun> = {}): JobRun {
+  const value: JobRun = {
+    iteration: fields.iteration ?? 0,
+    trigger: fields.trigger ?? JobTrigger.byDeploy,
+    state: fields.state ?? JobRunState.runActive,
+    scheduledAtMs: fields.scheduledAtMs ?? 0,
+    startedAtMs: fields.startedAtMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeJobRun(value: JobRun): Uint8Array {
+  const writer = new Writer();
+  writeJobRun(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeJobRun(bytes: Uint8Array): JobRun {
+  return readJobRun(new Reader(bytes, 'JobRun'));
+}
+
+export function writeJobRun(writer: Writer, value: JobRun): void {
+  if (value.iteration !== 0) writer.uint64(8, value.iteration, 'JobRun.iteration');
+  if (value.trigger !== JobTrigger.byDeploy) writer.int32(16, value.trigger, 'JobRun.trigger');
+  if (value.state !== JobRunState.runActive) writer.int32(24, value.state, 'JobRun.state');
+  if (value.scheduledAtMs !== 0) writer.uint64(32, value.scheduledAtMs, 'JobRun.scheduledAtMs');
+  if (value.startedAtMs !== 0) writer.uint64(40, value.startedAtMs, 'JobRun.startedAtMs');
+  if (value.endedAtMs !== 0) writer.uint64(48, value.endedAtMs, 'JobRun.endedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const jobRunFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readJobRun(reader: Reader): JobRun {
+  const value: Draft<JobRun> = {
+    iteration: 0,
+    trigger: JobTrigger.byDeploy,
+    state: JobRunState.runActive,
+    scheduledAtMs: 0,
+    startedAtMs: 0,
+    endedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.iteration = reader.uint64('iteration');
+        break;
+      case 16:
+        value.trigger = reader.int32('trigger') as JobTrigger;
+        break;
+      case 24:
+        value.state = reader.int32('state') as JobRunState;
+        break;
+      case 32:
+        value.scheduledAtMs = reader.uint64('scheduledAtMs');
+        break;
+      case 40:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 48:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, jobRunFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2404,6 +2642,8 @@ export interface Task {
   readonly placement: TaskPlacement | undefined;
   readonly network: TaskNetwork | undefined;
   readonly status: TaskStatus | undefined;
+  /** The run of a job that the task belongs to. */
+  readonly jobIteration: number;
   /** Fields that this version does not know, as they came. */
   readonly unknown?: Uint8Array;
 }
@@ -2420,6 +2660,7 @@ export function newTask(fields: Partial<Task> = {}): Task {
     placement: fields.placement,
     network: fields.network,
     status: fields.status,
+    jobIteration: fields.jobIteration ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2462,10 +2703,11 @@ export function writeTask(writer: Writer, value: Task): void {
     writeTaskStatus(writer, value.status);
     writer.finish(mark);
   }
+  if (value.jobIteration !== 0) writer.uint64(80, value.jobIteration, 'Task.jobIteration');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const taskFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readTask(reader: Reader): Task {
   const value: Draft<Task> = {
@@ -2478,6 +2720,7 @@ export function readTask(reader: Reader): Task {
     placement: undefined,
     network: undefined,
     status: undefined,
+    jobIteration: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2522,6 +2765,9 @@ export function readTask(reader: Reader): Task {
         reader.leave(outerEnd);
         break;
       }
+      case 80:
+        value.jobIteration = reader.uint64('jobIteration');
+        break;
       default:
         unknown = reader.skip(tag, taskFields, unknown);
     }

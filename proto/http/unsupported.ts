@@ -30,8 +30,6 @@ const container = 'TaskTemplate.ContainerSpec';
 
 /** What the Docker API has in a ServiceSpec and Shoal cannot do yet: a row goes when its feature comes. */
 const serviceRows: readonly Unsupported[] = [
-  { path: 'Mode.ReplicatedJob', when: isThere },
-  { path: 'Mode.GlobalJob', when: isThere },
   { path: 'Networks.*.DriverOpts', when: isGiven },
   { path: 'TaskTemplate.PluginSpec', when: isGiven },
   { path: 'TaskTemplate.NetworkAttachmentSpec', when: isGiven },

@@ -239,7 +239,7 @@ describe.each(findDockerClients())('with docker $version', (client) => {
   test('what is not there yet is refused by name, and nothing of it is made', async () => {
     await using node = await initialized(client);
     const refusals = [
-      [['service', 'create', '--mode', 'global-job', testImage], 'GlobalJob is not supported yet'],
+      [['service', 'create', '--publish', '80:80/sctp', testImage], 'is not supported yet'],
       [['network', 'create', '-d', 'overlay', '--ipv6', 'wide'], 'is not supported yet'],
       [['secret', 'create', '--driver', 'vault', 'a'], 'Driver is not supported yet'],
     ] as const;

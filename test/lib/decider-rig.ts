@@ -5,6 +5,7 @@ import { stampIds } from '../../manager/loop/stamp.ts';
 import { RowBudget } from '../../manager/loop/row-budget.ts';
 import { Capability } from '../../common/pure/capabilities.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
+import { jobAfterDeploy } from '../../manager/controlapi/job.ts';
 import { statusOps } from '../../manager/controlapi/service-update.ts';
 import { requestedRollback } from '../../manager/orchestrator/update/update-status.ts';
 import { putOp } from '../../manager/store/ops.ts';
@@ -161,7 +162,8 @@ export class DeciderRig {
   }
 
   service(id: string, spec: Partial<ServiceSpec>): void {
-    this.fixture.service(id, { spec: newServiceSpec({ name: id, ...spec }) });
+    const whole = newServiceSpec({ name: id, ...spec });
+    this.fixture.service(id, { spec: whole, job: jobAfterDeploy(whole) });
   }
 
   /** A user puts another spec, which ends what the last update said; or goes back to the previous one. */
@@ -173,9 +175,10 @@ export class DeciderRig {
     if (value === undefined) throw new Error(`${id} has no previous spec`);
     const home = { table: Table.services, key: id };
     const lifecycle = { ...home, facet: Facet.lifecycle };
-    const status = isBack
-      ? [putOp(lifecycle, { kind: 'serviceLifecycle', value: requestedRollback(row) })]
-      : statusOps(row, value);
+    const status =
+      isBack && row.job === undefined
+        ? [putOp(lifecycle, { kind: 'serviceLifecycle', value: requestedRollback(row) })]
+        : statusOps(row, value);
     this.fixture.change({
       ops: [putOp({ ...home, facet: Facet.spec }, { kind: 'serviceSpec', value }), ...status],
     });

@@ -15,6 +15,7 @@ import {
   UpdateFailureAction,
   UpdateOrder,
   type PortConfig,
+  type ServiceMode,
   type ServiceSpec,
   type UpdateConfig,
 } from '../../proto/gen/specs.ts';
@@ -59,13 +60,9 @@ export function list(text: string | undefined): readonly string[] {
 
 /** A service's spec from the options of a `service` command. */
 export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<ServiceSpec> {
-  const replicas = Number(options.get('replicas') ?? '1');
-  const isGlobal = options.get('mode') === 'global';
   const grace = options.get('grace');
   return {
-    mode: newServiceMode({
-      mode: isGlobal ? { kind: 'global', value: {} } : { kind: 'replicated', value: { replicas } },
-    }),
+    mode: newServiceMode({ mode: parseMode(options) }),
     endpoint: newEndpointSpec({ ports: list(options.get('ports')).map(parsePort) }),
     labels: parseLabels(options.get('labels')),
     update: parseUpdate(options),
@@ -140,4 +137,15 @@ function parsePort(text: string): PortConfig {
     publishedPort: Number(match[2]),
     publishMode: match[1] === undefined ? PublishMode.ingress : PublishMode.host,
   });
+}
+
+/** A replicated job takes `replicas` as its total, and `concurrent`. */
+function parseMode(options: ReadonlyMap<string, string>): ServiceMode['mode'] {
+  const replicas = Number(options.get('replicas') ?? '1');
+  const mode = options.get('mode');
+  if (mode === 'global') return { kind: 'global', value: {} };
+  if (mode === 'global-job') return { kind: 'globalJob', value: {} };
+  if (mode !== 'replicated-job') return { kind: 'replicated', value: { replicas } };
+  const maxConcurrent = Number(options.get('concurrent') ?? replicas);
+  return { kind: 'replicatedJob', value: { maxConcurrent, totalCompletions: replicas } };
 }

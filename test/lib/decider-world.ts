@@ -1,5 +1,6 @@
 import { Allocator } from '../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../manager/orchestrator/global/global.ts';
+import { JobDecider } from '../../manager/orchestrator/job/job.ts';
 import { ReaperDecider } from '../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../manager/orchestrator/restart/restart.ts';
@@ -34,6 +35,7 @@ import {
   NodeRole,
   type PortConfig,
 } from '../../proto/gen/specs.ts';
+import { describeRuns } from './decider-jobs.ts';
 import { DeciderRig } from './decider-rig.ts';
 import {
   list,
@@ -57,6 +59,7 @@ export class DeciderWorld {
   readonly #deciders: Readonly<Record<string, () => Decider>> = {
     replicated: () => new ReplicatedDecider(),
     global: () => new GlobalDecider(),
+    job: () => new JobDecider(),
     update: () => new UpdateDecider(hasRoom),
     restart: () => new RestartDecider(),
     reaper: () => new ReaperDecider(),
@@ -145,6 +148,7 @@ export class DeciderWorld {
       return [];
     },
     run: ({ words: [service = ''] }) => this.#run(service),
+    runs: ({ words: [id = ''] }) => describeRuns(this.#rig.view.service(id as never)?.job),
     tasks: ({ words: [service = ''] }) => this.#tasks(service),
     claims: ({ words: [prefix = ''] }) => this.#claims(prefix),
   };
@@ -388,6 +392,7 @@ function describePut(value: PutValue | undefined): string {
     const { nodeId, placedAtMs, explanation } = value.value;
     return placedAtMs === 0 ? `explanation "${explanation}"` : `node=${nodeId}`;
   }
+  if (value?.kind === 'serviceJob') return describeRuns(value.value).join('; ');
   if (value?.kind === 'servicePlacement') return describeUnplaced(value.value);
   if (value?.kind === 'serviceLifecycle') return describeStatus(value.value);
   if (value?.kind !== 'networkAllocation') return value?.kind ?? 'nothing';

@@ -5,6 +5,7 @@ import { Allocator } from '../../manager/allocator/allocator.ts';
 import { ControlLoop } from '../../manager/loop/control-loop.ts';
 import type { LoopMetrics } from '../../manager/loop/metrics.ts';
 import { GlobalDecider } from '../../manager/orchestrator/global/global.ts';
+import { JobDecider } from '../../manager/orchestrator/job/job.ts';
 import { ReaperDecider } from '../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../manager/orchestrator/restart/restart.ts';
@@ -123,5 +124,6 @@ export function allDeciders(): readonly Decider[] {
     new ReaperDecider(),
     new Allocator(),
     new Scheduler(),
+    new JobDecider(),
   ];
 }

@@ -79,22 +79,27 @@ function checkMode(spec: ServiceSpec): void {
   const mode = spec.mode?.mode;
   switch (mode?.kind) {
     case 'replicated':
-      if (mode.value.replicas > limits.serviceReplicas) {
-        refuse(
-          'Mode.Replicated.Replicas',
-          `Mode.Replicated.Replicas must be at most ${limits.serviceReplicas}`,
-        );
-      }
-      return;
+      return checkCount('Mode.Replicated.Replicas', mode.value.replicas);
     case 'global':
       return;
     case 'replicatedJob':
-      return notYet('Mode.ReplicatedJob');
+      checkCount('Mode.ReplicatedJob.MaxConcurrent', mode.value.maxConcurrent);
+      checkCount('Mode.ReplicatedJob.TotalCompletions', mode.value.totalCompletions);
+      return checkJob(spec);
     case 'globalJob':
-      return notYet('Mode.GlobalJob');
+      return checkJob(spec);
     case undefined:
       return refuse('Mode', 'must specify a mode for the service');
   }
+}
+
+function checkCount(field: string, count: number): void {
+  if (count > limits.serviceReplicas)
+    refuse(field, `${field} must be at most ${limits.serviceReplicas}`);
+}
+
+function checkJob({ update }: ServiceSpec): void {
+  if (update !== undefined) refuse('UpdateConfig', 'Jobs may not have an update config');
 }
 
 function checkTask(task: TaskSpec | undefined): void {

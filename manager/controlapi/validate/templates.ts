@@ -17,7 +17,8 @@ interface Sample {
 export function sampleOf(spec: ServiceSpec, size: 'short' | 'long'): Sample {
   const isLong = size === 'long';
   const id = (isLong ? 'b' : 'a').repeat(25);
-  const slot = spec.mode?.mode?.kind === 'global' ? 0 : isLong ? 2 : 1;
+  const kind = spec.mode?.mode?.kind;
+  const slot = kind === 'global' || kind === 'globalJob' ? 0 : isLong ? 2 : 1;
   return {
     task: { taskId: id, slot, serviceId: id, serviceName: spec.name, serviceLabels: spec.labels },
     node: {

@@ -16,6 +16,7 @@ import { taskPages } from '../../store/task-pages.ts';
 import { statusOf } from '../../store/task-row.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { splitByRun } from '../job/run-slots.ts';
 import { readDesired, readNode, readPlacement, readStatus } from '../slot/drafts.ts';
 import { parseKey, serviceKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { slotIn } from '../slot/slot.ts';
@@ -61,7 +62,9 @@ export class ReaperDecider implements Decider {
     }
     const slot = slotIn(view, scope.serviceId, scope.slot);
     budget.spend(slot.tasks.length + 1);
-    const surplus = planHistory(view, slot, historyLimit(view, slot));
+    const surplus = splitByRun(slot).flatMap((run) =>
+      planHistory(view, run, historyLimit(view, run)),
+    );
     const orphans = slot.tasks.filter((task) => isOrphan(view, task) && !surplus.includes(task));
     const history = inChunks(surplus, budget, (chunk) => deletion(view, chunk, 'history'));
     const ended = inChunks(orphans, budget, (chunk) => orphaning(view, chunk, now));

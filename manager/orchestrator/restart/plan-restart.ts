@@ -104,7 +104,7 @@ function restOfDelayMs(task: TaskRow, now: DecideTime): number {
  * Returns the timeout for stopping a task. The node allows one grace period for draining
  * connections and another after the stop signal.
  */
-function stopMsMax({ revision }: TaskRow): number {
+export function stopMsMax({ revision }: TaskRow): number {
   const graceNs = revision.spec.task?.container?.stopGracePeriodNs ?? 0;
   return Math.max(oldTaskStopMs, Math.ceil((2 * graceNs) / 1e6) + stopSlackMs);
 }

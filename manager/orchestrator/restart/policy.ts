@@ -1,5 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { RestartCondition } from '../../../proto/gen/specs.ts';
+import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { Slot } from '../slot/slot.ts';
 
@@ -26,12 +27,10 @@ export function shouldRestart(slot: Slot, task: TaskRow, endedAtMs: number): boo
   const policy = task.revision.spec.task?.restart;
   const condition = policy?.condition ?? RestartCondition.restartAny;
   if (condition === RestartCondition.restartNone) return false;
-  if (
-    condition === RestartCondition.restartOnFailure &&
-    task.reportedState === TaskState.complete
-  ) {
-    return false;
-  }
+  // For a job, `any` means `on-failure`.
+  const isOnFailure =
+    condition === RestartCondition.restartOnFailure || isJobSpec(task.revision.spec);
+  if (isOnFailure && task.reportedState === TaskState.complete) return false;
   const attemptsMax = policy?.maxAttempts ?? 0;
   if (attemptsMax === 0) return true;
   const windowMs = (policy?.windowNs ?? 0) / nanosecondsPerMillisecond;

@@ -14,6 +14,9 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPages } from '../../store/task-pages.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { restartableSlots } from '../job/run-slots.ts';
+import { readJob } from '../job/runs.ts';
+import { earlier } from '../slot/decision-time.ts';
 import {
   createTask,
   putDesired,
@@ -60,23 +63,23 @@ export class RestartDecider implements Decider {
     const scope = parseKey(key);
     if (scope?.kind !== 'slot') return noDecision;
     const service = view.service(scope.serviceId);
-    if (service === undefined || !isRestarted(service)) return noDecision;
-    const slot = slotIn(view, scope.serviceId, scope.slot);
-    budget.spend(slot.tasks.length + 1);
+    if (service === undefined) return noDecision;
+    const whole = slotIn(view, scope.serviceId, scope.slot);
+    budget.spend(whole.tasks.length + 1);
     const freshness = new Freshness(view, service);
     const isUpdating = isInProgress(service.lifecycle);
-    const plan = planRestart({ view, slot, freshness, isUpdating }, now);
-    const sets = plan.steps.map((step, index) =>
-      draftOf({ view, service, slot, step, placeholder: placeholderId(index), now }),
-    );
-    return { sets, wakeAtMs: plan.wakeAtMs, more: false };
+    const sets: Draft[] = [];
+    let wakeAtMs: number | undefined;
+    for (const slot of restartableSlots(service, whole)) {
+      const plan = planRestart({ view, slot, freshness, isUpdating }, now);
+      for (const step of plan.steps) {
+        const placeholder = placeholderId(sets.length);
+        sets.push(draftOf({ view, service, slot, step, placeholder, now }));
+      }
+      wakeAtMs = earlier(wakeAtMs, plan.wakeAtMs);
+    }
+    return { sets, wakeAtMs, more: false };
   }
-}
-
-/** The restart decider handles replicated and global services only; jobs retry their own tasks. */
-function isRestarted(service: ServiceRow): boolean {
-  const kind = service.current.spec.mode?.mode?.kind;
-  return kind === 'replicated' || kind === 'global';
 }
 
 /**
@@ -131,6 +134,7 @@ function draftOf(input: DraftInput): Draft {
     reason: reasonOf(step),
     reads: [
       readServiceSpec(service.id, service),
+      ...readJob(service),
       ...readPlace(view, task),
       ...(step.replacement?.startsAtOnce === true ? readSilence(view, others) : []),
       ...(step.replacement === undefined ? [] : readSlotNode(view, slot)),

@@ -27,13 +27,14 @@ export interface NewTask {
 
 /** Creates a task of the service's current spec revision, for the slot's node if it has one. */
 export function createTask({ id, service, slot, clusterMs, desired }: NewTask): Op {
-  const { number, nodeId, tasks } = slot;
+  const { number, nodeId, tasks, jobIteration = 0 } = slot;
   return createOp({
     kind: 'task',
     value: newTask({
       id,
       serviceId: service.id,
       slot: number,
+      jobIteration,
       specVersion: service.current.version,
       createdAtMs: Math.max(clusterMs, (tasks.at(-1)?.createdAtMs ?? 0) + 1),
       desired: newTaskDesired(desired),

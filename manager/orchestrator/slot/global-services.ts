@@ -12,11 +12,16 @@ export function isGlobal(service: ServiceRow | undefined): service is ServiceRow
 }
 
 /**
- * Derived index of the global services, so that a node change does not need a scan of all services.
+ * Derived index of the global services or the global jobs, so that a node change does not need a scan of all services.
  */
 export class GlobalServices implements DerivedIndex {
   #view: StoreView | undefined;
   readonly #ids = new Set<string>();
+  readonly #mode: 'global' | 'globalJob';
+
+  constructor(mode: 'global' | 'globalJob' = 'global') {
+    this.#mode = mode;
+  }
 
   *restart(view: StoreView): Generator<undefined, undefined> {
     this.#view = view;
@@ -36,13 +41,17 @@ export class GlobalServices implements DerivedIndex {
 
   /** Returns the global services of `view`, sorted by id. */
   in(view: StoreView): readonly ServiceRow[] {
-    if (view !== this.#view) return view.services().filter(isGlobal);
+    if (view !== this.#view) return view.services().filter((service) => this.#hasMode(service));
     const ids = [...this.#ids].toSorted(compareText);
     return ids.flatMap((id) => view.service(asId<'service'>(id)) ?? []);
   }
 
+  #hasMode(service: ServiceRow | undefined): boolean {
+    return service?.current.spec.mode?.mode?.kind === this.#mode;
+  }
+
   #read(id: string, view: StoreView): void {
-    if (isGlobal(view.service(asId<'service'>(id)))) this.#ids.add(id);
+    if (this.#hasMode(view.service(asId<'service'>(id)))) this.#ids.add(id);
     else this.#ids.delete(id);
   }
 }

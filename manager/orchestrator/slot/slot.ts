@@ -16,6 +16,8 @@ export interface SlotId {
 
 /** One replica of a service: all its task rows, history included, oldest first. */
 export interface Slot extends SlotId {
+  /** The run of a job to which `tasks` are limited, and to which a new task belongs. Default 0. */
+  readonly jobIteration?: number;
   readonly tasks: readonly TaskRow[];
 }
 

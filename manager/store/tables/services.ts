@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { Facet, newService, type Service } from '../../../proto/gen/objects.ts';
+import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
 import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { portsKey, referencesOf } from '../buckets.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
@@ -7,6 +7,7 @@ import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
 import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
 import { hasContainerOptions } from '../container-options.ts';
+import { isJobSpec, withRunTimes } from '../job.ts';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
 export const services: TableDescription<ServiceRow, Service> = {
@@ -19,6 +20,17 @@ export const services: TableDescription<ServiceRow, Service> = {
       version: (row) => row.current.version,
       put: putServiceSpec,
       levelOf: specLevel,
+    },
+    {
+      facet: Facet.desired,
+      kind: 'serviceJob',
+      level: 2,
+      version: (row) => row.desiredVersion,
+      put: (row, job: ServiceJob, at) => ({
+        ...row,
+        job: withRunTimes(job, at.clusterMs),
+        desiredVersion: at.revision,
+      }),
     },
     plainFacet({
       facet: Facet.placement,
@@ -49,7 +61,8 @@ export const services: TableDescription<ServiceRow, Service> = {
     if (spec === undefined) return { kind: 'invalid', message: 'a service needs a spec' };
     const serviceId = asId<'service'>(message.id);
     const current = { serviceId, version: at.revision, spec, writtenAtMs: at.clusterMs };
-    return serviceRow(message, { current, previous: undefined }, createdStamps(message, at));
+    const stamped = { ...message, job: message.job && withRunTimes(message.job, at.clusterMs) };
+    return serviceRow(stamped, { current, previous: undefined }, createdStamps(message, at));
   },
   restore(message, record, lookup) {
     const id = asId<'service'>(message.id);
@@ -59,8 +72,16 @@ export const services: TableDescription<ServiceRow, Service> = {
       return undefined;
     return serviceRow(message, { current, previous }, restoredStamps(message, record));
   },
-  toMessage: ({ id, createdAtMs, endpoint: network, lifecycle, placement, unknown }) =>
-    newService({ id, createdAtMs, network, lifecycle, placement, ...(unknown && { unknown }) }),
+  toMessage: ({ id, createdAtMs, endpoint: network, lifecycle, placement, job, unknown }) =>
+    newService({
+      id,
+      createdAtMs,
+      network,
+      lifecycle,
+      placement,
+      job,
+      ...(unknown && { unknown }),
+    }),
 };
 
 function serviceRow(
@@ -77,6 +98,8 @@ function serviceRow(
     endpoint: message.network,
     lifecycle: message.lifecycle,
     placement: message.placement,
+    job: message.job,
+    desiredVersion: stamps.version(Facet.desired, message.job),
     networkVersion: stamps.version(Facet.network, message.network),
     lifecycleVersion: stamps.version(Facet.lifecycle, message.lifecycle),
     placementVersion: stamps.version(Facet.placement, message.placement),
@@ -106,7 +129,7 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
 
 /** Managers of level 1 refuse networks and ingress ports other than TCP, and would ignore secrets and configs. */
 function specLevel(spec: ServiceSpec): number {
-  if (hasWideInteger(spec) || hasContainerOptions(spec.task)) return 2;
+  if (isJobSpec(spec) || hasWideInteger(spec) || hasContainerOptions(spec.task)) return 2;
   const hasNewPort = spec.endpoint?.ports.some(
     ({ publishMode, protocol }) =>
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,

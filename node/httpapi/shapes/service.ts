@@ -1,6 +1,7 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   type ServiceEndpoint,
+  type ServiceJob,
   type ServiceLifecycle,
   UpdateState,
 } from '../../../proto/gen/objects.ts';
@@ -19,6 +20,7 @@ export interface ShownService {
   readonly previousSpec: ServiceSpec | undefined;
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
+  readonly job?: ServiceJob | undefined;
   readonly status:
     | {
         readonly runningTasks: number;
@@ -45,6 +47,16 @@ export function writeService(service: ShownService, insertDefaults = false): Jso
             DesiredTasks: service.status.desiredTasks,
             CompletedTasks: service.status.completedTasks,
           },
+    JobStatus: service.job && writeJobStatus(service.job),
+  };
+}
+
+/** A cron job that has not run yet shows the iteration of its first run: Docker's client needs one. */
+function writeJobStatus({ runs }: ServiceJob): JsonRecord {
+  const run = runs.at(-1);
+  return {
+    JobIteration: { Index: omit.zero(run?.iteration ?? 0) },
+    LastExecution: run && formatRfc3339(run.startedAtMs),
   };
 }
 

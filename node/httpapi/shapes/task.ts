@@ -14,6 +14,7 @@ export interface ShownTask {
   readonly meta: ShownMeta;
   readonly serviceId: string;
   readonly slot: number;
+  readonly jobIteration?: number | undefined;
   readonly nodeId: string;
   readonly desiredState: TaskState;
   readonly status: TaskStatus;
@@ -39,6 +40,8 @@ export function taskJson(
     Status: writeStatus(task.status),
     DesiredState: taskStateWord(task.desiredState),
     GenericResources: writeGenericResources(task.genericResources ?? []),
+    JobIteration:
+      task.jobIteration === undefined ? undefined : { Index: omit.zero(task.jobIteration) },
   });
   const attachments = attachmentsJson(task.addresses, networkJson);
   return `${head.slice(0, -1)},"Spec":${specJson},${middle.slice(1, -1)}${attachments}}`;

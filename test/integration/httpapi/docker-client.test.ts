@@ -129,8 +129,8 @@ describe.each(findDockerClients())('docker $version', ({ program }) => {
   test('is told by name what is not there yet', async () => {
     await docker('swarm', 'init');
     const create = ['service', 'create', '-d', '--no-resolve-image', '--name', 'x'];
-    expect(await refusal(...create, '--mode', 'global-job', 'nginx')).toContain(
-      'Mode.GlobalJob is not supported yet',
+    expect(await refusal(...create, '--credential-spec', 'file://a', 'nginx')).toContain(
+      'CredentialSpec is not supported yet',
     );
     const driver = ['secret', 'create', '--driver', 'vault', 'c'];
     expect(await refusal(...driver)).toContain('Driver is not supported yet');

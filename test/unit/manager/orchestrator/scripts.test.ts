@@ -64,3 +64,15 @@ describe('global', () => {
     await runScript('global/update.txt');
   });
 });
+
+describe('job', () => {
+  test('a replicated job completes each slot once, a few at a time', async () => {
+    await runScript('job/replicated.txt');
+  });
+  test('a global job completes once on each node', async () => {
+    await runScript('job/global.txt');
+  });
+  test('an update starts a new run, and five runs are kept', async () => {
+    await runScript('job/runs.txt');
+  });
+});

@@ -243,11 +243,11 @@ describe('/services', () => {
 
   test('what a node without a manager cannot do comes before what Shoal cannot do', async () => {
     const outside = new ApiFixture(new FakeNodeControl());
-    const body = { ...webSpec, Mode: { GlobalJob: {} } };
+    const body = { ...webSpec, TaskTemplate: { PluginSpec: { Name: 'p' } } };
     expect((await outside.ask('POST', '/services/create', { body })).status).toBe(503);
     expect(await api.ask('POST', '/services/create', { body })).toMatchObject({
       status: 501,
-      json: message('Mode.GlobalJob is not supported yet'),
+      json: message('TaskTemplate.PluginSpec is not supported yet'),
     });
   });
 

@@ -30,9 +30,7 @@ const container = 'TaskTemplate.ContainerSpec';
 
 describe('a service', () => {
   test.each<[string, JsonValue, string]>([
-    ['mode.globaljob', {}, 'Mode.GlobalJob'],
-    ['Mode.ReplicatedJob', {}, 'Mode.ReplicatedJob'],
-    ['Mode.GlobalJob', {}, 'Mode.GlobalJob'],
+    ['tasktemplate.pluginspec', { Name: 'p' }, 'TaskTemplate.PluginSpec'],
     ['Networks', [{ DriverOpts: { a: 'b' } }], 'Networks.DriverOpts'],
     ['TaskTemplate.Networks', [{ DriverOpts: { a: 'b' } }], 'TaskTemplate.Networks.DriverOpts'],
     ['TaskTemplate.PluginSpec', { Name: 'p' }, 'TaskTemplate.PluginSpec'],

@@ -99,12 +99,15 @@ describe('a service spec is refused', () => {
       'invalidSpec Mode.Replicated.Replicas: Mode.Replicated.Replicas must be at most 1000000',
     ],
     [
-      withMode({ kind: 'replicatedJob', value: newReplicatedJobMode() }),
-      'notImplemented Mode.ReplicatedJob: Mode.ReplicatedJob is not supported yet',
+      withMode({
+        kind: 'replicatedJob',
+        value: newReplicatedJobMode({ totalCompletions: 1_000_001 }),
+      }),
+      'invalidSpec Mode.ReplicatedJob.TotalCompletions: Mode.ReplicatedJob.TotalCompletions must be at most 1000000',
     ],
     [
-      withMode({ kind: 'globalJob', value: newGlobalJobMode() }),
-      'notImplemented Mode.GlobalJob: Mode.GlobalJob is not supported yet',
+      { ...withMode({ kind: 'globalJob', value: newGlobalJobMode() }), update: newUpdateConfig() },
+      'invalidSpec UpdateConfig: Jobs may not have an update config',
     ],
     [
       service({ task: undefined }),
