@@ -65,54 +65,69 @@ import type { StoreView } from './store/view.ts';
 
 export interface ManagerParts {
   readonly nodeId: NodeId;
-  /** Its number in consensus. */
+  /** This manager's Raft member id. */
   readonly raftId: number;
   readonly consensus: ConsensusPort;
-  /** Reaches the other managers. */
+  /** Opens RPC connections to the other managers. */
   readonly dialer: RpcDialer;
   readonly entropy: Entropy;
   readonly signer: NodeSigner;
-  /** Follows the unlock key. Absent if the manager's keys are not on a disk. */
+  /**
+   * The key file to re-encrypt when the unlock key changes. Absent if the manager's keys are not on
+   * disk.
+   */
   readonly keyFile?: UnlockKeyFile;
-  /** Managers that this one knows of before its log has come: those that it was told when it joined. */
+  /**
+   * The managers from the join response. Used until the replicated log has supplied the node table.
+   */
   readonly knownManagers: readonly ManagerAddress[];
-  /** host:port of its own cluster services. */
+  /** The `host:port` of this manager's cluster RPC listener. */
   readonly managerAddress: string;
-  /** Others say that this member was removed from the group, or that the cluster was recovered without it: then `incarnation` is above 0. */
+  /**
+   * Called when a peer reports that this manager was removed from the Raft group. `incarnation` is
+   * above 0 if a forced recovery excluded it.
+   */
   readonly removedFromCluster: (incarnation: number) => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Takes what the store, the proposer and the loop count; nobody when absent. */
+  /** Receives the metrics of the store, the proposer and the control loop. */
   readonly metrics?: Metrics;
-  /** Only when the cluster is being founded. */
+  /** Set only when this manager creates a new cluster (`swarm init`). */
   readonly bootstrap: Bootstrap | undefined;
-  /** Consensus began alone because the quorum was lost: the cluster begins this incarnation. Absent otherwise. */
+  /**
+   * The cluster's new incarnation if this start is a forced recovery from lost quorum; otherwise
+   * absent.
+   */
   readonly recoversAs?: number | undefined;
-  /** Ids of sessions: nobody can guess them. */
+  /** Generates unguessable ids for agent sessions. */
   readonly newSessionId: () => string;
-  /** Lets everything else that is ready run first. */
+  /** Yields to the event loop. */
   readonly turn: (signal: AbortSignal) => Promise<void>;
   readonly loopOptions: LoopOptions;
-  /** What decides while this member leads, new for each leadership; the product's own when absent. */
+  /** Creates the control loop's deciders, once per leader term. Defaults to `standardDeciders`. */
   readonly deciders?: () => readonly Decider[];
-  /** Takes what users are shown of each change, but for those that the log held at the start; nobody when absent. */
+  /**
+   * Receives the user-visible event (`docker events`) for each change, except changes replayed at
+   * startup.
+   */
   readonly noteEvent?: (event: ClusterEvent) => void;
-  /** Why users may change nothing but by removing, if that is so; never when absent. */
+  /** Returns the error for user writes while only removals are allowed, such as on a full disk. */
   readonly refusal?: () => ShoalError | undefined;
-  /** The manager cannot go on: the process must end. */
+  /** Called on a fatal error. The process must exit. */
   readonly failed: (error: unknown) => void;
 }
 
 /**
- * The manager role: consensus's main half, the store, the controllers while this member leads, and what answers nodes and users whether it
- * leads or not.
+ * The manager role. It wires together the proposer, the store, the RPC services and the control
+ * API, which run on every manager, and the control loop, which runs only on the leader.
  *
- * Created and disposed within a running process. The consensus port is the caller's to close.
+ * A promotion creates it and a demotion disposes it, within a running daemon. The caller closes the
+ * consensus port.
  */
 export class Manager implements AsyncDisposable {
   readonly api: ClusterApi;
-  /** What nodes may call. */
+  /** The RPC handlers that this manager serves to other nodes. */
   readonly handlers: readonly RpcHandler[];
   readonly #parts: ManagerParts;
   readonly #store = new Store();
@@ -125,12 +140,15 @@ export class Manager implements AsyncDisposable {
   readonly #membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
   readonly #unlockKey: UnlockKeySync | undefined;
-  /** Resolved once the store holds the cluster that this manager serves. */
+  /** Resolves once the store contains the cluster. */
   readonly #begun = Promise.withResolvers<void>();
-  /** Resolved once this member votes. */
+  /** Resolves once this manager is a Raft voter. */
   readonly #votes = Promise.withResolvers<void>();
   #leadership: Leadership | undefined;
-  /** The time in which nobody leads, whatever elections are tried in it; undefined while somebody does. */
+  /**
+   * Identifies the current period without a leader, across failed elections; undefined while there
+   * is a leader.
+   */
   #leaderless: object | undefined;
   #endNoting: (() => void) | undefined;
   #leading: TaskGroup | undefined;
@@ -203,7 +221,11 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  /** A leader has to hear of both ways: consensus takes longer to miss somebody, and may miss one that still answers. */
+  /**
+   * True if the Raft group keeps its quorum without that member. The leader checks both Raft
+   * progress and the peers' RPC streams: Raft notices a failure later, and may lose a peer whose
+   * RPCs still work.
+   */
   #canGo(raftId: number): boolean {
     if (this.#leadership?.self === true && !this.#membership.canGo(raftId)) return false;
     const answering = new Set(
@@ -215,12 +237,12 @@ export class Manager implements AsyncDisposable {
     return this.#membership.canGoBy((id) => answering.has(id), raftId);
   }
 
-  /** False while nodes are better served by another manager: this one has lost the others. */
+  /** False while this manager has no leader, so that agents should use another manager. */
   get servesNodes(): boolean {
     return this.#dispatcher.servesNodes;
   }
 
-  /** Of the cluster that this manager serves. */
+  /** The cluster's incarnation; 0 until the store contains the cluster. */
   get incarnation(): number {
     return this.view.cluster()?.lifecycle.incarnation ?? 0;
   }
@@ -234,8 +256,8 @@ export class Manager implements AsyncDisposable {
   }
 
   /**
-   * Replays the log; a founder then makes the cluster, and one that joins waits until it has come. Resolves once the manager serves, whoever
-   * leads.
+   * Replays the Raft log, then bootstraps or recovers the cluster, or waits until a joined cluster
+   * has been replicated. Resolves once the manager serves requests, as leader or as follower.
    * @throws ShoalError `corrupt`, `storageFailed`, `levelTooLow`
    */
   async start(signal: AbortSignal): Promise<void> {
@@ -255,7 +277,7 @@ export class Manager implements AsyncDisposable {
     });
     this.#proposer.failure.catch(this.#parts.failed);
     this.#others.update(knownManagers, this.view);
-    // What it waits for may never come once its consensus has failed.
+    // If consensus fails, the startup would otherwise wait forever.
     await Promise.race([this.#begin(signal), this.#proposer.failure]);
   }
 
@@ -264,16 +286,17 @@ export class Manager implements AsyncDisposable {
     await this.#proposer.ready(signal);
     if (bootstrap !== undefined) {
       this.#noteEvents();
-      await this.#found(bootstrapSet(bootstrap), signal);
+      await this.#commitFirstSet(bootstrapSet(bootstrap), signal);
     } else if (recoversAs !== undefined) {
       await this.#proposer.barrier(signal);
-      await this.#found(
+      await this.#commitFirstSet(
         recoverySet(this.view, { ...this.#parts, recoversAs }, newId(this.#ids)),
         signal,
       );
     } else if (knownManagers.length > 0) {
       await this.#awaitCluster(signal);
-      // Before it votes it is no help to the others: they may have no quorum without it, and whoever joined it would not know.
+      // A join completes only once this manager votes. As a learner it adds no fault tolerance, and
+      // the user would not know.
       await awaitSignal(this.#votes.promise, signal);
     }
     if (this.view.cluster() === undefined) {
@@ -283,16 +306,20 @@ export class Manager implements AsyncDisposable {
       );
     }
     this.#begun.resolve();
-    // What came before was shown when it happened, here or elsewhere.
+    // Replayed changes were published as events when they happened, by this manager or another.
     if (bootstrap === undefined) this.#noteEvents();
     this.#followNodes();
     this.#spawn('unlock key', async (inner) => await this.#unlockKey?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#dispatcher.run(inner));
-    // Consensus does not say that nobody leads where it never heard of anybody: all others may have been replaced meanwhile.
+    // Consensus emits no leadership event if it never reaches a peer (all may have been replaced),
+    // so start the no-leader timer here.
     this.#serveNodesWhileLed();
   }
 
-  /** Hands leadership over, if this member leads and there is another; waits until that has come about, or `signal` aborts. */
+  /**
+   * Transfers leadership if this manager leads and has peers. Waits until another manager leads or
+   * `signal` aborts.
+   */
   async handOver(signal: AbortSignal): Promise<void> {
     if (this.#leadership?.self !== true || !this.#membership.hasOthers) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -303,13 +330,16 @@ export class Manager implements AsyncDisposable {
     try {
       await awaitSignal(promise, signal);
     } catch {
-      this.#parts.log.at('warn', 'leadership could not be handed over in time');
+      this.#parts.log.at('warn', 'leadership transfer timed out');
     } finally {
       end();
     }
   }
 
-  /** Ends the controllers and sessions, then lets go of consensus; what was proposed and not answered is unknown. */
+  /**
+   * Stops the controllers and sessions, then the proposer. Pending writes end with an unknown
+   * outcome.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endNoting?.();
     this.#logs[Symbol.dispose]();
@@ -324,17 +354,20 @@ export class Manager implements AsyncDisposable {
     if (message.confState.voters.includes(this.#parts.raftId)) this.#votes.resolve();
   }
 
-  /** Makes the change with which a cluster begins. */
-  async #found(set: SetRequest, signal: AbortSignal): Promise<void> {
+  /** Commits the first change set of a new or recovered cluster. */
+  async #commitFirstSet(set: SetRequest, signal: AbortSignal): Promise<void> {
     const outcome = await this.#proposer.submit(set, signal);
     if (outcome.kind !== 'done') {
-      throw new ShoalError('internal', 'the cluster could not be begun', {
+      throw new ShoalError('internal', 'cannot commit the first change set of the cluster', {
         fields: { outcome: outcome.kind },
       });
     }
   }
 
-  /** Leads in `term`, or not at all: controllers of an earlier leadership end first. */
+  /**
+   * Stops the controllers of the previous leader term, and starts those of `term` unless it is
+   * undefined.
+   */
   #lead(term: number | undefined): void {
     this.#leading?.abort();
     this.#leading = undefined;
@@ -342,7 +375,10 @@ export class Manager implements AsyncDisposable {
     this.#group.spawn(`leadership of term ${term}`, (signal) => this.#runLeadership(term, signal));
   }
 
-  /** A job that fails ends the manager: half of one serves nobody. */
+  /**
+   * Runs a background job. Its failure is fatal, because a partly working manager must not keep
+   * running.
+   */
   #spawn(name: string, job: (signal: AbortSignal) => Promise<void>): void {
     this.#group.spawn(name, async (signal) => {
       try {
@@ -365,7 +401,10 @@ export class Manager implements AsyncDisposable {
     }
   }
 
-  /** A manager that has lost the others cannot write what its nodes say: they go to one that can. */
+  /**
+   * Suspends agent sessions after `limits.sessionsLeaderlessMs` without a leader. This manager
+   * cannot commit their reports then, and another manager may be able to.
+   */
   #serveNodesWhileLed(): void {
     if (this.#leadership?.leader !== undefined) {
       this.#leaderless = undefined;
@@ -381,7 +420,10 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  /** Leadership may come while the log is still being taken in: nodes are judged, and members changed, by what all of it says. */
+  /**
+   * Runs the leader's failure detector and membership changes. Both wait for the log replay,
+   * because this manager may win an election before its store is complete.
+   */
   async #leadNodes(term: number, signal: AbortSignal): Promise<void> {
     await awaitSignal(this.#begun.promise, signal);
     await using group = new TaskGroup(signal);
@@ -390,7 +432,7 @@ export class Manager implements AsyncDisposable {
     await group.settle();
   }
 
-  /** Resolves once the store holds the cluster. */
+  /** Resolves once the store contains the cluster. */
   async #awaitCluster(signal: AbortSignal): Promise<void> {
     if (this.view.cluster() !== undefined) return;
     const changed = new Wakeup();
@@ -407,7 +449,7 @@ export class Manager implements AsyncDisposable {
     }
   }
 
-  /** Keeps the other managers' addresses in step with the nodes of the store. */
+  /** Keeps the peer addresses and the Raft membership in sync with the store's node table. */
   #followNodes(): void {
     const look = (): void => {
       this.#others.update(managersOf(this.view), this.view);
@@ -555,7 +597,7 @@ export class Manager implements AsyncDisposable {
     });
   }
 
-  /** What the log held was shown when it happened. */
+  /** Starts publishing store changes as user-visible events. */
   #noteEvents(): void {
     const { noteEvent } = this.#parts;
     if (noteEvent === undefined) return;
@@ -568,8 +610,9 @@ export class Manager implements AsyncDisposable {
   }
 
   /**
-   * Events are taken within the call that applied them, so a subscriber loses its place only where the whole state is replaced: by a
-   * snapshot of another member, for one that was far behind. `replaced` hears of that.
+   * Calls `handler` synchronously with the events of each applied entry, so a subscriber never
+   * falls behind. Calls `replaced` instead when a snapshot from the leader replaces the whole
+   * store.
    */
   #subscribe(
     handler: (events: readonly StoreEvent[]) => void,
@@ -587,7 +630,9 @@ export class Manager implements AsyncDisposable {
   }
 }
 
-/** In the order in which they are asked about one event; each belongs to one leadership. */
+/**
+ * Creates the deciders for one leader term, in the order in which they receive each store event.
+ */
 export function standardDeciders(): readonly Decider[] {
   return [
     new ReplicatedDecider(),

@@ -23,7 +23,10 @@ export interface AttachmentHandlersParts extends SubmitParts {
   readonly newAttachmentId: () => string;
 }
 
-/** The `Attachments` RPCs. A follower answers them too: it reads behind a barrier, and its proposer forwards writes to the leader. */
+/**
+ * The `Attachments` RPCs. A follower serves them too: it reads after a read barrier, and its
+ * proposer forwards writes to the leader.
+ */
 export function attachmentHandlers(parts: AttachmentHandlersParts): readonly RpcHandler[] {
   const cursors: AttachCursors = { addresses: new Map(), slot: 0 };
   const freshView = async ({ peer, signal }: ServerCall): Promise<StoreView> => {

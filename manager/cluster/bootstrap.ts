@@ -17,14 +17,14 @@ import type { SetRequest } from '../proposer/port.ts';
 import { newestLevel } from '../store/levels.ts';
 import { createOp } from '../store/ops.ts';
 
-/** What the founder of a cluster decides. */
+/** The ids, settings and CA with which `swarm init` creates a cluster. */
 export interface Bootstrap {
   readonly setId: SetId;
   readonly clusterId: ClusterId;
   readonly nodeId: NodeId;
   readonly raftId: number;
   readonly ingressId: NetworkId;
-  /** host:port under which other managers would reach this one. */
+  /** The `host:port` at which other managers will reach the first manager. */
   readonly managerAddress: string;
   readonly availability: NodeAvailability;
   readonly spec: ClusterSpec;
@@ -38,7 +38,10 @@ export interface Bootstrap {
   readonly ingressSubnet: string;
 }
 
-/** The first change set of a cluster: the cluster itself, what signs for it, its first node, and the ingress network. */
+/**
+ * Builds a cluster's first change set: the cluster row, its CA keys, its first node and the ingress
+ * network.
+ */
 export function bootstrapSet(bootstrap: Bootstrap): SetRequest {
   const { clusterId, nodeId, ingressId } = bootstrap;
   return {

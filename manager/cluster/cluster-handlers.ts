@@ -28,14 +28,20 @@ export interface ClusterHandlersParts {
   readonly appliedIndex: () => number;
   readonly joining: JoinService;
   readonly observe: (call: ServerCall) => AsyncIterable<Observation>;
-  /** What the log has made of this manager. */
+  /** Streams this manager's state checksums to a peer, for the consistency check. */
   readonly compare: (call: ServerCall) => AsyncIterable<StateCheck>;
   readonly logs: Pick<LogBroker, 'readLogs' | 'orderLogs'>;
-  /** True while the node is a manager of the cluster: its certificate may outlive that. */
+  /**
+   * True if the store lists the node as a manager. A demoted node may still have a manager
+   * certificate.
+   */
   readonly isManager: (nodeId: NodeId) => boolean;
 }
 
-/** What a manager answers to other managers, to nodes that join, and to those that need another certificate. */
+/**
+ * The RPC handlers for calls between managers, for joining, for certificate renewal and for address
+ * changes.
+ */
 export function clusterHandlers(parts: ClusterHandlersParts): readonly RpcHandler[] {
   const { joining, observe, compare, logs } = parts;
   return [
@@ -78,10 +84,10 @@ export function clusterHandlers(parts: ClusterHandlersParts): readonly RpcHandle
   ];
 }
 
-/** @throws ShoalError `permissionDenied` */
+/** @throws ShoalError `permissionDenied` unless the store lists the calling node as a manager */
 function requireManager({ isManager }: ClusterHandlersParts, { nodeId }: PeerIdentity): void {
   if (isManager(nodeId)) return;
-  throw new ShoalError('permissionDenied', 'the node is no manager of this cluster', {
+  throw new ShoalError('permissionDenied', 'the node is not a manager of this cluster', {
     fields: { nodeId },
   });
 }

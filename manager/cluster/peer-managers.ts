@@ -19,37 +19,45 @@ import type { LeaderLink } from '../proposer/port.ts';
 import { removedRaftIds } from '../store/raft-ids.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** Wait before another manager is asked again for what its nodes say, milliseconds. */
+/** Delay before a peer's `Observe` stream (node liveness) is reopened, in milliseconds. */
 const observeRetryMs = 200;
 
-/** Wait before another manager is asked again for what the log has made of it, milliseconds. */
+/** Delay before a peer's `Compare` stream (state checksums) is reopened, in milliseconds. */
 const compareRetryMs = 1000;
 
 export interface PeerManagersParts {
   readonly nodeId: NodeId;
-  /** host:port of this manager's own cluster services. */
+  /** The `host:port` of this manager's cluster RPC listener. */
   readonly address: string;
   readonly dialer: RpcDialer;
   readonly clock: Clock;
   readonly post: (message: ToConsensus) => void;
-  /** Takes what another manager says of its nodes, until it says no more. */
+  /** Consumes a peer manager's reports on its agent sessions, until the stream ends. */
   readonly follow: (managerId: string, observations: AsyncIterable<Observation>) => Promise<void>;
-  /** Takes what the log has made of another manager, until it tells no more. */
+  /** Consumes a peer manager's state checksums, until the stream ends. */
   readonly compare: (managerId: string, checks: AsyncIterable<StateCheck>) => Promise<void>;
-  /** The process of that manager is gone. */
+  /**
+   * Called when a peer that responded before refuses the connection, which means its process has
+   * exited.
+   */
   readonly gone: (managerId: string) => void;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
 }
 
-/** What one manager has to do with the others: where they are, for consensus and for itself, and what their nodes say. */
+/**
+ * Maintains this manager's RPC connections to the other managers. It passes their addresses to the
+ * consensus thread, and keeps a liveness stream and a checksum stream open to each.
+ */
 export class PeerManagers implements AsyncDisposable {
-  /** The way to whoever leads. */
+  /** Forwards writes to the current leader. */
   readonly leader: LeaderLink;
   readonly #parts: PeerManagersParts;
   readonly #links: ManagerLinks;
-  /** Ids of the nodes whose managers answer this one. */
+  /** Node ids of the peer managers whose `Observe` stream is open and has delivered a message. */
   readonly #answering = new Set<string>();
-  /** Managers that said themselves where they are, and what the store said of them then. */
+  /**
+   * New addresses that managers announced directly, each with the stored address that it overrides.
+   */
   readonly #moved = new Map<string, { readonly address: string; readonly before: string }>();
   #ownAddress: string;
   #managers: readonly ManagerAddress[] = [];
@@ -70,21 +78,24 @@ export class PeerManagers implements AsyncDisposable {
     this.leader = leaderLink(this.#links);
   }
 
-  /** True while the manager of that node answers this one. */
+  /** True while that node's manager responds to this one. */
   isAnswering(nodeId: NodeId): boolean {
     return this.#answering.has(nodeId);
   }
 
-  /** The way to the manager of that node; undefined while it is none of the others. */
+  /**
+   * Returns the RPC channel to that node's manager; undefined if the node is not a peer manager.
+   */
   channelTo(nodeId: string): RpcChannel | undefined {
     return this.#links.byNodeId(nodeId)?.channel;
   }
 
-  /** These are the managers now. */
+  /** Sets the current list of managers, and updates the connections and the consensus thread. */
   update(managers: readonly ManagerAddress[], view: StoreView): void {
     this.#managers = managers;
     const former = view.nodes().flatMap(({ id, lifecycle }) => formerPlace(id, lifecycle));
-    // Nobody took out those that a recovery left behind: they may have been recovered since.
+    // Managers excluded by a forced recovery are not reported as removed: one of them may have run
+    // a later recovery.
     this.#removed = removedRaftIds(view).filter((raftId) =>
       former.every(({ id }) => id !== raftId),
     );
@@ -93,8 +104,9 @@ export class PeerManagers implements AsyncDisposable {
   }
 
   /**
-   * A manager, or this one itself, has proved who it is and says where. It counts at once and until its row changes: without a quorum nothing is
-   * written, and there may be none until it is found.
+   * Records the new address of an authenticated manager, which may be this one. The address applies
+   * at once, until the node's row changes: writing the row needs a quorum, and the quorum may
+   * depend on reaching that manager.
    */
   moved(nodeId: string, address: string): void {
     const before = this.#managers.find((manager) => manager.nodeId === nodeId)?.address ?? '';
@@ -141,7 +153,7 @@ export class PeerManagers implements AsyncDisposable {
     return manager;
   }
 
-  /** Hears what the nodes of another manager say, for as long as it is one. */
+  /** Keeps a peer's `Observe` stream (node liveness) open for as long as the peer is a manager. */
   #observe(link: ManagerLink): void {
     const { clock, follow, gone, spawn } = this.#parts;
     spawn('observations', async (signal) => {
@@ -158,7 +170,7 @@ export class PeerManagers implements AsyncDisposable {
         } catch (error) {
           if (both.aborted) return;
           if (!isShoalError(error)) throw error;
-          // One that was promoted a moment ago may not have begun yet.
+          // A peer that has never responded may be newly promoted and not listening yet.
           if (hasAnswered && error.fields['refused'] === true) gone(link.nodeId);
         }
         await clock.sleep(observeRetryMs, both).catch(() => undefined);
@@ -166,7 +178,9 @@ export class PeerManagers implements AsyncDisposable {
     });
   }
 
-  /** Hears what the log has made of another manager, for as long as it is one. */
+  /**
+   * Keeps a peer's `Compare` stream (state checksums) open for as long as the peer is a manager.
+   */
   #compare(link: ManagerLink): void {
     const { clock, compare, spawn } = this.#parts;
     spawn('comparison of states', async (signal) => {
@@ -184,7 +198,9 @@ export class PeerManagers implements AsyncDisposable {
     });
   }
 
-  /** What another manager says, which answers for as long as it says something. */
+  /**
+   * Passes a peer's observations through, and marks the peer as responding until the stream ends.
+   */
   async *#noted(
     { nodeId }: ManagerLink,
     observations: AsyncIterable<Observation>,
@@ -202,7 +218,10 @@ export class PeerManagers implements AsyncDisposable {
   }
 }
 
-/** Where consensus of a manager was that a recovery left behind; nothing for any other node. */
+/**
+ * Returns the former Raft address of a manager that a forced recovery excluded; empty for any other
+ * node.
+ */
 function formerPlace(
   nodeId: NodeId,
   { formerRaftId, formerManagerAddress }: NodeLifecycle,
@@ -211,7 +230,7 @@ function formerPlace(
   return [{ id: formerRaftId, nodeId, address: consensusAddress(formerManagerAddress) }];
 }
 
-/** Every manager with its address, as the store has them. */
+/** Returns all managers in the store, with their addresses and Raft ids. */
 export function managersOf(view: StoreView): readonly ManagerAddress[] {
   return view
     .nodes()

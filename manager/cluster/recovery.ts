@@ -9,27 +9,33 @@ import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** The last manager, as its node knows it. */
+/**
+ * The manager that runs a forced recovery (`swarm init --force-new-cluster`), as its node knows it.
+ */
 interface Survivor {
   readonly nodeId: NodeId;
   readonly raftId: number;
-  /** Where it is found from now on: it may have been given another address. */
+  /** The manager's address after the recovery, which may differ from the stored one. */
   readonly managerAddress: string;
-  /** The incarnation that it begins. */
+  /** The cluster incarnation that the recovery starts. */
   readonly recoversAs: number;
 }
 
-/** The incarnation that a recovery begins. By the time: of recoveries on two managers, neither of which knew of the other, the later one counts. */
+/**
+ * Returns the cluster incarnation for a forced recovery. It is based on wall time, so that the
+ * later of two independent recoveries on different managers wins.
+ */
 export function laterIncarnation(before: number, wallMs: number): number {
   return Math.max(before + 1, Math.floor(wallMs));
 }
 
 /**
- * The set with which the last manager begins anew after its group has lost its quorum: another incarnation of the cluster, so that
- * nobody takes anything from before for something of now; and no other managers, whose raft ids nobody gets again. Where they were is kept:
- * they are told, should they come back.
+ * Builds the change set of a forced recovery from lost quorum. It starts a new cluster incarnation,
+ * so that versions from before the recovery are not mistaken for current ones. It demotes all other
+ * managers and retires their Raft ids. Their addresses are kept, to notify them if they return.
  *
- * Its own row says what it is now, though its log may end in the middle of its demotion, or before it got its raft id.
+ * It also rewrites the survivor's own row, because its log may end during its demotion or before it
+ * got its Raft id.
  */
 export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetRequest {
   const { nodeId, recoversAs } = self;
@@ -76,7 +82,10 @@ export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetR
   };
 }
 
-/** It gives up the raft id of its row for the one that it has, which a demotion may have given to the cluster. */
+/**
+ * Replaces the claim on the Raft id in the survivor's row with a claim on its actual Raft id, which
+ * a demotion may already have retired.
+ */
 function ownClaims(
   view: StoreView,
   row: NodeRow,

@@ -218,7 +218,7 @@ describe('another manager', () => {
   });
 
   test('that does not know this one as a manager yet is asked again in a moment', async () => {
-    streams[0]?.fail(new ShoalError('permissionDenied', 'the node is no manager of this cluster'));
+    streams[0]?.fail(new ShoalError('permissionDenied', 'the node is not a manager of this cluster'));
     await clock.advance(199);
     expect(streams).toHaveLength(1);
     await clock.advance(1);
