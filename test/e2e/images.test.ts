@@ -227,7 +227,7 @@ describe.each(findDockerClients())('docker $version', (client) => {
     expect((await docker(...create)).stderr).toContain(unpinned);
     const refused = await taskWhere(({ state }) => state === 'rejected');
     expect(refused.error).toMatch(
-      /^No such image: 127\.0\.0\.1:5001\/own:1: the registry asks for another login: .*no basic auth/,
+      /^No such image: 127\.0\.0\.1:5001\/own:1: the registry requires valid credentials: .*no basic auth/,
     );
     await removeWeb();
 
@@ -331,12 +331,12 @@ describe('an image that cannot be had', () => {
       'the registry has no such image: manifest for 127.0.0.1:5000/none:1 not found',
     ],
     [`${open}/web@sha256:${'1'.repeat(64)}`, 'the registry has no such image: manifest for'],
-    [`${closed}/own:1`, 'the registry asks for another login: '],
+    [`${closed}/own:1`, 'the registry requires valid credentials: '],
     [`${odd}/forbidden:1`, 'no such repository, or no access to it: '],
     [`${odd}/denied:1`, 'no such repository, or no access to it: '],
-    [`${odd}/unavailable:1`, 'the registry has a failure: '],
+    [`${odd}/unavailable:1`, 'the registry returned a server error: '],
     ['127.0.0.1:1/web:1', 'the registry refuses connections: '],
-    [`${untrusted}/web:1`, 'no trusted connection to the registry: '],
+    [`${untrusted}/web:1`, 'no trusted TLS connection to the registry: '],
   ])('%s: %s', async (image, words) => {
     expect(await errorOf(image)).toContain(`No such image: ${image}: ${words}`);
   });
@@ -355,7 +355,7 @@ describe('an image that cannot be had', () => {
       JSON.stringify({ schemaVersion: 2, mediaType: manifestListType, manifests: [entry] }),
     );
     expect(await errorOf(`${open}/web:arm`)).toBe(
-      `No such image: ${open}/web:arm: the image is not made for the platform of this node: no matching manifest for linux/amd64 in the manifest list entries`,
+      `No such image: ${open}/web:arm: the image was not built for the platform of this node: no matching manifest for linux/amd64 in the manifest list entries`,
     );
     const pinned = await docker(
       'service',
@@ -386,7 +386,7 @@ describe('an image that cannot be had', () => {
     await putManifest('foreign', manifestType, text.replace(config, `sha256:${hex}`));
     const flags = ['-e', 'EXIT_AFTER_MS=1', '-e', 'EXIT_CODE=1'];
     expect(await errorOf(`${open}/web:foreign`, ...flags)).toBe(
-      'task: non-zero exit (1): the image is made for arm64, this node is amd64',
+      'task: non-zero exit (1): the image was built for arm64, this node is amd64',
     );
     await forgetImages();
   });
@@ -413,7 +413,7 @@ describe('an image that cannot be had', () => {
     await registry.spoil(layer);
     try {
       expect(await errorOf(`${open}/web:2`)).toContain(
-        ': what the registry sent does not match its digest: filesystem layer verification failed for digest sha256:',
+        ': the downloaded content does not match its digest: filesystem layer verification failed for digest sha256:',
       );
     } finally {
       await registry.spoil(layer);

@@ -2,14 +2,17 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi, EngineEvent } from '../../common/ports/engine-api.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 
-/** The engine subscribes just after it has responded; replaying this much of its history closes the gap. Milliseconds. */
+/**
+ * How many milliseconds of past events are replayed on subscribing. The engine starts a
+ * subscription just after it has responded, and the replay covers that gap.
+ */
 const overlapMs = 2000;
 const reconnectMs = 1000;
 
 export interface EngineEventsParts {
   readonly engine: EngineApi;
   readonly clock: Clock;
-  /** The actions of containers and networks to follow. */
+  /** The container and network event actions to subscribe to. */
   readonly actions: readonly string[];
   /** Called after each subscription, because events may have been missed before it. */
   readonly subscribed: () => void;

@@ -16,7 +16,10 @@ import { AttachmentReconciler, type ReconcilerParts } from './reconciler.ts';
 
 /** How long a lookup waits for a session and for the manager's response, milliseconds. */
 const managerWaitMs = 10_000;
-/** The same for a name that this node has not heard of, which is most likely no cluster network. */
+/**
+ * Shorter lookup timeout for a network name that this node does not know, which is probably not a
+ * cluster network. In milliseconds.
+ */
 const unknownNameWaitMs = 2000;
 /** How long a request waits for a reconcile pass, milliseconds. */
 const syncWaitMs = 3000;
@@ -28,7 +31,7 @@ export interface NodeAttachmentsParts extends Omit<ReconcilerParts, 'link'> {
   readonly whenRouted: (attachmentId: string, signal: AbortSignal) => Promise<void>;
 }
 
-/** The node's side of attachable networks. */
+/** Attaches this node's standalone containers to attachable overlay networks. */
 export class NodeAttachments implements ContainerAttachments {
   readonly #parts: NodeAttachmentsParts;
   readonly #link = new SessionClient();
@@ -39,7 +42,7 @@ export class NodeAttachments implements ContainerAttachments {
     this.#reconciler = new AttachmentReconciler({ ...parts, link: this.#link });
   }
 
-  /** Reconciles until `signal` aborts. */
+  /** Reconciles the node's attachments with the engine's containers until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     await this.#reconciler.run(signal);
   }

@@ -2,10 +2,11 @@ import type { ContainerSummary } from '../../common/ports/engine-api.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
 
 /**
- * The container whose names an attachment carries; undefined when no container has the address any more.
+ * Finds the container that owns a network attachment, or undefined when no container has its
+ * address any more.
  *
- * Several containers of a node may have the same `--ip`, for example while Compose replaces one. The engine runs only one of them at a time,
- * and that one comes first.
+ * Several containers on a node may have the same `--ip`, for example while Compose replaces one.
+ * The engine runs only one of them at a time, and the running one is preferred.
  */
 export function ownerOf(
   { address, spec }: NodeAttachment,

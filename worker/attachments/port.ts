@@ -7,7 +7,7 @@ export interface BridgedNetwork {
   readonly engineName: string;
 }
 
-/** What a container asks for on one network. */
+/** The address and aliases that a container requests on one network. */
 export interface EndpointRequest extends BridgedNetwork {
   /** The value of `--ip`; empty = any free address. */
   readonly address: string;
@@ -24,13 +24,18 @@ export interface AttachRequest {
 
 export interface EngineOutcome<Result> {
   readonly result: Result;
-  /** Undefined when the engine refused. */
+  /**
+   * The id of the created or connected container; undefined when the engine rejected the request.
+   */
   readonly containerId: string | undefined;
 }
 
 /** Connects containers that are not tasks to the cluster's attachable networks. */
 export interface ContainerAttachments {
-  /** The overlay networks that this node last heard of, without `ingress`. Asks no manager. */
+  /**
+   * The overlay networks in the last topology that this node received, without `ingress`. Does not
+   * contact a manager.
+   */
   knownNetworks(): readonly BridgedNetwork[];
   /** This node's attachments as of the last reconcile pass. */
   held(): readonly AttachmentSpec[];

@@ -37,14 +37,16 @@ export interface ReconcilerParts {
   readonly log: Log;
 }
 
-/** An address that an API request is still working with. */
+/**
+ * An address that an API request in progress is using, and that the reconciler must not release.
+ */
 export interface Reservation {
   readonly networkId: string;
-  /** Empty until the manager has chosen it. */
+  /** The reserved address. Empty until the manager has allocated it. */
   address: string;
 }
 
-/** What the engine does not store about a container on an overlay network. */
+/** A container's aliases and DNS servers on an overlay network, which the engine does not store. */
 type DnsSettings = Pick<AttachmentSpec, 'aliases' | 'nameservers'>;
 
 interface Pass {
@@ -68,7 +70,7 @@ export class AttachmentReconciler {
   readonly #reservations = new Set<Reservation>();
   /** By attachment id: when the address is released if no container has appeared. */
   readonly #releaseAtMs = new Map<string, number>();
-  /** By container id, then by network id. */
+  /** The DNS settings of attached containers, by container id and then network id. */
   readonly #dnsSettings = new Map<string, Map<string, DnsSettings>>();
   #held: readonly AttachmentSpec[] = [];
   #nextPass = Promise.withResolvers<void>();
@@ -118,7 +120,10 @@ export class AttachmentReconciler {
     this.#dnsSettings.set(containerId, byNetwork.set(networkId, settings));
   }
 
-  /** No container will appear for this attachment, so the next pass need not wait for one. */
+  /**
+   * Marks an attachment whose container will never be created, so that the next pass releases its
+   * address without waiting.
+   */
   abandon(attachmentId: string): void {
     this.#releaseAtMs.set(attachmentId, 0);
   }
@@ -170,7 +175,10 @@ export class AttachmentReconciler {
     return this.#dnsSettings.has(id) || this.#held.some(({ containerId }) => containerId === id);
   }
 
-  /** @returns the wait before the next pass; undefined = until one is requested */
+  /**
+   * Runs one reconcile pass. @returns the delay before the next pass, or undefined to wait until
+   * one is requested
+   */
   async #tryPass(signal: AbortSignal): Promise<number | undefined> {
     const { link, clock, log } = this.#parts;
     if (link.client === undefined) return undefined;

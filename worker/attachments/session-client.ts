@@ -7,7 +7,7 @@ export class SessionClient {
   #client: AttachmentsClient | undefined;
   #opened = Promise.withResolvers<AttachmentsClient>();
 
-  /** Undefined while the node has no session. */
+  /** The `Attachments` RPC client; undefined while the node has no session. */
   get client(): AttachmentsClient | undefined {
     return this.#client;
   }

@@ -10,7 +10,10 @@ import { followEngineEvents } from './engine-events.ts';
 
 const actions = ['start', 'die', 'destroy', 'connect', 'disconnect'];
 
-/** The engine's list can lag behind its events, so it is read again after this long. Also the wait after a failure. Milliseconds. */
+/**
+ * Delay before the container list is read again, because it can lag behind the engine's events.
+ * Also the retry delay after a failure. In milliseconds.
+ */
 const settleMs = 1000;
 
 export interface StoppedAttachmentsParts {
@@ -35,12 +38,15 @@ export class StoppedAttachments {
     this.#parts = parts;
   }
 
-  /** Attachment ids. A container that has not started yet is not among them, so that its names resolve from its first instruction on. */
+  /**
+   * The ids of attachments whose container has stopped. A container that has not started yet is
+   * excluded, so that its names resolve as soon as it runs.
+   */
   get stopped(): ReadonlySet<string> {
     return this.#stopped;
   }
 
-  /** Takes all endpoint sets. */
+  /** Extracts this node's attachments from the complete list of endpoint sets. */
   follow(sets: Iterable<EndpointSet>): void {
     const addresses = new Map<string, string>();
     for (const { serviceId, members } of sets) {
@@ -61,7 +67,7 @@ export class StoppedAttachments {
     }
   }
 
-  /** Returns when the node has no attachments. */
+  /** Watches the engine's containers until the node has no attachments left. */
   async #watch(changed: () => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     const events = {
@@ -105,13 +111,13 @@ export class StoppedAttachments {
     try {
       return await this.#parts.engine.listContainers({}, signal);
     } catch (error) {
-      // The executor logs a lost engine.
+      // The executor already logs that the engine is unavailable.
       if (!isShoalError(error)) throw error;
       return undefined;
     }
   }
 
-  /** @returns true when `stopped` has changed */
+  /** Recomputes `stopped` from the engine's container list. @returns true when it has changed */
   #take(containers: readonly ContainerSummary[]): boolean {
     const [used, stopped, containerIds] = [new Set<string>(), new Set<string>(), new Set<string>()];
     for (const [id, address] of this.#addresses) {

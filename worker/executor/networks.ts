@@ -11,7 +11,10 @@ export interface TaskNetworks {
   ensure(network: NodeNetwork, signal: AbortSignal): Promise<void>;
   /** Called after every start of a container on these networks. */
   containerStarted(networks: readonly NodeNetwork[], signal: AbortSignal): Promise<void>;
-  /** Called when a container that is no task has started on, or was connected to, the engine's network `engineId`. */
+  /**
+   * Called when a standalone container has started on, or was connected to, the engine's network
+   * `engineId`.
+   */
   containerConnected(engineId: string): void;
   /** Called when a container has stopped or is removed. */
   containerEnded(): void;

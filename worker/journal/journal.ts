@@ -13,7 +13,7 @@ import {
 import type { JournalMark, JournalRecord, PeerMemory } from '../../proto/gen/node.ts';
 import { withoutCredentials } from './without-credentials.ts';
 
-/** What the worker remembers across a restart of the daemon. */
+/** The worker state that persists across daemon restarts. */
 export interface JournalContent {
   readonly assignments: ReadonlyMap<string, Assignment>;
   readonly statuses: ReadonlyMap<string, TaskReport>;
@@ -23,14 +23,15 @@ export interface JournalContent {
   readonly peers: PeerMemory | undefined;
 }
 
-/** Appended bytes after which the file is rewritten with what still counts, beyond twice the size of that. */
+/** The journal is compacted when it exceeds twice its last compacted size by this many bytes. */
 const rewriteSlackBytes = 1024 * 1024;
 
 /**
- * The worker's memory on disk: which tasks it has, what it last said of them, and which endpoints it serves.
+ * Persists the worker's assignments, last task statuses and endpoints.
  *
- * A log of records, each with length and checksum; the end after the last whole record is ignored. It is a help, not the truth: containers are
- * found again by label and the manager sends everything in the next session, so a lost tail costs nothing and appends are not synced one by one.
+ * The journal is an append-only log of records, each with a length and a checksum; a torn tail is
+ * ignored. It is only a cache: containers are found again by label and the manager resends
+ * everything in the next session. Losing the tail is harmless, so appends are not fsynced.
  */
 export class Journal implements AsyncDisposable {
   readonly #disk: Disk;
@@ -47,7 +48,7 @@ export class Journal implements AsyncDisposable {
   #rewriteAtBytes = rewriteSlackBytes;
   #pending: Uint8Array[] = [];
   #writing: Promise<void> | undefined;
-  /** The file may lack something: write it anew. */
+  /** True after a failed write: the file may lack records and must be rewritten in full. */
   #isIncomplete = false;
 
   private constructor(disk: Disk, directory: string, log: Log) {
@@ -56,7 +57,7 @@ export class Journal implements AsyncDisposable {
     this.#log = log;
   }
 
-  /** Opens the journal in `directory`, which is made when missing, and reads what is there. */
+  /** Opens and loads the journal in `directory`, creating the directory if needed. */
   static async open(disk: Disk, directory: string, log: Log): Promise<Journal> {
     const journal = new Journal(disk, directory, log);
     await disk.makeDirectory(directory);
@@ -76,7 +77,10 @@ export class Journal implements AsyncDisposable {
     };
   }
 
-  /** Takes `records` into the content at once; they reach the disk soon after. */
+  /**
+   * Applies `records` to the in-memory content immediately and writes them to disk in the
+   * background.
+   */
   append(records: readonly JournalRecord[]): void {
     for (const record of records.map(withoutCredentials)) {
       this.#take(record);
@@ -85,7 +89,7 @@ export class Journal implements AsyncDisposable {
     if (this.#pending.length > 0) this.#writing ??= this.#drain();
   }
 
-  /** Waits until all that was appended is written. */
+  /** Waits until all appended records are written. */
   async flush(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
   }
@@ -100,14 +104,16 @@ export class Journal implements AsyncDisposable {
     return `${this.#directory}/journal`;
   }
 
-  /** What cannot be read ends the reading, as a torn end does. */
+  /**
+   * Loads the journal file. Loading stops at the first corrupt record, as it does at a torn tail.
+   */
   async #load(): Promise<void> {
     try {
       for (const record of readFrames(await this.#readAll()))
         this.#take(withoutCredentials(decodeJournalRecord(record)));
     } catch (error) {
       if (!isShoalError(error, 'corrupt')) throw error;
-      this.#log.at('warn', 'journal ends in a record that cannot be read', { error });
+      this.#log.at('warn', 'journal has a corrupt record; ignoring the rest', { error });
     }
   }
 
@@ -159,7 +165,10 @@ export class Journal implements AsyncDisposable {
     this.#writing = undefined;
   }
 
-  /** A disk that fails costs only the memory of a restart: logged once, and the next record brings the whole content again. */
+  /**
+   * Writes the pending records. A disk failure only loses state on restart, so it is logged once
+   * and the next append rewrites the whole file.
+   */
   async #writePending(): Promise<void> {
     const bytes = concatBytes(this.#pending);
     this.#pending = [];
@@ -177,7 +186,10 @@ export class Journal implements AsyncDisposable {
     }
   }
 
-  /** A full disk keeps no worker from its work: the file stays as it is until there is room. */
+  /**
+   * Compacts the journal, unless the disk is full. A full disk must not stop the worker, so the old
+   * file stays until space is free.
+   */
   async #rewriteIfRoom(): Promise<void> {
     try {
       await this.#rewrite();
@@ -188,7 +200,7 @@ export class Journal implements AsyncDisposable {
     }
   }
 
-  /** Replaces the file by one that holds only what counts now. */
+  /** Compacts the journal: replaces the file with one that holds only the current state. */
   async #rewrite(): Promise<void> {
     const bytes = concatBytes(this.#records().map((record) => frame(encodeJournalRecord(record))));
     const file = await this.#writeFresh(bytes);
@@ -199,7 +211,7 @@ export class Journal implements AsyncDisposable {
     this.#isIncomplete = false;
   }
 
-  /** The new file, in place of the old one. Until then the old one counts. */
+  /** Writes a new journal file and atomically renames it over the old one. */
   async #writeFresh(bytes: Uint8Array): Promise<DiskFile> {
     const fresh = `${this.#path}.new`;
     await this.#disk.remove(fresh);
@@ -236,7 +248,7 @@ export class Journal implements AsyncDisposable {
   }
 }
 
-/** length u32 LE | crc32 u32 LE | record */
+/** Frames a journal record as: length (u32 LE), CRC-32 (u32 LE), record bytes. */
 function frame(record: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(8 + record.length);
   const view = new DataView(bytes.buffer);
@@ -246,7 +258,7 @@ function frame(record: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Encoded records up to the first frame that is not whole. */
+/** Returns the encoded records up to the first truncated or corrupt frame. */
 function readFrames(bytes: Uint8Array): Uint8Array[] {
   const records: Uint8Array[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -2,9 +2,10 @@ import { fileReferences } from '../../common/pure/file-references.ts';
 import type { JournalRecord } from '../../proto/gen/node.ts';
 
 /**
- * The record as it may be written to disk: an assignment loses its registry credentials.
+ * Strips the registry credentials from an assignment record before it is written to disk.
  *
- * An assignment that needs credentials, secrets or configs is marked `incomplete`, so that a task adopted from the journal waits for them.
+ * An assignment that needs credentials, secrets or configs is marked `incomplete`, so that a task
+ * adopted from the journal waits for them.
  */
 export function withoutCredentials(record: JournalRecord): JournalRecord {
   if (record.record?.kind !== 'assign') return record;

@@ -12,16 +12,16 @@ export interface LogPublisherParts {
   readonly clock: Clock;
   readonly sessionId: string;
   readonly readId: string;
-  /** Number of the first batch. */
+  /** The sequence number of the first batch of log lines. */
   readonly sequence: number;
 }
 
-/** What a line costs beside its text, in bytes. */
+/** Estimated encoding overhead of one log line, in bytes. */
 const lineAllowanceBytes = 64;
 
 /**
- * Sends one log to the manager in batches: one is on its way while the next is filled, and when that is full nothing more is read, so that a
- * slow reader stops the engine.
+ * Sends one task's log to the manager in batches. One batch is in flight while the next fills. When
+ * that one is full, reading pauses, so a slow client applies backpressure to the engine.
  */
 export class LogPublisher {
   readonly #parts: LogPublisherParts;
@@ -38,8 +38,9 @@ export class LogPublisher {
   }
 
   /**
-   * Sends all that `open` gives, then the end, with the reason when it broke off. Returns early when nobody reads any more.
-   * @throws ShoalError when the manager does not take it
+   * Sends all log lines from `open`, then an end marker with the error, if any. Returns early when
+   * the subscriber has gone.
+   * @throws ShoalError when the manager rejects a batch
    */
   async publish(
     open: (signal: AbortSignal) => AsyncIterable<readonly LogLine[]>,
@@ -96,7 +97,10 @@ export class LogPublisher {
     }
   }
 
-  /** Sends a batch until it is taken; false when nobody wants it. */
+  /**
+   * Sends a batch, and resends it once the manager has buffer space. Returns false when the
+   * subscriber has gone.
+   */
   async #deliver(
     lines: readonly LogLine[],
     end: { readonly error: string } | undefined,
@@ -125,7 +129,10 @@ export class LogPublisher {
     }
   }
 
-  /** Asks again while the manager does not answer: the session tells when it is gone. */
+  /**
+   * Calls `publishLogs` and retries while the manager is unavailable. `signal` ends the retries
+   * when the session ends.
+   */
   async #ask(request: PublishLogsRequest, signal: AbortSignal): Promise<LogVerdict> {
     const { client, clock } = this.#parts;
     for (;;) {

@@ -10,10 +10,10 @@ import { LogPublisher } from './log-publisher.ts';
 import { taskLog } from './task-log.ts';
 import type { TaskLogParts } from './task-log.ts';
 
-/** How long a manager that knows nothing of logs is left alone, milliseconds. */
+/** Delay before the agent retries an older manager that has no log broker, in milliseconds. */
 const noBrokerMs = 60_000;
 
-/** One stream of orders, and what is read for it. */
+/** One stream of log subscriptions from the manager, and the log reads that it started. */
 interface Listening {
   readonly client: LogBrokerClient;
   readonly sessionId: string;
@@ -21,7 +21,7 @@ interface Listening {
   readonly reads: Map<string, AbortController>;
 }
 
-/** Reads the logs of this node's tasks for a manager that asks for them. */
+/** Streams the logs of this node's tasks to a manager that subscribes to them. */
 export class LogServer {
   readonly #parts: TaskLogParts;
 
@@ -29,7 +29,10 @@ export class LogServer {
     this.#parts = parts;
   }
 
-  /** Serves the manager of one session until its stream of orders ends. All reading stops with it. @throws ShoalError why it ended */
+  /**
+   * Serves one session's log subscriptions until their stream ends, which also cancels all log
+   * reads. @throws ShoalError the reason why the stream ended
+   */
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     try {
       await this.#listen(logBrokerClient(channel), sessionId, signal);
@@ -53,7 +56,7 @@ export class LogServer {
 
   #obey({ readId, order }: LogOrder, listening: Listening): void {
     const { reads } = listening;
-    reads.get(readId)?.abort(new ShoalError('cancelled', 'nobody reads the log any more'));
+    reads.get(readId)?.abort(new ShoalError('cancelled', 'the log subscription was cancelled'));
     if (order?.kind === 'start') this.#start(readId, order.value, listening);
   }
 

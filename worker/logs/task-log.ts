@@ -12,7 +12,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
 
-/** The container of a task, as far as its log is concerned. */
+/** The fields of a task's container that are needed to read its log. */
 export interface TaskContainer {
   readonly containerId: string;
   readonly state: 'created' | 'running' | 'exited';
@@ -27,10 +27,10 @@ export interface TaskLogParts {
 }
 
 /**
- * What the task's container wrote, as it was asked for. A log that is followed goes on after the engine was away, and until the container is
- * over; a task without a container has none.
+ * Streams the log of the task's container with the requested options. A followed log resumes after
+ * an engine outage and ends when the container exits. A task without a container has an empty log.
  *
- * @throws ShoalError with the engine's words when the log cannot be read
+ * @throws ShoalError with the engine's message when the log cannot be read
  */
 export async function* taskLog(
   parts: TaskLogParts,
@@ -44,7 +44,7 @@ export async function* taskLog(
     try {
       const container = await findContainer(parts, read.taskId, signal);
       if (container === undefined) return;
-      // What was over before it was read has nothing more to say.
+      // A container that exited before this read writes no further lines, so this read is the last.
       isLast ||= container.state === 'exited';
       for await (const lines of linesAfter(parts, read, container.containerId, after, signal)) {
         after = lines.at(-1)?.timestamp ?? after;
@@ -54,7 +54,10 @@ export async function* taskLog(
     } catch (error) {
       if (isShoalError(error, 'notFound')) return;
       if (!read.follow || !isShoalError(error, 'engineUnavailable')) throw error;
-      parts.log.at('debug', 'the log of a task broke off', { taskId: read.taskId, error });
+      parts.log.at('debug', 'task log stream was interrupted; retrying', {
+        taskId: read.taskId,
+        error,
+      });
       isLast = false;
       waitMs = Math.min(waitMs * 2, limits.logRetryMsMax);
     }
@@ -98,7 +101,7 @@ function optionsFor(read: LogRead, after: string): ContainerLogsOptions {
   return { ...common, since, tail: tail < 0 ? undefined : tail };
 }
 
-/** An RFC 3339 time as the engine takes it, to the nanosecond. */
+/** Converts an RFC 3339 time to the engine's Unix timestamp format, with nanoseconds. */
 function unixTime(timestamp: string): string {
   const seconds = Math.floor((parseRfc3339(timestamp) ?? 0) / 1000);
   const [, fraction = ''] = /\.(\d+)/.exec(timestamp) ?? [];

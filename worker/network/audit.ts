@@ -6,7 +6,7 @@ import type { SubnetGuard } from './subnet-guard.ts';
 const repairsShown = 2;
 const repairChars = 100;
 
-/** What `shoal doctor` reports of the node's data plane. Changes nothing. */
+/** Collects the state of the node's data plane for `shoal doctor`. Read-only. */
 export async function auditDataPlane(
   networks: Pick<NodeNetworks, 'audit'>,
   guard: Pick<SubnetGuard, 'collisions'>,

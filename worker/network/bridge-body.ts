@@ -15,13 +15,19 @@ import {
 } from '../routing/kernel/node-plan.ts';
 import { wireGuardOverheadBytes } from '../routing/kernel/wireguard-plan.ts';
 
-/** The node that created it. An ingress bridge of release 1 lacks it. */
+/**
+ * Label with the id of the node that created the bridge. Ingress bridges created by release 1 lack
+ * it.
+ */
 const nodeIdLabel = 'shoal.node.id';
 
-/** `internal` or `local`; absent on other networks. */
+/** Label with the network's kind, `internal` or `local`. Other networks do not have it. */
 const kindLabel = 'shoal.network.kind';
 
-/** Present on an encrypted network, whose bridge may outlast its entry in the topology. */
+/**
+ * Label that marks the bridge of an encrypted network. The bridge may outlive the network's entry
+ * in the topology.
+ */
 const encryptedLabel = 'shoal.network.encrypted';
 
 const nameOption = 'com.docker.network.bridge.name';
@@ -33,7 +39,10 @@ const mtuBytesMin = 68;
 
 /** How this node creates bridges. */
 export interface BridgeStyle {
-  /** False on a node without the kernel parts: the engine then masquerades, and only the node itself reaches the bridge. */
+  /**
+   * False on a node that lacks the kernel features for overlay networks. The engine then
+   * masquerades the bridge, and only the node itself can reach it.
+   */
   readonly isRouted: boolean;
   readonly mtuBytes: number;
 }
@@ -41,9 +50,9 @@ export interface BridgeStyle {
 /** A cluster network that exists on the engine. */
 export interface Bridge {
   readonly engineId: string;
-  /** As far as the engine knows it. */
+  /** The cluster network, reconstructed from the engine's labels and settings. */
   readonly network: NodeNetwork;
-  /** Empty when the network does not say. */
+  /** The id of the node that created the bridge; empty when the label is missing. */
   readonly owner: string;
   readonly isRouted: boolean;
 }
@@ -62,7 +71,8 @@ export function networkBody(
   const { id, subnet, gateway, localDriver } = network;
   const isLocal = localDriver !== '';
   const kind = isLocal ? 'local' : network.internal ? 'internal' : undefined;
-  // With only the gateway to give out, the engine cannot hand a container an address that belongs to a task elsewhere.
+  // Limit the engine's IP range to the gateway, so that it never assigns an address that belongs to
+  // a task on another node.
   const range = !isLocal && style.isRouted ? { IPRange: `${gateway}/32` } : {};
   return {
     Name: engineName(network),

@@ -17,7 +17,7 @@ export interface BridgeReconcilerParts {
   readonly topology: () => Topology | undefined;
   readonly sets: () => Iterable<EndpointSet>;
   readonly isRouted: () => boolean;
-  /** True when the network's subnet shadows nothing that the host uses. */
+  /** True when the network's subnet overlaps no address that the host uses. */
   readonly isHarmless: (network: NodeNetwork) => boolean;
   /** The default MTU of a new bridge. */
   readonly mtuBytes: (signal: AbortSignal) => Promise<number>;
@@ -33,7 +33,7 @@ export class BridgeReconciler {
   readonly #serial = new Serial();
   /** This node's bridges by network id. */
   readonly #known = new Map<string, Bridge>();
-  /** When each was last asked for, on the clock's `nowMs`. */
+  /** When each network's bridge was last requested, in the clock's `nowMs`. */
   readonly #usedAtMs = new Map<string, number>();
   #isListed = false;
 
@@ -50,7 +50,7 @@ export class BridgeReconciler {
     return this.#isListed;
   }
 
-  /** True when a bridge waits for its last container to go. */
+  /** True when an obsolete bridge still exists, typically because a container still uses it. */
   get hasObsolete(): boolean {
     return this.#known.values().some((bridge) => this.#isObsolete(bridge));
   }
@@ -82,7 +82,10 @@ export class BridgeReconciler {
     this.touch(network.id);
   }
 
-  /** Compares the bridges with the engine. @returns true when an obsolete bridge was spared only because it was just asked for */
+  /**
+   * Reconciles the engine's bridges with the topology. @returns true when an obsolete bridge was
+   * kept only because it was recently requested
+   */
   async reconcile(signal: AbortSignal): Promise<boolean> {
     return await this.#serial.run(async () => {
       const missing = await this.#list(signal);
@@ -115,7 +118,10 @@ export class BridgeReconciler {
     return [...missing.values()];
   }
 
-  /** A bridge of the wrong style is obsolete too: it is replaced once it is empty. */
+  /**
+   * True for a bridge that should be removed once it is empty: one that is no longer needed, or is
+   * routed when it should be local or the reverse.
+   */
   #isObsolete({ network, isRouted }: Bridge): boolean {
     if (network.localDriver !== '') return true;
     if (this.#parts.topology() === undefined) return false;
@@ -143,7 +149,10 @@ export class BridgeReconciler {
     return true;
   }
 
-  /** A stopped container starts again only if its network exists. @returns false when the network needs no bridge */
+  /**
+   * Recreates a removed bridge, because a stopped container can restart only if its network exists.
+   * @returns false when the network needs no bridge
+   */
   async #restore({ network: { id } }: Bridge, signal: AbortSignal): Promise<boolean> {
     const network = this.#inTopology(id);
     if (network === undefined || !this.#isNeeded(network)) return false;
@@ -153,7 +162,10 @@ export class BridgeReconciler {
     return true;
   }
 
-  /** The bridge of a stopped container may have been pruned while no daemon ran. */
+  /**
+   * Creates the missing bridges of attached standalone containers. A stopped container's bridge may
+   * have been pruned while the daemon was down.
+   */
   async #createForAttachments(signal: AbortSignal): Promise<void> {
     const { nodeId, sets, isRouted, created } = this.#parts;
     if (!isRouted()) return;
@@ -169,7 +181,10 @@ export class BridgeReconciler {
     }
   }
 
-  /** Every node answers on published ports, also one without tasks. */
+  /**
+   * Creates the ingress bridge when a service publishes ports. Every node serves published ports,
+   * even without tasks.
+   */
   async #createIngress(signal: AbortSignal): Promise<void> {
     const { nodeId, topology, isRouted, isHarmless, created } = this.#parts;
     const network = topology()?.networks.find(({ ingress }) => ingress);
@@ -182,7 +197,7 @@ export class BridgeReconciler {
 
   async #create(network: NodeNetwork, signal: AbortSignal): Promise<void> {
     const bridge = await this.#parts.bridges.ensure(network, await this.#style(signal), signal);
-    // It has replaced any bridge of a removed network that had its name or subnet.
+    // The new bridge has replaced any bridge of a removed network with the same name or subnet.
     for (const [id, { network: other }] of this.#known)
       if (other.subnet !== '' && other.subnet === network.subnet) this.#known.delete(id);
     this.#known.set(network.id, bridge);

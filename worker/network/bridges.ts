@@ -12,7 +12,7 @@ import {
   type BridgeStyle,
 } from './bridge-body.ts';
 
-/** Containers that an error names. */
+/** Maximum number of containers listed in an error message. */
 const shownContainers = 5;
 
 /** Creates, lists and removes the cluster's networks on the node's engine. Holds no state. */
@@ -32,7 +32,7 @@ export class Bridges {
     this.#subnetRefusal = subnetRefusal;
   }
 
-  /** Those of other nodes and of earlier clusters too. */
+  /** Lists all Shoal bridges on the engine, including those of other nodes and earlier clusters. */
   async list(signal: AbortSignal): Promise<Bridge[]> {
     return (await this.#engine.listNetworks({ label: [networkIdLabel] }, signal)).map(readBridge);
   }
@@ -130,7 +130,10 @@ export class Bridges {
       await this.#engine.forceDisconnect(name, id, signal).catch(ignoreRefusal);
   }
 
-  /** Subnets are unique in a cluster, so a bridge that overlaps this one belongs to a removed network. */
+  /**
+   * Removes bridges that overlap the network's subnet. Subnets are unique in a cluster, so such a
+   * bridge belongs to a removed network.
+   */
   async #freeSubnet({ id, subnet }: NodeNetwork, signal: AbortSignal): Promise<void> {
     const wanted = parseCidr(subnet);
     for (const bridge of await this.list(signal)) {
@@ -142,7 +145,10 @@ export class Bridges {
     }
   }
 
-  /** The managers remove a network while its tasks stop. Its successor must wait for them, not fail. */
+  /**
+   * Throws `tooBusy` while tasks of a removed network are still stopping on its bridge, so that a
+   * new network that replaces it waits instead of failing.
+   */
   async #requireNoTasks({ network }: Bridge, signal: AbortSignal): Promise<void> {
     const label = [`${taskLabels.nodeId}=${this.#nodeId}`];
     const tasks = await this.#engine.listContainers(
@@ -163,7 +169,10 @@ export class Bridges {
     }
   }
 
-  /** A bridge of a removed network or an earlier cluster may go; a user's network may not. */
+  /**
+   * Removes the bridge of a removed network or an earlier cluster. A user's own network is never
+   * removed.
+   */
   async #removeStale(found: NetworkDetails, signal: AbortSignal): Promise<void> {
     if (!Object.hasOwn(found.Labels, networkIdLabel)) {
       throw refusal(
@@ -176,7 +185,10 @@ export class Bridges {
   }
 }
 
-/** What an earlier cluster of this node left running, and what to do about it. */
+/**
+ * Builds the error message that lists containers left over from an earlier cluster and says how to
+ * remove them.
+ */
 function leftover({ Name: name, Containers: containers }: NetworkDetails): string {
   const names = Object.values(containers).map((container) => container.Name);
   const shown = names.slice(0, shownContainers).join(' ');
@@ -193,7 +205,9 @@ function isSame(found: NetworkDetails, network: NodeNetwork): boolean {
   return network.localDriver !== '' || (subnet === network.subnet && gateway === network.gateway);
 }
 
-/** The engine says "Pool overlaps …" without naming the network. */
+/**
+ * Adds the network's name and subnet to an engine error, because "Pool overlaps …" names neither.
+ */
 function explained(error: unknown, { name, subnet }: NodeNetwork): unknown {
   if (!isShoalError(error) || error.code === 'engineUnavailable') return error;
   return refusal(`network ${name}${subnet === '' ? '' : ` (${subnet})`}: ${error.message}`, error);

@@ -3,7 +3,7 @@ import type { Command, Commands } from '../../common/ports/commands.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { KernelTools } from './kernel-tools.ts';
 
-/** Wait between the two comparisons, milliseconds. */
+/** Delay between the two dry runs, in milliseconds. */
 const settleMs = 700;
 
 interface DryRunParts {
@@ -14,8 +14,9 @@ interface DryRunParts {
 }
 
 /**
- * The commands that a reconcile pass would run to change the kernel; it runs none of them. Only those that two passes agree on count, so a
- * change in progress is no difference.
+ * Returns the commands that a reconcile pass would run to repair the kernel state, without running
+ * them. Only commands found by two consecutive dry runs count, so a change in progress is not
+ * reported.
  * @throws ShoalError when the kernel cannot be read
  */
 export async function pendingRepairs(parts: DryRunParts, signal: AbortSignal): Promise<string[]> {

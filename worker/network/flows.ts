@@ -1,9 +1,9 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { commandError } from './kernel-tools.ts';
 
-/** A connection tracking entry: where the client sent its packets, and who answers them. */
+/** A conntrack entry: the destination that the client addressed, and the backend that replies. */
 export interface Flow {
-  /** Of TCP, as `conntrack` prints it; empty for UDP. */
+  /** The TCP state as `conntrack` prints it; empty for UDP. */
   readonly state: string;
   readonly destination: string;
   readonly destinationPort: string;
@@ -16,7 +16,10 @@ export interface FlowFilter extends Partial<Flow> {
   readonly protocol: 'tcp' | 'udp';
 }
 
-/** A client that has closed its half of the connection may still wait for the response. */
+/**
+ * The TCP states that count as open. Half-closed connections count, because the client may still
+ * wait for the response.
+ */
 const openStates: ReadonlySet<string> = new Set([
   'SYN_RECV',
   'ESTABLISHED',
@@ -49,7 +52,10 @@ export class Flows {
     return flows.some(({ state }) => openStates.has(state));
   }
 
-  /** Flows that differ only in their client are listed once. */
+  /**
+   * Lists the matching conntrack entries. Entries that differ only in their client are returned
+   * once.
+   */
   async list(filter: FlowFilter, signal: AbortSignal): Promise<Flow[]> {
     const args = ['-L', ...argumentsOf(filter)];
     const result = await this.#commands.run({ program: 'conntrack', args }, signal);
@@ -63,7 +69,10 @@ export class Flows {
     return [...flows.values()];
   }
 
-  /** The exit code is ignored: it is 1 when the flows have expired meanwhile. */
+  /**
+   * Deletes the matching conntrack entries. The exit code is ignored, because it is 1 when they
+   * have already expired.
+   */
   async delete(filter: FlowFilter, signal: AbortSignal): Promise<void> {
     await this.#commands.run(
       { program: 'conntrack', args: ['-D', ...argumentsOf(filter)] },

@@ -32,14 +32,17 @@ import type { CountRepairs } from './metrics.ts';
 import { bridgeNetfilterSetting } from './probe.ts';
 import { Serial } from './serial.ts';
 
-/** What the kernel's state is derived from. */
+/** The inputs from which the desired kernel network state is computed. */
 export interface DesiredState {
   readonly topology: Topology | undefined;
-  /** By service id. */
+  /** The endpoint sets, by service id. */
   readonly sets: ReadonlyMap<string, EndpointSet>;
   /** The networks of this node's bridges on the engine. */
   readonly bridged: readonly NodeNetwork[];
-  /** False while sets or bridges are not known yet, as just after a restart. Nothing is deleted then. */
+  /**
+   * False while endpoint sets or bridges are not known yet, as just after a restart. No kernel
+   * state is deleted until it is true.
+   */
   readonly isComplete: boolean;
 }
 
@@ -50,15 +53,15 @@ export interface KernelStateParts {
   readonly desired: () => DesiredState;
   readonly hasOtherGateway: IngressInfo['hasOtherGateway'];
   readonly countRepairs: CountRepairs;
-  /** Called with the changes that the kernel has taken. */
+  /** Called with the changes that were applied to the kernel. */
   readonly changed: (changes: readonly Change[], plan: NodePlan) => void;
   /** Called when `hasRoute` has changed: routes were written, or a `sync` has found them in the kernel. */
   readonly routesChanged?: (() => void) | undefined;
-  /** Called after each `sync` and `update` with the plan that the kernel follows. */
+  /** Called after each `sync` and `update` with the plan that is now applied to the kernel. */
   readonly planned?: ((plan: NodePlan) => void) | undefined;
 }
 
-/** The ledger's owner of the entries that belong to no service. */
+/** The ledger's owner key for kernel entries that belong to the node rather than to a service. */
 const nodeOwner = '';
 
 /**
@@ -68,13 +71,19 @@ const nodeOwner = '';
 export class KernelState {
   readonly #parts: KernelStateParts;
   readonly #serial = new Serial();
-  /** Undefined while the kernel's state is not known: before the first `sync`, and after a failure. */
+  /**
+   * The applied plan. Undefined while the kernel's state is unknown: before the first `sync`, and
+   * after a failure.
+   */
   #plan: NodePlan | undefined;
   #lastPlan: NodePlan | undefined;
   #ledger = new EntryLedger();
-  /** The destinations of the routes that are written. */
+  /** The destinations of the routes that are installed in the kernel. */
   #routes = new Set<string>();
-  /** Until the proxy says which ports it has bound, they are those that an earlier daemon put into the table. */
+  /**
+   * The published ports that the proxy has bound. Until the proxy reports them, these are the ports
+   * that an earlier daemon put in the nftables table.
+   */
   #boundPorts: ReadonlySet<string> | undefined;
   #hadUserChain = false;
   /** True while the kernel is known to hold nothing of this node. */
@@ -84,7 +93,7 @@ export class KernelState {
     this.#parts = parts;
   }
 
-  /** The plan that the kernel follows, if that is known. */
+  /** The plan that is applied to the kernel; undefined while the kernel's state is unknown. */
   get plan(): NodePlan | undefined {
     return this.#plan;
   }
@@ -98,12 +107,15 @@ export class KernelState {
     return this.#routes.has(address);
   }
 
-  /** The desired value of an entry. */
+  /** Looks up the desired value of a route or nftables element. */
   value(collection: Collection, key: string): string | undefined {
     return this.#ledger.value(collection, key);
   }
 
-  /** Replaces the ports that the table may take. @returns the ids of the services that need an `update` */
+  /**
+   * Sets the published ports that nftables may translate. @returns the ids of the services that
+   * need an `update`
+   */
   setBoundPorts(keys: ReadonlySet<string>): string[] {
     const changed = keys.symmetricDifference(this.#boundPorts ?? new Set());
     this.#boundPorts = keys;
@@ -138,7 +150,10 @@ export class KernelState {
     await this.#exclusive((plan) => this.#sync(plan, signal), signal);
   }
 
-  /** Runs a `sync` on other tools, with no effect on this object and no callback. */
+  /**
+   * Runs a `sync` through `tools` on a copy of this object, for a dry run. Changes no state and
+   * calls no callback.
+   */
   async rehearse(tools: KernelTools, signal: AbortSignal): Promise<void> {
     const { nodeId, log, desired, hasOtherGateway } = this.#parts;
     const ignore = (): void => undefined;
@@ -170,7 +185,8 @@ export class KernelState {
         return plan;
       } catch (error) {
         if (!isShoalError(error) || signal.aborted) throw error;
-        // Something else has changed the kernel's state.
+        // The write failed because something else changed the kernel's state, so fall back to a
+        // full sync.
         return await this.#sync(plan, signal);
       }
     }, signal);
@@ -217,7 +233,8 @@ export class KernelState {
     if (!hasBridges(plan)) {
       if (desired.isComplete) await this.#removeOnce(signal);
     } else {
-      // With unchanged input, whatever differs was changed by something else.
+      // If the desired state is unchanged, any difference in the kernel was made by something else
+      // and counts as a repair.
       const isRepair =
         previous?.networks.size === plan.networks.size &&
         JSON.stringify(previous.tunnel) === JSON.stringify(plan.tunnel) &&
@@ -279,7 +296,10 @@ export class KernelState {
     count('iptables', await this.#placeAcceptRule(signal));
   }
 
-  /** Routes go first, so that no VIP leads to a backend without a route. */
+  /**
+   * Applies changes to the kernel. Routes are written before nftables, so that no VIP leads to a
+   * backend without a route.
+   */
   async #write(
     changes: readonly Change[],
     tableLines: readonly string[],
@@ -313,7 +333,7 @@ export class KernelState {
       await tools.output('modprobe', ['br_netfilter'], signal);
     const wrong = [...planned].filter(([name, value]) => actual.get(name) !== value);
     const assignments = wrong.map(([name, value]) => `${name}=${value}`);
-    // `-e`: the engine may have removed a bridge meanwhile.
+    // `-e` ignores unknown keys, because the engine may have removed a bridge in the meantime.
     if (wrong.length > 0) await tools.output('sysctl', ['-e', '-w', ...assignments], signal);
     return wrong.length;
   }

@@ -45,13 +45,16 @@ export class KernelTools {
     return readReplyRules(await this.output('ip', ['-j', '-4', 'rule', 'show'], signal));
   }
 
-  /** Lists one small set: to list a chain, `nft` would read all elements of the table. */
+  /**
+   * Checks that Shoal's nftables table exists by listing one small set. Listing a chain would make
+   * `nft` read all elements of the table.
+   */
   async hasTable(signal: AbortSignal): Promise<boolean> {
     const args = ['list', 'set', ...nftTable.split(' '), 'vxlan_port'];
     return (await this.#commands.run({ program: 'nft', args }, signal)).exitCode === 0;
   }
 
-  /** Undefined when there is no table. */
+  /** Reads Shoal's nftables table. Returns undefined when it does not exist. */
   async table(signal: AbortSignal): Promise<TableListing | undefined> {
     const args = ['-j', 'list', 'table', ...nftTable.split(' ')];
     const { exitCode, stdout, stderr } = await this.#commands.run({ program: 'nft', args }, signal);
@@ -66,7 +69,7 @@ export class KernelTools {
     return readDeviceEntries('encrypted_route', await this.output('ip', args, signal));
   }
 
-  /** The values of those settings that exist. */
+  /** Reads the given sysctls. Those that do not exist are omitted. */
   async sysctls(names: readonly string[], signal: AbortSignal): Promise<Map<string, string>> {
     const command: Command = { program: 'sysctl', args: ['-e', ...names] };
     const { stdout } = await this.#commands.run(command, signal);
@@ -89,7 +92,10 @@ export class KernelTools {
     await this.#succeed({ program, args, input: `${lines.join('\n')}\n` }, signal);
   }
 
-  /** Runs lines of `ip` and ignores those that fail: for devices that go with their containers. */
+  /**
+   * Runs a batch of `ip` commands and ignores failures. Meant for devices that can disappear with
+   * their containers.
+   */
   async bestEffort(lines: readonly string[], signal: AbortSignal): Promise<void> {
     if (lines.length === 0) return;
     const input = `${lines.join('\n')}\n`;

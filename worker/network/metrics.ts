@@ -1,6 +1,6 @@
 import type { Metrics, MetricSpec } from '../../common/ports/metrics.ts';
 
-/** What a repair restored. */
+/** The kind of network state that a repair restored. */
 export type RepairKind = 'bridge' | 'link' | 'sysctl' | 'route' | 'nft' | 'iptables';
 
 export type CountRepairs = (kind: RepairKind, count: number) => void;

@@ -39,7 +39,7 @@ export interface NodeNetworksParts {
   readonly engine: EngineApi;
   readonly commands: Commands;
   readonly disk: Disk;
-  /** The worker's folder of the data root. */
+  /** The worker's directory under the data root. */
   readonly directory: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -60,7 +60,7 @@ export interface NodeNetworksParts {
 export class NodeNetworks implements NetworkSink {
   readonly #parts: NodeNetworksParts;
   readonly #bridges: Bridges;
-  readonly #keeper: BridgeReconciler;
+  readonly #bridgeReconciler: BridgeReconciler;
   readonly #kernel: KernelState;
   readonly #stale: StaleState;
   readonly #encryption: Encryption;
@@ -86,7 +86,7 @@ export class NodeNetworks implements NetworkSink {
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
-    this.#keeper = new BridgeReconciler({
+    this.#bridgeReconciler = new BridgeReconciler({
       nodeId,
       clock,
       bridges: this.#bridges,
@@ -111,7 +111,7 @@ export class NodeNetworks implements NetworkSink {
       log,
       value: (collection, key) => this.#kernel.value(collection, key),
       containerPids: async (networkId, signal) => {
-        const bridge = this.#keeper.known.get(networkId);
+        const bridge = this.#bridgeReconciler.known.get(networkId);
         return bridge === undefined ? [] : await this.#bridges.containerPids(bridge, signal);
       },
     });
@@ -126,8 +126,8 @@ export class NodeNetworks implements NetworkSink {
       desired: () => ({
         topology: this.#topology,
         sets: this.#sets,
-        bridged: [...this.#keeper.known.values()].map(({ network }) => network),
-        isComplete: this.#hasUpdate && this.#keeper.isListed,
+        bridged: [...this.#bridgeReconciler.known.values()].map(({ network }) => network),
+        isComplete: this.#hasUpdate && this.#bridgeReconciler.isListed,
       }),
       changed: (changes, plan) => {
         this.#stale.note(changes, plan);
@@ -147,13 +147,13 @@ export class NodeNetworks implements NetworkSink {
 
   /** True when other nodes cannot reach this node's ingress addresses. */
   get localIngressOnly(): boolean {
-    const bridges = this.#keeper.known.values();
+    const bridges = this.#bridgeReconciler.known.values();
     return (
       !this.#isCapable || bridges.some(({ network, isRouted }) => network.ingress && !isRouted)
     );
   }
 
-  /** For `docker info`. */
+  /** Warnings about overlay networking on this node, shown by `docker info`. */
   get warnings(): readonly string[] {
     const isWanted = this.#isCapable && this.#topology?.networks.some(isEncrypted) === true;
     const warnings = [
@@ -170,15 +170,21 @@ export class NodeNetworks implements NetworkSink {
     return this.#overlayError === '';
   }
 
-  /** False when the node's only bridge is an ingress bridge that is local or that no task has asked for. */
+  /**
+   * True when a failed kernel update must fail `apply`. False when the node's only bridge is an
+   * ingress bridge that is local or that no task has requested.
+   */
   get #dependsOnKernel(): boolean {
-    const { isListed, known } = this.#keeper;
+    const { isListed, known } = this.#bridgeReconciler;
     const isUsed = ({ network, isRouted }: Bridge): boolean =>
       isRouted && (!network.ingress || this.#ready.has(network.id));
     return !isListed || known.values().some(isUsed);
   }
 
-  /** Finds out whether the host has what overlay networks need. Until then the node acts as if it had not. */
+  /**
+   * Checks whether the host supports overlay networks. Until the check succeeds, the node assumes
+   * that it does not.
+   */
   async probe(signal: AbortSignal): Promise<void> {
     const before = this.#overlayError;
     this.#overlayError = await probeOverlay(this.#parts.commands, signal);
@@ -207,7 +213,7 @@ export class NodeNetworks implements NetworkSink {
     for (const set of update.put) this.#sets.set(set.serviceId, set);
     this.#hasUpdate = true;
     const needsIngress =
-      !this.#keeper.hasIngress && update.put.some(({ ports }) => ports.length > 0);
+      !this.#bridgeReconciler.hasIngress && update.put.some(({ ports }) => ports.length > 0);
     if (isWhole || update.remove.length > 0 || needsIngress) this.#kicked.notify();
     const changed = [...update.remove, ...update.put.map(({ serviceId }) => serviceId)];
     try {
@@ -269,13 +275,16 @@ export class NodeNetworks implements NetworkSink {
    */
   async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
     if (network.predefined) return;
-    this.#keeper.touch(network.id);
+    this.#bridgeReconciler.touch(network.id);
     if (isEncrypted(network) && this.encryption.port === undefined) this.#ready.delete(network.id);
     if (this.#ready.has(network.id)) return;
     await this.#making.run(network.id, (shared) => this.#setUp(network, shared), signal);
   }
 
-  /** To be called after every start of a container on the networks, and after connecting a running one. A failure is repaired later. */
+  /**
+   * Enables hairpin mode for a container's bridge ports. Call it after every container start, and
+   * after connecting a running container. A failure is repaired later.
+   */
   async containerStarted(networks: readonly NodeNetwork[], signal: AbortSignal): Promise<void> {
     if (!this.#isCapable) return;
     try {
@@ -287,18 +296,24 @@ export class NodeNetworks implements NetworkSink {
 
   /** The same as `containerStarted`, in the background, for the engine's network `engineId`. */
   containerConnected(engineId: string): void {
-    const bridge = this.#keeper.known.values().find((one) => one.engineId === engineId);
+    const bridge = this.#bridgeReconciler.known.values().find((one) => one.engineId === engineId);
     if (bridge === undefined) return;
     this.#connected.add(bridge.network);
     this.#kicked.notify();
   }
 
-  /** To be called when a container has stopped or is removed: a bridge may be waiting for that. */
+  /**
+   * Call this when a container has stopped or was removed, because an obsolete bridge may now be
+   * removable.
+   */
   containerEnded(): void {
-    if (this.#keeper.hasObsolete) this.#kicked.notify();
+    if (this.#bridgeReconciler.hasObsolete) this.#kicked.notify();
   }
 
-  /** To be called when the engine has restarted or has removed a network. */
+  /**
+   * Invalidates the cached network state. Call it when the engine has restarted or removed a
+   * network.
+   */
   forget(): void {
     this.#ready.clear();
     this.#isSyncDue = true;
@@ -309,7 +324,8 @@ export class NodeNetworks implements NetworkSink {
   async idOf(engineId: string, signal: AbortSignal): Promise<string | undefined> {
     const isIt = (bridge: { readonly engineId: string }): boolean => bridge.engineId === engineId;
     const found =
-      this.#keeper.known.values().find(isIt) ?? (await this.#bridges.list(signal)).find(isIt);
+      this.#bridgeReconciler.known.values().find(isIt) ??
+      (await this.#bridges.list(signal)).find(isIt);
     return found?.network.id;
   }
 
@@ -336,7 +352,7 @@ export class NodeNetworks implements NetworkSink {
       ...this.#parts,
       countRepairs,
       plan: () => this.#kernel.plan,
-      isComplete: () => this.#hasUpdate && this.#keeper.isListed,
+      isComplete: () => this.#hasUpdate && this.#bridgeReconciler.isListed,
       changed: () => {
         this.#isSyncDue = true;
         this.#kicked.notify();
@@ -350,7 +366,7 @@ export class NodeNetworks implements NetworkSink {
       if (isOverlay && !network.ingress) this.#requireOverlays();
       const needsWireGuard = isOverlay && isEncrypted(network);
       if (needsWireGuard) this.#encryption.requireCapable();
-      await this.#keeper.ensure(network, signal);
+      await this.#bridgeReconciler.ensure(network, signal);
       if (isOverlay && this.#isCapable) await this.#route(network, signal);
       if (needsWireGuard) {
         await this.#encryption.sync(signal);
@@ -381,7 +397,7 @@ export class NodeNetworks implements NetworkSink {
       error,
     });
     this.#isSyncDue = true;
-    await this.#keeper.makeLocal(network, signal);
+    await this.#bridgeReconciler.makeLocal(network, signal);
   }
 
   async #syncFailure(signal: AbortSignal): Promise<ShoalError | undefined> {
@@ -427,7 +443,8 @@ export class NodeNetworks implements NetworkSink {
       const startedAtMs = clock.nowMs();
       const isSettled = await this.#reconcile(signal);
       this.#reportStatus();
-      // A busy engine is slow to list, and is then asked less often.
+      // Space out the passes in proportion to their duration, so that a busy engine is queried less
+      // often.
       const gapMs = Math.min(2 * (clock.nowMs() - startedAtMs), limits.bridgeSpareMs);
       await clock.sleep(Math.max(gapMs, limits.networkPassGapMs), signal);
       const durationMs = isSettled
@@ -437,9 +454,12 @@ export class NodeNetworks implements NetworkSink {
     }
   }
 
-  /** @returns false when the pass should be repeated soon */
+  /**
+   * Runs one reconcile pass over bridges and kernel state. @returns false when the pass should be
+   * repeated soon
+   */
   async #reconcile(signal: AbortSignal): Promise<boolean> {
-    const wasListed = this.#keeper.isListed;
+    const wasListed = this.#bridgeReconciler.isListed;
     let failure: ShoalError | undefined;
     const noteFailure = (error: unknown): false => {
       if (!isShoalError(error) || signal.aborted) throw error;
@@ -447,8 +467,8 @@ export class NodeNetworks implements NetworkSink {
       if (error.code !== 'engineUnavailable') failure = error;
       return false;
     };
-    const isSpared = await this.#keeper.reconcile(signal).catch(noteFailure);
-    if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#keeper.isListed)) {
+    const isSpared = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
+    if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#bridgeReconciler.isListed)) {
       this.#isSyncDue = false;
       await this.#kernel.sync(signal).catch(noteFailure);
     }

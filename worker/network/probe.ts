@@ -5,7 +5,7 @@ import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
 import { samplePickers } from '../routing/kernel/nft-table.ts';
 import { commandError, KernelTools } from './kernel-tools.ts';
 
-/** Exists once the `br_netfilter` module is loaded. */
+/** A sysctl that exists only when the `br_netfilter` module is loaded. */
 export const bridgeNetfilterSetting = 'net.bridge.bridge-nf-call-iptables';
 
 /** Why this node cannot run overlay networks, or empty when it can. Changes no network state. */
@@ -25,7 +25,10 @@ export async function probeOverlay(commands: Commands, signal: AbortSignal): Pro
   return failure.reason.message;
 }
 
-/** Asks for a device with an impossible MTU. The kernel checks privileges and the device type before it refuses that. */
+/**
+ * Checks VXLAN support without side effects by requesting a device with an invalid MTU. The kernel
+ * checks privileges and the device type before it rejects the MTU.
+ */
 async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void> {
   const args = `link add ${tunnelDevice}probe mtu 1 type vxlan id 1 dstport 4789`.split(' ');
   const { stderr } = await commands.run({ program: 'ip', args }, signal);
@@ -36,7 +39,9 @@ async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void
   throw commandError('ip', stderr);
 }
 
-/** The kernel checks the whole table and commits nothing. */
+/**
+ * Checks nftables support with `nft -c`: the kernel validates the whole table and commits nothing.
+ */
 async function probeNftables(commands: Commands, signal: AbortSignal): Promise<void> {
   const pickers = nftLines(
     samplePickers.map((key) => ({ collection: 'picker', key, before: undefined, after: '' })),

@@ -4,7 +4,10 @@ import { awaitSignal } from '../../common/run/await-signal.ts';
 export class Serial {
   #last: Promise<unknown> = Promise.resolve();
 
-  /** @throws what `work` throws; the reason of `signal` when it aborts before the call's turn */
+  /**
+   * Runs `work` after all earlier calls have finished. @throws what `work` throws; the reason of
+   * `signal` when it aborts while waiting
+   */
   async run<Result>(work: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
     const before = this.#last;
     const { promise, resolve } = Promise.withResolvers<void>();

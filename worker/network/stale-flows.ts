@@ -4,16 +4,19 @@ import { backendKey, portKey, protocolNumbers } from '../routing/kernel/nft-tabl
 import type { NodePlan } from '../routing/kernel/node-plan.ts';
 import type { Flow, FlowFilter, Flows } from './flows.ts';
 
-/** The desired value of a kernel entry. */
+/** Looks up the desired value of a route or nftables element. */
 export type EntryValue = (collection: Collection, key: string) => string | undefined;
 
-/** Finds and deletes the connection tracking entries that changes have made wrong. The next packet of such a flow is balanced again. */
+/**
+ * Deletes the conntrack entries that a backend change has made stale. The next packet of such a
+ * flow is load-balanced again.
+ */
 export class StaleFlows {
   readonly #flows: Flows;
   readonly #value: EntryValue;
   /** VIPs and keys of ports whose backends have changed. */
   #frontends = new Set<string>();
-  /** Addresses that local containers have given up. */
+  /** Addresses that local containers have released. */
   #released = new Set<string>();
   #hostAddresses: ReadonlySet<string> = new Set();
 
@@ -47,11 +50,13 @@ export class StaleFlows {
     try {
       await this.#deleteMisdirected(frontends, signal);
     } catch (error) {
-      // A UDP flow never expires while its client sends. Released addresses are not retried: a new task may have them by then.
+      // Retry the frontends, because a UDP flow never expires while its client sends. Released
+      // addresses are not retried: a new task may have them by then.
       if (!isShoalError(error, 'notFound')) this.#frontends = this.#frontends.union(frontends);
       throw error;
     }
-    // The next task with the address would wait for these connections when it stops.
+    // Delete the connections of released addresses. Otherwise the next task with the same address
+    // would wait for them to drain when it stops.
     if (released.size > 0)
       await this.#deleteWhere(
         { protocol: 'tcp', state: 'ESTABLISHED' },

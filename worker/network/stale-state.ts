@@ -24,7 +24,7 @@ export class StaleState {
   readonly #parts: StaleStateParts;
   readonly #pending = new Wakeup();
   readonly #flows: StaleFlows;
-  /** Moved addresses by network id. */
+  /** Addresses that moved from a local container to another node, by network id. */
   readonly #moved = new Map<string, Set<string>>();
   /** Addresses that local containers had, by network id. Their neighbours may still have their MAC addresses. */
   readonly #formerLocals = new Map<string, Set<string>>();
@@ -71,7 +71,7 @@ export class StaleState {
     const { commands, containerPids } = this.#parts;
     const input = [...addresses].map((address) => `neigh flush to ${address}\n`).join('');
     for (const pid of await containerPids(networkId, signal)) {
-      // Fails for a container that has ended meanwhile, which needs nothing.
+      // This fails for a container that has already exited, which needs no ARP flush.
       const args = [`--net=/proc/${pid}/ns/net`, 'ip', '-force', '-batch', '-'];
       await commands.run({ program: 'nsenter', args, input }, signal);
     }

@@ -5,9 +5,11 @@ import type { HostNetwork } from '../../proto/gen/objects.ts';
 
 /** The networks of the machine that the node runs on. */
 export interface HostNetworks {
-  /** Routes, addresses and resolvers now. */
+  /** Reads the host's current routes, addresses and resolvers. */
   read(): readonly HostNetwork[];
-  /** The same as of the last poll: cheap, and the same array until they change. */
+  /**
+   * The host's networks as of the last poll. Cheap, and returns the same array until they change.
+   */
   lastRead(): readonly HostNetwork[];
   /** The interface whose own subnet overlaps `subnet`. */
   interfaceWithin(subnet: string): string | undefined;
@@ -48,7 +50,7 @@ export class SubnetGuard {
     const { topology, managers } = this.#nodes();
     const own = this.#host.lastRead();
     const of = [topology, managers, own];
-    // Every API request reads the warnings.
+    // The warnings are cached because every API request reads them.
     if (this.#warned?.of.every((part, index) => part === of[index]) !== true) {
       const needed = [...own, ...this.#otherNodes()];
       const warnings = (topology?.networks ?? []).flatMap((one) => conflict(one, needed) ?? []);

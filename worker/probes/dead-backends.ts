@@ -32,7 +32,7 @@ const batchMs = 250;
 
 export interface DeadBackendsParts {
   readonly nodeId: string;
-  /** Without them the node knows only of its own containers. */
+  /** Sockets for peer probing. Without them the node detects only its own dead containers. */
   readonly peerSockets?: PeerSockets | undefined;
   /** The journal's content. */
   readonly state: () => {
@@ -50,7 +50,10 @@ export interface DeadBackendsParts {
     follow(sets: Iterable<EndpointSet>): void;
     run(changed: () => void, signal: AbortSignal): Promise<void>;
   };
-  /** Without it the node does not notice containers that end while the engine is away. */
+  /**
+   * Checks whether any container is still attached to a bridge. Without it the node does not notice
+   * containers that exit while the engine is down.
+   */
   readonly areBridgesEmpty?: LostTasksParts['areBridgesEmpty'];
   /** Called with the ids of the sets for which `filter` has a new result. */
   readonly changed: (setIds: readonly string[]) => void;
@@ -60,7 +63,10 @@ export interface DeadBackendsParts {
   readonly metrics?: Metrics | undefined;
 }
 
-/** Finds the backends that the managers still list and that cannot serve: dead containers on any node, and the tasks of silent peers. */
+/**
+ * Finds backends that the managers still list but that cannot serve: dead containers on any node,
+ * and tasks on nodes that stopped answering probes.
+ */
 export class DeadBackends {
   readonly #parts: DeadBackendsParts;
   readonly #detector: PeerDetector;
@@ -71,7 +77,9 @@ export class DeadBackends {
   readonly #countLosses: (by: number) => void;
   #exclusions: Exclusions;
   #plan: NodePlan | undefined;
-  /** Own tasks that have ended while the engine was away. Their status still says that they run. */
+  /**
+   * Local tasks whose containers exited while the engine was down. Their status still says RUNNING.
+   */
   #lost: ReadonlySet<string> = new Set();
 
   constructor(parts: DeadBackendsParts) {
@@ -122,7 +130,7 @@ export class DeadBackends {
     return new Map(others.map(({ nodeId }) => [nodeId, this.#detector.stateOf(nodeId)]));
   }
 
-  /** The set as this node should serve it. */
+  /** Returns the endpoint set without the backends that this node has found dead or unreachable. */
   filter(set: EndpointSet): EndpointSet {
     return inRotation(set, this.#exclusions);
   }
@@ -132,12 +140,15 @@ export class DeadBackends {
     this.#stateChanged.notify();
   }
 
-  /** To be called whenever the node has found out whether its engine answers. */
+  /** Call this with the result of every check of the engine's availability. */
   noteEngine(isAvailable: boolean): void {
     this.#lostTasks.noteEngine(isAvailable);
   }
 
-  /** To be called with the plan that the kernel follows. Peers are contacted only through a tunnel that is set up. */
+  /**
+   * Call this with the network plan that is applied to the kernel. Peers are probed only once the
+   * tunnel to them is set up.
+   */
   planned(plan: NodePlan): void {
     if (plan === this.#plan) return;
     const isFirst = this.#plan === undefined;
@@ -146,7 +157,10 @@ export class DeadBackends {
     else this.#stateChanged.notify();
   }
 
-  /** To be called when a local task has a new status in `state`. A task that stops in order has left its set by then. */
+  /**
+   * Call this when a local task has a new status in `state`. A task that stops gracefully has
+   * already left its endpoint set.
+   */
   taskChanged({ taskId, serviceId }: { taskId: string; serviceId: string }): void {
     const { statuses, endpoints } = this.#parts.state();
     if (!isDead(statuses.get(taskId)?.status) || this.#exclusions.tasks.has(taskId)) return;
@@ -209,7 +223,10 @@ export class DeadBackends {
     return new Set(running.map(({ taskId }) => taskId)).difference(this.#lost);
   }
 
-  /** Until the first plan, the peers that were silent before a restart stay so. */
+  /**
+   * Updates which peers are probed. Until the first plan arrives, peers that were unresponsive
+   * before a restart stay marked so.
+   */
   #retarget(): void {
     if (this.#plan === undefined) return;
     const { endpoints, topology } = this.#parts.state();

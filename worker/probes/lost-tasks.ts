@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 
-/** How often the bridges are read while the engine is away, milliseconds. */
+/** Interval at which the bridges are checked while the engine is down, in milliseconds. */
 const pollMs = 500;
 
 export interface LostTasksParts {

@@ -3,7 +3,7 @@ import type { PeerState } from '../routing/liveness/peer-detector.ts';
 
 export const peersMetric: MetricSpec = {
   name: 'shoal_network_peers',
-  help: 'Other nodes, by how they answer the probes of this node.',
+  help: 'Number of other nodes, by probe state as seen from this node.',
   label: 'state',
 };
 
@@ -21,5 +21,5 @@ export const peerLossesMetric: MetricSpec = {
 
 export const deadContainersMetric: MetricSpec = {
   name: 'shoal_network_dead_containers',
-  help: 'Containers that this node took out of the rotation because they do not run or are unhealthy.',
+  help: 'Containers that this node excludes from load balancing because they are stopped or unhealthy.',
 };

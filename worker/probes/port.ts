@@ -20,7 +20,7 @@ export interface ReportSocket extends Disposable {
   send(to: string, bytes: Uint8Array): void;
 }
 
-/** A node's place in the tunnel network. */
+/** The tunnel addresses of a node and of its peers. */
 export interface TunnelPeers {
   /** The node's own tunnel address. */
   readonly address: string;

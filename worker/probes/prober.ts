@@ -4,7 +4,10 @@ import { probeTickMs } from '../routing/liveness/peer-detector.ts';
 import type { PeerChange, PeerDetector } from '../routing/liveness/peer-detector.ts';
 import type { PeerSockets, TunnelPeers } from './port.ts';
 
-/** Ticks for which a probe waits for a late response. It ends before TCP would send it again. */
+/**
+ * Number of ticks that a probe waits for a late response. The probe is cancelled before TCP would
+ * retransmit its SYN.
+ */
 const probeLifeTicks = 5;
 
 export interface ProberParts {
@@ -14,11 +17,14 @@ export interface ProberParts {
   readonly changed: (changes: readonly PeerChange[]) => void;
 }
 
-/** Ticks the detector and sends its probes. It sets no timer while there is no peer to probe. */
+/**
+ * Drives the peer failure detector and sends its probes. Sets no timer while there is no peer to
+ * probe.
+ */
 export class Prober {
   readonly #parts: ProberParts;
   readonly #retargeted = new Wakeup();
-  /** The functions that end the probes of the last ticks, oldest tick first. */
+  /** The cancel functions of the probes sent in recent ticks, oldest tick first. */
   readonly #pending: (readonly (() => void)[])[] = [];
   #targets: TunnelPeers = { address: '', peers: new Map() };
 
@@ -42,7 +48,8 @@ export class Prober {
           continue;
         }
         this.#tick();
-        // Ticks are never made up for: each probe gets a full tick, also after a stall.
+        // Missed ticks are not caught up, so each probe gets a full tick even after an event-loop
+        // stall.
         await this.#parts.clock.sleep(probeTickMs, signal);
       }
     } finally {

@@ -15,7 +15,7 @@ const repeatsMs = [100, 400, 1500] as const;
 
 export interface ReportExchangeParts {
   readonly sockets: PeerSockets;
-  /** Differs between two starts of the daemon. */
+  /** A random number that identifies this run of the daemon. */
   readonly incarnation: number;
   readonly clock: Clock;
   readonly log: Log;
@@ -56,7 +56,10 @@ export class ReportExchange {
     this.#peers = new Map(peers.entries().map(([nodeId, address]) => [address, nodeId]));
   }
 
-  /** Sets this node's report. A task that only leaves it can wait for the periodic report. */
+  /**
+   * Sets this node's report of dead containers. It is sent immediately, unless the only change is
+   * that tasks were removed from it.
+   */
   publish(own: DeadContainers): void {
     const before = this.#own;
     if (isSameDead(own, before)) return;
@@ -79,7 +82,7 @@ export class ReportExchange {
     }
   }
 
-  /** Holds the socket until the node has no peers. */
+  /** Sends and receives reports on one socket until the node has no peers. */
   async #exchange(signal: AbortSignal): Promise<void> {
     const { clock, changed } = this.#parts;
     using socket = await this.#open();

@@ -7,12 +7,15 @@ import type { Target } from './port-plan.ts';
 const avoidMsFirst = 500;
 const avoidMsMax = 15_000;
 
-/** One endpoint as the balancer knows it. Callers hold it for the life of a connection; only the balancer changes it. */
+/**
+ * One backend of the balancer. Callers hold it for the life of a connection; only the balancer
+ * modifies it.
+ */
 export interface BalancedEndpoint {
   readonly target: Target;
   /** Connections that are open or being dialled. */
   readonly open: number;
-  /** The balancer no longer follows it. */
+  /** True when the backend was removed from the service and gets no new connections. */
   readonly removed: boolean;
 }
 
@@ -21,25 +24,28 @@ interface EndpointState {
   /** Hash of the task's id. */
   readonly hash: number;
   open: number;
-  /** Failed connects since the last that succeeded. */
+  /** Number of consecutive failed connection attempts. */
   failures: number;
   avoidUntilMs: number;
-  /** Orders endpoints by their last pick; those never picked come first, in an order that chance decides. */
+  /**
+   * Orders backends by when they were last picked. Those never picked come first, in random order.
+   */
   lastPick: number;
   removed: boolean;
 }
 
 /**
- * Spreads the connections of one published port over its endpoints.
+ * Balances the connections of one published port across its backends.
  *
- * Fewest open connections first, then the one whose turn is longest ago, so that N connections one after the other
- * reach N endpoints; each node begins elsewhere. An endpoint whose connect failed is passed over for a while, as long
- * as others exist. An endpoint that is no longer followed gets no new connection; those that it has stay counted.
+ * It picks the backend with the fewest open connections, then the least recently used, so N
+ * sequential connections reach N backends. Each node starts at a random backend. A backend that
+ * failed to connect is avoided for a while if others exist. A removed backend gets no new
+ * connections, but its open ones are still counted.
  */
 export class Balancer {
   readonly #random: Random;
   #current: EndpointState[] = [];
-  /** All followed endpoints, and removed ones that still have connections. */
+  /** All current backends, plus removed ones that still have open connections. */
   readonly #known = new Map<string, EndpointState>();
   #picks = 0;
 
@@ -47,7 +53,10 @@ export class Balancer {
     this.#random = random;
   }
 
-  /** Replaces the endpoints. What is known of those that stay (connections, failures, turn) is kept. */
+  /**
+   * Replaces the backends. Those that remain keep their connection count, failure count and place
+   * in the rotation.
+   */
   follow(targets: readonly Target[]): void {
     for (const state of this.#current) state.removed = true;
     const previous = this.#current;
@@ -56,11 +65,12 @@ export class Balancer {
   }
 
   /**
-   * Chooses an endpoint and counts a connection on it, which the caller gives back by `closed`.
+   * Picks a backend and counts one connection on it. The caller releases it with `closed`.
    *
-   * @param tried endpoints that this connection has tried before: never chosen.
-   * @param client the client's address, for a service with affinity. Every node with the same endpoints chooses the same task for it.
-   * @returns undefined when none is left.
+   * @param tried backends that this connection has already tried, which are never picked.
+   * @param client the client's address, for a service with affinity. Every node with the same
+   *   backends picks the same task for it.
+   * @returns undefined when no backend is left.
    */
   pick(
     tried: ReadonlySet<BalancedEndpoint>,
@@ -76,14 +86,16 @@ export class Balancer {
     return chosen;
   }
 
-  /** The endpoint accepted a connection: it is well again. */
+  /** Records a successful connection, which clears the backend's failure backoff. */
   connected(endpoint: BalancedEndpoint): void {
     const state = this.#own(endpoint);
     state.failures = 0;
     state.avoidUntilMs = 0;
   }
 
-  /** The endpoint did not accept a connection: others are preferred for a while. The connection is given back too. */
+  /**
+   * Records a failed connection attempt and releases it. Other backends are preferred for a while.
+   */
   failed(endpoint: BalancedEndpoint, nowMs: number): void {
     const state = this.#own(endpoint);
     state.failures += 1;
@@ -92,7 +104,10 @@ export class Balancer {
     this.closed(endpoint);
   }
 
-  /** As `failed`, for an endpoint that did not answer at all. Its node may be down, so the other tasks of that node are avoided too. */
+  /**
+   * Like `failed`, for a connection attempt that timed out. The backend's node may be down, so its
+   * other tasks are avoided too.
+   */
   timedOut(endpoint: BalancedEndpoint, nowMs: number): void {
     const silent = this.#own(endpoint);
     this.failed(endpoint, nowMs);
@@ -102,15 +117,15 @@ export class Balancer {
     }
   }
 
-  /** True when a connection that has tried `tried` and is dialling `dialled` has another endpoint to turn to. */
+  /** True when there is a backend other than `dialled` that is not in `tried`. */
   hasOther(dialled: BalancedEndpoint, tried: ReadonlySet<BalancedEndpoint>): boolean {
     return this.#current.some((state) => state !== dialled && !tried.has(state));
   }
 
-  /** A connection that `pick` counted has ended. */
+  /** Releases a connection that `pick` counted. */
   closed(endpoint: BalancedEndpoint): void {
     const state = this.#own(endpoint);
-    invariant(state.open > 0, 'a connection is given back once');
+    invariant(state.open > 0, 'a connection must be released only once');
     state.open -= 1;
     this.#forgetIfDone(state);
   }
@@ -120,7 +135,7 @@ export class Balancer {
     for (const state of this.#known.values()) if (state.open > 0) yield state;
   }
 
-  /** Some endpoint has an open connection. */
+  /** True when any backend has an open connection. */
   get isBusy(): boolean {
     for (const state of this.#known.values()) if (state.open > 0) return true;
     return false;
@@ -143,7 +158,8 @@ export class Balancer {
   #choose(tried: ReadonlySet<BalancedEndpoint>, nowMs: number): EndpointState | undefined {
     const count = this.#current.length;
     const isWide = count > limits.proxyPickScan;
-    // A scan of some, from a place that chance decides, is nearly as even as a scan of all, and bounded.
+    // With many backends, scan a bounded number from a random position. That balances almost as
+    // evenly as a full scan.
     const begin = isWide ? this.#random.below(count) : 0;
     const enough = isWide ? limits.proxyPickScan : count;
     let best: EndpointState | undefined;
@@ -152,7 +168,7 @@ export class Balancer {
       const state = this.#current[(begin + step) % count];
       if (state === undefined || tried.has(state)) continue;
       if (best === undefined || isPreferred(state, best, nowMs)) best = state;
-      // While all that were seen are to be avoided, the scan goes on.
+      // Keep scanning while every backend seen so far is in failure backoff.
       if (best.avoidUntilMs <= nowMs) seen += 1;
     }
     return best;

@@ -10,11 +10,20 @@ import { RecordIndex } from './record-index.ts';
 
 /** A container of this node that may send queries. */
 export interface DnsClient {
-  /** The networks whose names it sees, in the order in which they are searched: encrypted ones first. Never the ingress network. */
+  /**
+   * The networks whose names the container can resolve, in search order: encrypted ones first.
+   * Never the ingress network.
+   */
   readonly networks: readonly ZoneNetwork[];
-  /** False when all its networks are internal. */
+  /**
+   * Whether the container's queries may be forwarded upstream. False when all its networks are
+   * internal.
+   */
   readonly mayForward: boolean;
-  /** Where its other queries go; empty = the host's resolvers. */
+  /**
+   * The upstream servers for the container's other queries. When empty, the host's resolvers are
+   * used.
+   */
   readonly nameservers: readonly string[];
 }
 
@@ -28,7 +37,7 @@ interface ZoneNetwork {
   readonly isEncrypted: boolean;
 }
 
-/** What the zone knows of a name. `addresses` is empty for a known name without a serving task. */
+/** The result of a DNS lookup. `addresses` is empty for a known name without a serving task. */
 export type DnsAnswer =
   | { readonly kind: 'addresses'; readonly addresses: readonly string[]; readonly areVips: boolean }
   | { readonly kind: 'pointer'; readonly name: string }
@@ -45,16 +54,22 @@ interface NameRecord {
 
 const reversePattern = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
 
-/** The DNS records of the cluster as the containers of one node see them. An update costs what its endpoint sets cost. */
+/**
+ * The cluster's DNS records as seen by the containers of one node. The cost of an update depends
+ * only on the endpoint sets that it contains.
+ */
 export class DnsZone {
   readonly #nodeId: string;
-  /** By `recordKey` of network and lower-case name. */
+  /** Name records, by `recordKey` of network and lower-case name. */
   readonly #names = new RecordIndex<NameRecord>();
   /** Names by `recordKey` of network and address. */
   readonly #pointers = new RecordIndex<string>();
   /** The members on this node, by each of their addresses. */
   readonly #locals = new RecordIndex<NetworkMember>();
-  /** The same by container name. A container that was attached to several networks is one member on each. */
+  /**
+   * The members on this node, by container name. A container that was attached to several networks
+   * is one member on each.
+   */
   readonly #localsByName = new RecordIndex<NetworkMember>();
   #networks = new Map<string, ZoneNetwork>();
   #tunnelAddress: string | undefined;
@@ -63,7 +78,7 @@ export class DnsZone {
     this.#nodeId = nodeId;
   }
 
-  /** Where the DNS server is listening. Undefined while the topology does not list this node. */
+  /** Where the DNS server listens. Undefined while the topology does not list this node. */
   get tunnelAddress(): string | undefined {
     return this.#tunnelAddress;
   }
@@ -73,7 +88,7 @@ export class DnsZone {
     return this.#localNetworks().some(({ isIngress }) => !isIngress);
   }
 
-  /** Adds a difference. A complete update belongs in a new zone. */
+  /** Applies an incremental update. Apply a complete update to a new zone instead. */
   apply({ topology, put, remove }: NetworkUpdate): void {
     if (topology !== undefined) this.#setTopology(topology);
     for (const id of remove) this.#remove(id);

@@ -26,10 +26,11 @@ import type { Attachment } from './task-attachments.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
 
 /**
- * The container that runs `assignment`, as swarm mode would make it. Only the first attachment is in it: engines before 25 take no more
- * than one at creation.
+ * Builds the container create request for `assignment`, as swarm mode would. It includes only the
+ * first network, because engines before 25 accept only one at creation.
  *
- * @throws ShoalError `invalidArgument` for an assignment without a container, or a template that does not expand.
+ * @throws ShoalError `invalidArgument` for an assignment without a container, or a template that
+ *   does not expand.
  */
 export function containerBody(
   assignment: Assignment,
@@ -68,7 +69,7 @@ export function containerBody(
   };
 }
 
-/** How a container is attached to one network. */
+/** Builds the engine's endpoint settings (address and aliases) for one network. */
 export function endpointSettings(attachment: Attachment): EndpointSettings {
   return {
     ...(attachment.address === '' ? {} : { IPAMConfig: { IPv4Address: attachment.address } }),
@@ -81,7 +82,10 @@ type ProcessBody = Pick<
   'Hostname' | 'User' | 'Env' | 'Entrypoint' | 'Cmd' | 'WorkingDir' | 'Tty' | 'OpenStdin'
 >;
 
-/** A command replaces the image's entrypoint and gets the arguments; arguments alone replace its command. */
+/**
+ * Builds the process settings. The spec's `command` replaces the image's entrypoint, and `args`
+ * replaces its CMD.
+ */
 function processOf(container: ContainerSpec, templates: SpecTemplates): ProcessBody {
   return {
     Hostname: templates.expand(container.hostname, 'hostname'),
@@ -95,7 +99,7 @@ function processOf(container: ContainerSpec, templates: SpecTemplates): ProcessB
   };
 }
 
-/** The spec's own labels, and swarm mode's over them. */
+/** Returns the container's labels: those of the spec, overridden by swarm mode's task labels. */
 function labelsOf(assignment: Assignment, container: ContainerSpec, nodeId: string): StringMap {
   return {
     ...Object.fromEntries(container.labels),
@@ -127,7 +131,10 @@ interface HostParts {
   readonly nameserver: string | undefined;
 }
 
-/** The container never restarts by itself: that is the orchestrator's decision. */
+/**
+ * Builds the container's HostConfig. Its restart policy is always `no`, because the orchestrator
+ * decides on restarts.
+ */
 function hostConfig(task: TaskSpec, container: ContainerSpec, parts: HostParts): HostConfigBody {
   return {
     ...(parts.networkName === undefined ? {} : { NetworkMode: parts.networkName }),
@@ -160,7 +167,10 @@ function hostConfig(task: TaskSpec, container: ContainerSpec, parts: HostParts):
   };
 }
 
-/** Reservations are the scheduler's: to the kernel they say nothing. */
+/**
+ * Converts resource limits to HostConfig fields. Reservations only affect scheduling and are not
+ * passed to the engine.
+ */
 function resourcesOf({ limits }: TaskSpec): HostConfigBody {
   return {
     NanoCpus: limits?.nanoCpus ?? 0,
@@ -169,14 +179,17 @@ function resourcesOf({ limits }: TaskSpec): HostConfigBody {
   };
 }
 
-/** Without a name the options are for the driver that the engine takes by default. */
+/**
+ * Builds the log configuration. Without a driver name, the options apply to the engine's default
+ * driver.
+ */
 function logConfig(task: TaskSpec): HostConfigBody {
   const driver = task.logDriver;
   if (driver === undefined) return {};
   return { LogConfig: { Type: driver.name, Config: Object.fromEntries(driver.options) } };
 }
 
-/** A line of /etc/hosts ("address name [name ...]") as the engine wants it ("name:address"); see hosts(5). */
+/** Converts a hosts(5) line ("address name [name ...]") to the engine's "name:address" entries. */
 function extraHosts(line: string): readonly string[] {
   const [address, ...names] = line.split(/\s+/).filter((part) => part !== '');
   return names.map((name) => `${name}:${address}`);

@@ -3,34 +3,45 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 
 interface Row {
   readonly containerId: string;
-  /** Number of the last change that may concern the container: an answer that was asked for before it is not kept. */
+  /**
+   * Sequence number of the last change to the container. An inspect result requested before that
+   * change is not cached.
+   */
   changes: number;
-  /** What the engine said last, unless something changed since. */
+  /** The cached inspect result; undefined if the container may have changed since. */
   details: ContainerDetails | undefined;
 }
 
 /**
- * What the executor knows of its node's containers, by task id, so that looking at a task does not cost a call each time.
+ * The executor's cache of this node's containers by task id, which saves an engine call on most
+ * inspections.
  *
- * While `isComplete`, events keep it so: a task without a row has no container. Otherwise it only remembers ids, and details are not kept.
+ * While `isComplete` is true, engine events keep the cache current, and a task without a row has no
+ * container. Otherwise it holds only container ids, not details.
  */
 export class ContainerTable {
   readonly #rows = new Map<string, Row>();
   #changes = 0;
   #isComplete = false;
-  /** Tasks that got a container while a list was under way: the list may not have it. */
+  /**
+   * Tasks whose container was added while a list request was in flight, and may be missing from its
+   * result.
+   */
   #putWhileListing: Set<string> | undefined;
 
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  /** A list of all containers is about to be asked for; the event stream has begun. */
+  /** Call this after subscribing to engine events and before listing all containers. */
   beginListing(): void {
     this.#putWhileListing = new Set();
   }
 
-  /** Takes the list. A container that is gone since then costs one vain look. */
+  /**
+   * Fills the cache from the engine's container list. A container removed since the listing costs
+   * only one failed inspect.
+   */
   complete(containers: readonly ContainerSummary[]): void {
     const newer = this.#putWhileListing ?? new Set();
     this.#putWhileListing = undefined;
@@ -43,7 +54,7 @@ export class ContainerTable {
     this.#isComplete = true;
   }
 
-  /** Events may have been lost: nothing is sure any more. */
+  /** Invalidates all cached details, because engine events may have been lost. */
   lose(): void {
     this.#isComplete = false;
     for (const row of this.#rows.values()) {
@@ -61,19 +72,22 @@ export class ContainerTable {
     return this.#rows.get(taskId)?.containerId;
   }
 
-  /** What is known of the task's container and still holds. */
+  /** The cached inspect result of the task's container, if it is still valid. */
   details(taskId: string): ContainerDetails | undefined {
     return this.#isComplete ? this.#rows.get(taskId)?.details : undefined;
   }
 
-  /** An event or a list, which may be late, tells that this container exists. True when that is news. */
+  /**
+   * Records a container from an event or a list, which may be stale, unless the task already has
+   * one. Returns true if it was added.
+   */
   putIfNone(taskId: string, containerId: string): boolean {
     if (this.#rows.has(taskId)) return false;
     this.put(taskId, containerId);
     return true;
   }
 
-  /** The task has this container now. */
+  /** Records the task's current container. */
   put(taskId: string, containerId: string): void {
     if (taskId === '') return;
     this.#putWhileListing?.add(taskId);
@@ -81,23 +95,29 @@ export class ContainerTable {
     else this.#rows.set(taskId, { containerId, changes: this.#next(), details: undefined });
   }
 
-  /** Something happened to the task's container. */
+  /** Invalidates the cached details of the task's container. */
   touch(taskId: string): void {
     const row = this.#rows.get(taskId);
     if (row !== undefined) this.#note(row);
   }
 
-  /** The container is gone; a newer one of the same task stays. */
+  /** Forgets a removed container. A newer container of the same task is kept. */
   remove(taskId: string, containerId: string): void {
     if (this.#rows.get(taskId)?.containerId === containerId) this.#rows.delete(taskId);
   }
 
-  /** Remember before asking the engine; `keep` wants it back. */
+  /**
+   * The change sequence number of the task's container. Read it before inspecting, and pass it to
+   * `keep`.
+   */
   changes(taskId: string): number {
     return this.#rows.get(taskId)?.changes ?? 0;
   }
 
-  /** Keeps an answer of the engine, unless something happened since `changes` was read, or its health may change without an event. */
+  /**
+   * Caches an inspect result, unless the container changed after `changes` was read or its health
+   * may change without an event.
+   */
   keep(taskId: string, details: ContainerDetails, changes: number): void {
     const row = this.#rows.get(taskId);
     if (!this.#isComplete || row === undefined || details.State.Health === 'unknown') return;

@@ -9,14 +9,15 @@ import {
 import type { ContainerView } from '../contract.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 
-/** What the agent needs to know of a container. */
+/** Converts the engine's inspect result to the container state that the agent uses. */
 export function containerView(details: ContainerDetails): ContainerView {
   const { State: state } = details;
   return {
     taskId: details.Labels[taskLabels.taskId] ?? '',
     containerId: details.Id,
     state: stateOf(details),
-    // No check runs during a pause, and its end is an event.
+    // Health checks do not run while a container is paused, and unpausing emits an event, so there
+    // is no need to poll.
     health: state.Status === 'paused' && state.Health === 'unknown' ? 'starting' : state.Health,
     pid: state.Pid,
     exitCode: state.ExitCode,
@@ -39,7 +40,10 @@ function errorOf(details: ContainerDetails): string {
   return isOomKilled ? `task: non-zero exit (${exitCode}): the container ran out of memory` : '';
 }
 
-/** A container that could not start stays `created` for the engine, with an exit code and the reason; for us it is over. */
+/**
+ * Maps the engine's container status. A container that failed to start stays `created` in the
+ * engine, with an exit code and an error; it counts as exited here.
+ */
 function stateOf(details: ContainerDetails): ContainerView['state'] {
   const { Status: status, Error: error, ExitCode: exitCode } = details.State;
   switch (status) {
@@ -56,7 +60,7 @@ function stateOf(details: ContainerDetails): ContainerView['state'] {
   }
 }
 
-/** 0 for never, which the engine writes as the year 1. */
+/** Parses an engine timestamp. Returns 0 for "never", which the engine writes as the year 1. */
 function timeOf(text: string): number {
   return Math.max(0, parseRfc3339(text) ?? 0);
 }
@@ -67,7 +71,7 @@ const protocols: ReadonlyMap<string, PortProtocol> = new Map([
   ['sctp', PortProtocol.sctp],
 ]);
 
-/** One line a port: the engine lists IPv4 and IPv6 bindings apart. */
+/** Returns each bound host port once; the engine lists IPv4 and IPv6 bindings separately. */
 function boundPorts(ports: ContainerDetails['Ports']): readonly PortConfig[] {
   return Object.entries(ports).flatMap(([key, bindings]) => {
     const [target, protocol] = key.split('/');

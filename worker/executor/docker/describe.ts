@@ -7,7 +7,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { newGenericResource, newPlatform, type GenericResource } from '../../../proto/gen/specs.ts';
 
-/** The node as its engine describes it. Certificates, levels and warnings are for others to add. */
+/**
+ * Builds the node description from the engine's `/info`. Callers add certificates, levels and
+ * warnings.
+ */
 export function describeEngine(
   hostname: string,
   info: EngineInfo,
@@ -26,14 +29,20 @@ export function describeEngine(
   });
 }
 
-/** The node as far as the engine's version tells; everything else is as it was last known, or missing. */
+/**
+ * Updates a node description from the engine's `/version`. All other fields keep their last known
+ * values.
+ */
 export function describeByVersion(known: NodeDescription, version: EngineVersion): NodeDescription {
   const { Arch: architecture, Os: os, Version: engineVersion } = version;
   const platform = known.platform ?? newPlatform({ architecture, os });
   return { ...known, platform, engineVersion, engineAvailable: true };
 }
 
-/** Sorted, because the engine's order changes when it restarts. A name that is listed twice counts once. */
+/**
+ * Returns the engine's generic resources without duplicates. They are sorted because the engine's
+ * order changes when it restarts.
+ */
 function genericResourcesOf({ GenericResources = [] }: EngineInfo): readonly GenericResource[] {
   const byKey = new Map(GenericResources.map((one) => [`${one.kind}=${one.name}`, one]));
   return [...byKey]
@@ -46,7 +55,10 @@ function splitLabel(label: string): readonly [string, string] {
   return equals < 0 ? [label, ''] : [label.slice(0, equals), label.slice(equals + 1)];
 }
 
-/** By type, then name; the cluster's own network driver first among its kind, as swarm mode lists it whatever the engine says. */
+/**
+ * Lists the engine's plugins by type, then name. As in swarm mode, the `overlay` network driver is
+ * always included.
+ */
 function pluginsOf(info: EngineInfo, managed: readonly ManagedPlugin[]): readonly EnginePlugin[] {
   const enabled = (kind: string): readonly string[] =>
     managed

@@ -12,14 +12,16 @@ export interface DisconnectWatchParts {
 }
 
 /**
- * Finds containers that somebody took off a network.
+ * Detects running containers that were disconnected from a network, for example by `docker network
+ * disconnect`.
  *
- * The engine tells of each container that leaves a network, and nearly all leave because they end, of which it tells as well, a little before or
- * after. Only those which are not known to be over after a while are worth a look.
+ * Almost all `disconnect` events come from containers that exit, and the exit event arrives shortly
+ * before or after. So the watch waits briefly and reports only the containers that still appear to
+ * run.
  */
 export class DisconnectWatch {
   readonly #parts: DisconnectWatchParts;
-  /** By container id, what the table knew of it when it left. */
+  /** The change sequence number of each container when it was disconnected, by container id. */
   readonly #left = new Map<string, number>();
   readonly #someLeft = new Wakeup();
 
@@ -27,7 +29,7 @@ export class DisconnectWatch {
     this.#parts = parts;
   }
 
-  /** Takes a `disconnect` event of the engine. */
+  /** Records a `disconnect` event from the engine. */
   note({ Actor: actor }: EngineEvent): void {
     const containerId = actor.Attributes['container'] ?? '';
     const taskId = this.#parts.table.taskOf(containerId);
@@ -36,7 +38,9 @@ export class DisconnectWatch {
     this.#someLeft.notify();
   }
 
-  /** Tells the queue of those who stay away from their network, until `signal` aborts. */
+  /**
+   * Queues an event for each container that still runs after its disconnect, until `signal` aborts.
+   */
   async tell(signal: AbortSignal): Promise<void> {
     const { clock, table, queue } = this.#parts;
     while (!signal.aborted) {

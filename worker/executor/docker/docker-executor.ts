@@ -35,7 +35,7 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
 import { attachmentsOf } from './task-attachments.ts';
 
-/** Patience with `/info`, milliseconds. */
+/** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
 export interface DockerExecutorParts {
@@ -52,8 +52,9 @@ export interface DockerExecutorParts {
 /**
  * Runs tasks on the node's Docker Engine.
  *
- * A task costs one create and one start. What containers do is learned from events, so that looking at a task usually costs no call;
- * while nobody iterates `events`, every look asks the engine.
+ * A task needs one create call and one start call. Engine events keep a cache of container state
+ * current, so `inspect` usually needs no engine call. While no caller iterates `events`, every
+ * `inspect` queries the engine.
  */
 export class DockerExecutor implements Executor {
   readonly #parts: DockerExecutorParts;
@@ -62,9 +63,11 @@ export class DockerExecutor implements Executor {
   readonly #networks: TaskNetworks;
   readonly #table = new ContainerTable();
   #description: NodeDescription;
-  /** As `events` told last. */
+  /** True when the last availability event said that the engine is down. */
   #isEngineLost = false;
-  /** Wall time at which a lost engine last came back; 0 for never. */
+  /**
+   * Wall-clock time at which the engine last recovered from being unavailable; 0 if it never has.
+   */
   #engineBackAtMs = 0;
 
   constructor(parts: DockerExecutorParts) {
@@ -75,7 +78,7 @@ export class DockerExecutor implements Executor {
     this.#description = newNodeDescription({ hostname: parts.hostname });
   }
 
-  /** What the templates of a task know about this node. */
+  /** The node values that a task's templates can refer to. */
   get node(): NodeFacts {
     const { nodeId, hostname } = this.#parts;
     return { nodeId, hostname, platform: this.#description.platform };
@@ -97,8 +100,9 @@ export class DockerExecutor implements Executor {
   }
 
   /**
-   * What `/version` tells: it answers while `/info` waits behind a registry that does not (engine 20.10 holds a lock during the lookup of its
-   * name, for ten seconds and more). The rest stays as it was last known.
+   * Falls back to `/version` for the node description. `/info` can block behind an unresponsive
+   * registry, because Engine 20.10 holds a lock during the registry's DNS lookup for ten seconds or
+   * more. Other fields keep their last known values.
    */
   async #describeBriefly(signal: AbortSignal): Promise<void> {
     try {
@@ -106,7 +110,8 @@ export class DockerExecutor implements Executor {
       this.#description = describeByVersion(this.#description, version);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      // An engine that is only slow is as it was: whether it hangs is found by pings, with more patience.
+      // A timeout alone does not mark the engine unavailable. The pings, which wait longer, detect
+      // a hung engine.
       if (error.code === 'engineUnavailable' || this.#isEngineLost)
         this.#description = { ...this.#description, engineAvailable: false };
     }
@@ -176,7 +181,8 @@ export class DockerExecutor implements Executor {
       await this.#parts.engine
         .removeContainer(containerId, { force: true, volumes: true }, signal)
         .catch((error: unknown) => {
-          // Someone else removes it at this moment: the engine refuses the second, and it goes all the same.
+          // A conflict means that a removal is already in progress, so the container goes away
+          // anyway.
           if (!isShoalError(error, 'conflict')) throw error;
         });
       this.#table.remove(taskId, containerId);
@@ -246,7 +252,10 @@ export class DockerExecutor implements Executor {
     this.#isEngineLost = !isAvailable;
   }
 
-  /** An image for another machine ends with a code that says nothing: gives the reason. */
+  /**
+   * Returns the container's state, and adds an explanation to the exit code if the image was built
+   * for another architecture.
+   */
   async #explained(details: ContainerDetails, signal: AbortSignal): Promise<ContainerView> {
     const view = containerView(details);
     if (view.state !== 'exited' || view.exitCode === 0 || view.error !== '') return view;
@@ -256,7 +265,10 @@ export class DockerExecutor implements Executor {
     return { ...view, error: `task: non-zero exit (${view.exitCode}): ${reason}` };
   }
 
-  /** One create; the name is the task's, so a second attempt finds what the first one made. */
+  /**
+   * Creates the task's container. Its name derives from the task, so a retry finds the container of
+   * an earlier attempt.
+   */
   async #create(
     assignment: Assignment,
     body: ReturnType<typeof containerBody>,
@@ -285,7 +297,10 @@ export class DockerExecutor implements Executor {
     }
   }
 
-  /** A container is created on its first network only. Whoever began to join it to the others may have ended meanwhile. */
+  /**
+   * Connects the container to its remaining networks; it is created on the first one only. Networks
+   * that an interrupted earlier attempt connected are skipped.
+   */
   async #joinNetworks(assignment: Assignment, name: string, signal: AbortSignal): Promise<void> {
     const others = attachmentsOf(assignment, this.#networks).slice(1);
     if (others.length === 0) return;
@@ -326,7 +341,10 @@ export class DockerExecutor implements Executor {
     }
   }
 
-  /** The task's container. Asks the engine unless events have told. */
+  /**
+   * Returns the id of the task's container, from the cache if that is complete and otherwise from
+   * the engine.
+   */
   async #find(taskId: string, signal: AbortSignal): Promise<string | undefined> {
     if (this.#table.isComplete) return this.#table.containerId(taskId);
     const label = [`${taskLabels.taskId}=${taskId}`];
@@ -335,7 +353,7 @@ export class DockerExecutor implements Executor {
     return found?.Id;
   }
 
-  /** Acts on the task's container; that there is none, or none any more, is no error. */
+  /** Runs `action` on the task's container. A missing container is not an error. */
   async #ifPresent(
     taskId: string,
     signal: AbortSignal,
@@ -361,7 +379,10 @@ function noneIfRefused(error: unknown): readonly ManagedPlugin[] {
   throw error;
 }
 
-/** Wrong state or a taken name: for the task that is a refusal like any other. */
+/**
+ * Converts a `conflict` error (wrong container state or name in use) to `engineRefused`, which
+ * fails the task.
+ */
 function asRefusal(error: unknown): unknown {
   if (!isShoalError(error, 'conflict')) return error;
   return new ShoalError('engineRefused', error.message, { fields: error.fields, cause: error });
@@ -375,7 +396,10 @@ function isNoSuchImage(error: unknown): boolean {
   return isShoalError(error, 'notFound') && /no such image/i.test(error.message);
 }
 
-/** Engines differ in the status, and in the words around these. */
+/**
+ * Recognises a missing network by its error text, because the HTTP status and the surrounding words
+ * differ between engine versions.
+ */
 function isNoSuchNetwork(error: unknown): boolean {
   return isShoalError(error) && /\bnetwork \S+ not found\b|no such network/i.test(error.message);
 }

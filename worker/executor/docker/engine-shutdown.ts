@@ -6,7 +6,10 @@ import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 export interface EngineShutdownParts {
   readonly engine: EngineApi;
   readonly clock: Clock;
-  /** Wall time at which this daemon last saw a lost engine come back; 0 for never. */
+  /**
+   * Wall-clock time at which this daemon last saw the engine recover from being unavailable; 0 if
+   * it never has.
+   */
   readonly backAtMs: number;
 }
 

@@ -11,7 +11,10 @@ import { DisconnectWatch } from './disconnect-watch.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 
-/** Events that mean "look at this container". Health checks make three exec events a run: those are left out. */
+/**
+ * The container events that trigger an inspection. Exec events are excluded, because every health
+ * check run emits three.
+ */
 const watchedActions = [
   'create',
   'start',
@@ -23,13 +26,19 @@ const watchedActions = [
   'destroy',
 ];
 
-/** The engine begins to listen just after it has answered; what it remembers of this time closes the gap. */
+/**
+ * How many milliseconds of past events are replayed on subscribing. The engine starts a
+ * subscription just after it has responded, and the replay covers that gap.
+ */
 const overlapMs = 2000;
 
-/** Pings in a row without an answer after which a silent stream counts as lost. */
+/** Number of consecutive failed pings after which the engine's event stream counts as lost. */
 const lostPings = 2;
 
-/** How long a connection must last to count as a success: an engine whose stream ends at once would be asked without a pause. */
+/**
+ * How long an event stream must last to reset the backoff. Otherwise an engine that closes the
+ * stream immediately would cause a busy loop.
+ */
 const steadyMs = 3000;
 
 export interface EngineWatchParts {
@@ -42,15 +51,18 @@ export interface EngineWatchParts {
   readonly networks: Pick<TaskNetworks, 'forget' | 'containerConnected'>;
 }
 
-/** Follows the engine's events, keeps the table, and tells a queue; for as long as its signal lives, whatever the engine does. */
+/**
+ * Subscribes to the engine's events, updates the container cache and queues events for the agent.
+ * Reconnects after any engine failure.
+ */
 export class EngineWatch {
   readonly #parts: EngineWatchParts;
   readonly #queue: ExecutorEventQueue;
-  /** What was told last; undefined = nothing yet. */
+  /** The engine availability that was last reported; undefined before the first report. */
   #isAvailable: boolean | undefined;
-  /** Connections in a row that failed or did not last. */
+  /** Number of consecutive event subscriptions that failed or ended quickly. */
   #failures = 0;
-  /** Since when there is a connection; undefined = there is none. */
+  /** When the current event subscription started; undefined while there is none. */
   #connectedAtMs: number | undefined;
 
   constructor(parts: EngineWatchParts, queue: ExecutorEventQueue) {
@@ -58,7 +70,7 @@ export class EngineWatch {
     this.#queue = queue;
   }
 
-  /** Returns when `signal` aborts. */
+  /** Follows the engine's events, reconnecting as needed, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
@@ -72,7 +84,7 @@ export class EngineWatch {
     }
   }
 
-  /** One connection, until it breaks. */
+  /** Subscribes to the engine's events and processes them until the stream breaks. */
   async #follow(signal: AbortSignal): Promise<void> {
     const { engine, clock, nodeId, table } = this.#parts;
     const label = `${taskLabels.nodeId}=${nodeId}`;
@@ -82,7 +94,7 @@ export class EngineWatch {
       { sinceMs, filters: { type: ['container'], event: watchedActions, label: [label] } },
       group.signal,
     );
-    // Events of networks carry no labels of containers: all come.
+    // Network events carry no container labels, so they cannot be filtered by node.
     const networkStream = await engine.events(
       { sinceMs, filters: { type: ['network'], event: ['connect', 'disconnect', 'destroy'] } },
       group.signal,
@@ -129,14 +141,15 @@ export class EngineWatch {
     if (taskId === undefined) return;
     const { table } = this.#parts;
     if (event.Action === 'create') {
-      // Most are our own, and known: nobody needs to look at those.
+      // Most created containers are the executor's own and already cached, so they need no
+      // inspection.
       if (!table.putIfNone(taskId, event.Actor.ID)) return;
     } else if (event.Action === 'destroy') table.remove(taskId, event.Actor.ID);
     else table.touch(taskId);
     this.#queue.pushContainer(taskId);
   }
 
-  /** A stream that is silent may be one whose engine hangs. */
+  /** Pings the engine periodically, because a hung engine looks like an idle event stream. */
   async #ping(signal: AbortSignal): Promise<void> {
     const { engine, clock } = this.#parts;
     let unanswered = 0;
@@ -152,7 +165,10 @@ export class EngineWatch {
     }
   }
 
-  /** The first attempt to come back follows at once: a stream may break while the engine is well. */
+  /**
+   * Waits with backoff before resubscribing. The first retry is immediate, because a stream can
+   * break while the engine is healthy.
+   */
   async #rest(error: Error, signal: AbortSignal): Promise<void> {
     const connectedAtMs = this.#connectedAtMs ?? Number.POSITIVE_INFINITY;
     this.#connectedAtMs = undefined;

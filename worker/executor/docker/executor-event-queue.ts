@@ -2,7 +2,8 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { ExecutorEvent } from '../contract.ts';
 
 /**
- * Events on their way to the agent. Several of one task become one, since each only says "look"; too many become one `resync`.
+ * Queues executor events for the agent. Events of the same task are coalesced, since each only
+ * triggers an inspection. On overflow they are replaced by one `resync`.
  */
 export class ExecutorEventQueue {
   #tasks = new Set<string>();
@@ -19,7 +20,10 @@ export class ExecutorEventQueue {
     this.#wake?.();
   }
 
-  /** A change of the engine's availability that nobody has seen is overtaken by the next; a resync covers all tasks. */
+  /**
+   * Queues an availability or resync event, replacing an undelivered one of the same kind. A resync
+   * supersedes all queued container events.
+   */
   push(event: Exclude<ExecutorEvent, { kind: 'container' }>): void {
     this.#others = this.#others.filter((other) => other.kind !== event.kind);
     this.#others.push(event);
@@ -27,7 +31,10 @@ export class ExecutorEventQueue {
     this.#wake?.();
   }
 
-  /** Takes everything that waits, waiting for something if need be. Empty when `signal` has aborted. */
+  /**
+   * Removes and returns all queued events, waiting if there are none. Returns an empty list when
+   * `signal` has aborted.
+   */
   async take(signal: AbortSignal): Promise<readonly ExecutorEvent[]> {
     if (this.#tasks.size === 0 && this.#others.length === 0 && !signal.aborted) {
       await this.#somethingComes(signal);

@@ -2,7 +2,7 @@ import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 
-/** What kernels call the architectures that images name otherwise. */
+/** Maps the kernel's architecture names to those used in images. */
 const imageNames: ReadonlyMap<string, string> = new Map([
   ['x86_64', 'amd64'],
   ['aarch64', 'arm64'],
@@ -13,8 +13,8 @@ const imageNames: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Which images are made for another machine than this one. An engine starts them all the same, for an emulator may be there, and what comes
- * of it without one is only an exit code.
+ * Detects images built for another CPU architecture. The engine starts them anyway, in case an
+ * emulator is installed; without one they fail with only an exit code.
  */
 export class ImagePlatforms {
   readonly #engine: EngineApi;
@@ -25,12 +25,15 @@ export class ImagePlatforms {
     this.#engine = engine;
   }
 
-  /** Words about an image that is not made for `architecture` (the kernel's name); empty when it is, or when nothing is known. */
+  /**
+   * Returns an error message if the image was not built for `architecture` (the kernel's name).
+   * Empty when it matches or is unknown.
+   */
   async mismatch(imageId: string, architecture: string, signal: AbortSignal): Promise<string> {
     const ofNode = imageNames.get(architecture) ?? architecture;
     const ofImage = await this.#architectureOf(imageId, signal);
     if (ofImage === '' || ofNode === '' || ofImage === ofNode) return '';
-    return `the image is made for ${ofImage}, this node is ${ofNode}`;
+    return `the image was built for ${ofImage}, this node is ${ofNode}`;
   }
 
   async #architectureOf(imageId: string, signal: AbortSignal): Promise<string> {

@@ -14,25 +14,28 @@ interface ImageRequest {
   readonly image: string;
   /** Value of `X-Registry-Auth`, or empty; undefined while the credentials are not known, which forbids a pull. */
   readonly registryAuth: string | undefined;
-  /** Also pull a tag that the engine has from its registry. */
+  /** Pull the tag again even if the engine has it, provided that it came from a registry. */
   readonly refresh: boolean;
 }
 
-/** When an image was last seen, and whether its registry may have another one under the same name. */
+/**
+ * When an image was last found on the engine, and whether its tag may point to a newer image in the
+ * registry.
+ */
 interface Sighting {
   readonly atMs: number;
   readonly mayMove: boolean;
 }
 
-/** Those who wait for one image, and what they were told last. */
+/** The progress callbacks of the tasks that wait for one image, and the last progress message. */
 interface Audience {
   readonly listeners: Set<Progress>;
   text: string;
 }
 
 /**
- * Images on the local engine. Whoever needs the same image at the same time shares one look and one pull, and an image that was
- * just seen is not looked for again.
+ * Ensures that images are present on the local engine. Concurrent requests for one image share a
+ * single inspect and pull, and a recently found image is not checked again.
  */
 export class Images {
   readonly #engine: EngineApi;
@@ -50,9 +53,10 @@ export class Images {
   }
 
   /**
-   * Makes sure that the engine has the image. A digest that it has, and an image that exists only locally, are never pulled.
-   * @throws ShoalError `notFound` ("No such image: ...", with what the registry said) when it cannot be had; `unavailable` when it needs
-   * a pull that is forbidden.
+   * Ensures that the engine has the image. A digest that is already present and a local-only image
+   * are never pulled.
+   * @throws ShoalError `notFound` ("No such image: ...", with the registry's error) when the pull
+   *   fails; `unavailable` when a pull is needed but the credentials are not known yet.
    */
   async ensure(request: ImageRequest, progress: Progress, signal: AbortSignal): Promise<void> {
     const { image, registryAuth, refresh } = request;
@@ -79,7 +83,7 @@ export class Images {
     }
   }
 
-  /** The image turned out to be gone: look again next time. */
+  /** Drops the cached presence of an image that turned out to be missing. */
   forget(image: string): void {
     this.#seen.delete(image);
   }
@@ -92,7 +96,10 @@ export class Images {
       (local === undefined || isFromRegistry(image, local.PulledFrom ?? local.RepoDigests));
     if (local === undefined) {
       if (registryAuth === undefined)
-        throw new ShoalError('unavailable', 'the pull waits for a manager to send the task again');
+        throw new ShoalError(
+          'unavailable',
+          'cannot pull the image until a manager resends the registry credentials',
+        );
       await this.#pull(image, registryAuth, progress, signal);
     } else if (refresh && mayMove && registryAuth !== undefined) {
       await this.#tags.pull(image, registryAuth, this.#follow(image, progress), signal);
@@ -113,7 +120,10 @@ export class Images {
     }
   }
 
-  /** Reports that a pull begins. The result takes the pull's lines and reports its progress. */
+  /**
+   * Reports the start of a pull, and returns a callback that turns the engine's pull output into
+   * progress messages.
+   */
   #follow(image: string, progress: Progress): (line: PullProgress) => void {
     const text = new PullProgressText(image, this.#clock.nowMs());
     progress(text.text);
@@ -122,7 +132,9 @@ export class Images {
     };
   }
 
-  /** A pull that fails is no failure when the image is there nevertheless: loaded or built meanwhile. */
+  /**
+   * Pulls an image. A failed pull is not an error if the image was loaded or built in the meantime.
+   */
   async #pull(
     image: string,
     registryAuth: string,

@@ -4,8 +4,10 @@ import type { SpecTemplates } from '../../../common/pure/template/spec-templates
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 
 /**
- * A mount as the engine takes it. Templates may stand in source, target, and the labels and driver options of a volume.
- * @throws ShoalError `invalidArgument` for a template that does not expand, or a type that this version does not know.
+ * Converts a mount to the engine's format, expanding templates in its source, target, volume labels
+ * and volume driver options.
+ * @throws ShoalError `invalidArgument` for a template that does not expand, or a mount type that
+ *   this version does not know.
  */
 export function mountBody(mount: Mount, templates: SpecTemplates): MountBody {
   const expand = (text: string): string => templates.expand(text, 'mounts');

@@ -1,6 +1,9 @@
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 
-/** `<service>.<slot>.<task id>`, with the node id for the slot of a global service. Also the name of the container. */
+/**
+ * The name of a task and its container: `<service>.<slot>.<task id>`. A global service uses the
+ * node id as the slot.
+ */
 export function taskName(assignment: Assignment, nodeId: string): string {
   const slot = assignment.slot === 0 ? nodeId : String(assignment.slot);
   return `${assignment.serviceName}.${slot}.${assignment.taskId}`;

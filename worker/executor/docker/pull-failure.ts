@@ -1,10 +1,12 @@
 interface Kind {
-  /** Marks that engines and registries leave in their texts. */
+  /** Matches the error texts that engines and registries use for this kind of failure. */
   readonly marks: RegExp;
   readonly words: string;
 }
 
-/** In the order in which they are asked: what a registry said before what the way to it did. */
+/**
+ * Known causes of a failed pull, in matching order: registry responses come before network errors.
+ */
 const kinds: readonly Kind[] = [
   {
     marks: /no space left on device|disk quota exceeded/i,
@@ -12,19 +14,19 @@ const kinds: readonly Kind[] = [
   },
   {
     marks: /verification failed for digest|does not match.*digest|unexpected commit digest/i,
-    words: 'what the registry sent does not match its digest',
+    words: 'the downloaded content does not match its digest',
   },
   {
     marks: /no matching manifest for|no match for platform|cannot be used on this platform/i,
-    words: 'the image is not made for the platform of this node',
+    words: 'the image was not built for the platform of this node',
   },
   {
     marks: /toomanyrequests|too many requests|pull rate limit/i,
-    words: 'the registry refuses more pulls for now',
+    words: 'the registry is rate-limiting pulls',
   },
   {
     marks: /no basic auth credentials|unauthorized|authentication required|401 unauthorized/i,
-    words: 'the registry asks for another login',
+    words: 'the registry requires valid credentials',
   },
   {
     marks: /access denied|resource is denied|\bdenied: |registry: denied|\bforbidden\b|HTTP 403\b/i,
@@ -36,11 +38,11 @@ const kinds: readonly Kind[] = [
   },
   {
     marks: /x509:|tls:|server gave HTTP response to HTTPS client/i,
-    words: 'no trusted connection to the registry',
+    words: 'no trusted TLS connection to the registry',
   },
   {
     marks: /no such host|\blookup\b.*(?:on |: )|name resolution/i,
-    words: 'the name of the registry cannot be found',
+    words: 'cannot resolve the host name of the registry',
   },
   {
     marks: /connection refused/i,
@@ -48,7 +50,7 @@ const kinds: readonly Kind[] = [
   },
   {
     marks: /no route to host|network is unreachable|host is down/i,
-    words: 'no network to the registry',
+    words: 'no network route to the registry',
   },
   {
     marks: /timeout|timed out|deadline exceeded|request canceled/i,
@@ -61,14 +63,16 @@ const kinds: readonly Kind[] = [
   {
     marks:
       /received unexpected HTTP status: 5\d\d|50\d (?:internal|bad|gateway)|service unavailable|\bunavailable: /i,
-    words: 'the registry has a failure',
+    words: 'the registry returned a server error',
   },
 ];
 
 /**
- * Says in words why a pull failed, before what the engine and the registry said themselves.
+ * Builds the error message of a failed pull: a plain cause, followed by the original text of the
+ * engine or registry.
  *
- * Swarm mode says only the first part, `No such image: ...`, whatever the reason. A text without a known mark is given as it is.
+ * Swarm mode reports only `No such image: ...`, whatever the cause. An unrecognised text is
+ * appended unchanged.
  */
 export function pullFailure(image: string, text: string): string {
   const kind = kinds.find(({ marks }) => marks.test(text));

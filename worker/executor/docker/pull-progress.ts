@@ -7,10 +7,11 @@ interface Layer {
 }
 
 /**
- * Makes of the many lines of one pull the few that people need.
+ * Condenses the engine's pull output into a few progress messages.
  *
- * Each line that is told becomes a write for each task that waits, so the pauses between them double, from `limits.pullProgressMs` to
- * `limits.pullProgressMsMax`: a pull that takes `s` seconds tells no more than `6 + s / 30` times.
+ * Each message causes a status write for every waiting task, so the interval between messages
+ * doubles from `limits.pullProgressMs` up to `limits.pullProgressMsMax`. A pull of `s` seconds
+ * produces at most `6 + s / 30` messages.
  */
 export class PullProgressText {
   readonly #image: string;
@@ -25,12 +26,14 @@ export class PullProgressText {
     this.#text = `pulling image ${image}`;
   }
 
-  /** What was told last: whoever joins later begins with it. */
+  /** The latest progress message, which a task that joins the pull later starts with. */
   get text(): string {
     return this.#text;
   }
 
-  /** Takes a line. @returns true when it is time to tell `text`, which is new */
+  /**
+   * Processes one line of pull output. @returns true when `text` has changed and should be reported
+   */
   take(line: PullProgress, nowMs: number): boolean {
     this.#note(line);
     if (nowMs < this.#nextMs) return false;
@@ -42,7 +45,10 @@ export class PullProgressText {
     return true;
   }
 
-  /** Layers are as many as an image has, about a hundred at most; more than the limit are not counted. */
+  /**
+   * Records the download progress of one layer. An image has at most about a hundred; layers beyond
+   * the limit are ignored.
+   */
   #note({ id, status, current, total }: PullProgress): void {
     const known = this.#layers.get(id);
     if (status === 'Downloading' && total > 0) {
@@ -53,7 +59,10 @@ export class PullProgressText {
     }
   }
 
-  /** Bytes of the layers that have begun: the engine names the size of a layer only then. */
+  /**
+   * Formats the downloaded and total bytes. Only started layers count, because the engine reports a
+   * layer's size only then.
+   */
   #amount(): string | undefined {
     if (this.#layers.size === 0) return undefined;
     let current = 0;

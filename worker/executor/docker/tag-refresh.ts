@@ -15,7 +15,7 @@ export interface TagRefreshParts {
 /** Pulls a tag that the engine already has, because the registry may have a newer image for it. After a failure the local image is used. */
 export class TagRefresh {
   readonly #parts: TagRefreshParts;
-  /** By registry, until when it is not asked because it did not answer. */
+  /** For each registry that did not respond, the time until which tag refreshes skip it. */
   readonly #silentUntilMs = new Map<string, number>();
 
   constructor(parts: TagRefreshParts) {
@@ -49,7 +49,7 @@ export class TagRefresh {
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
-      log.at('warn', 'image cannot be pulled, the local copy is used', { image, error });
+      log.at('warn', 'cannot pull the image; using the local copy', { image, error });
       if (!hasAnswered && clock.nowMs() - beganMs >= limits.apiDistributionMs)
         this.#silentUntilMs.set(registry, clock.nowMs() + limits.tagRefreshPauseMs);
     }

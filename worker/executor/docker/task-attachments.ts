@@ -5,7 +5,10 @@ import type { TaskNetworks } from '../networks.ts';
 /** A network of the engine that a container joins. */
 export interface Attachment {
   readonly networkName: string;
-  /** IPv4, without prefix length. Empty on a node-local network, where the engine chooses. */
+  /**
+   * The container's IPv4 address, without prefix length. Empty on a node-local network, where the
+   * engine assigns it.
+   */
   readonly address: string;
   readonly aliases: readonly string[];
   /** The address at which the node's DNS server answers on this network, if it serves the network's names. */

@@ -16,16 +16,21 @@ export interface EncryptionParts extends WireGuardKeyFileParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly countRepairs: CountRepairs;
-  /** The plan that the kernel follows, if that is known. Its nftables table is in place then. */
+  /**
+   * The plan that is applied to the kernel, including its nftables table; undefined while unknown.
+   */
   readonly plan: () => NodePlan | undefined;
-  /** False while the node's bridges are not known yet, as just after a restart. Nothing is removed then. */
+  /**
+   * False while the node's bridges are not known yet, as just after a restart. No WireGuard device
+   * is removed until it is true.
+   */
   readonly isComplete: () => boolean;
   /** Called when the devices have changed and need their routes. */
   readonly changed: () => void;
 }
 
 export interface EncryptionStatus {
-  /** Empty when the node cannot run encrypted networks. */
+  /** The node's WireGuard public key; empty when the node cannot run encrypted networks. */
   readonly publicKey: string;
   /** Why the node cannot run encrypted networks, or empty. */
   readonly error: string;
@@ -48,7 +53,7 @@ export class Encryption {
   #publicKey = '';
   #error = 'the host has not been probed yet';
   #failure = '';
-  /** What the devices were last set up for. */
+  /** The plan and port for which the WireGuard devices were last configured. */
   #running: { readonly plan: NodePlan; readonly port: number } | undefined;
   /** True while the devices are known not to exist. */
   #isRemoved = false;
@@ -64,7 +69,7 @@ export class Encryption {
     return { publicKey: this.#publicKey, error: this.#error, failure: this.#failure, port };
   }
 
-  /** For `docker info`. */
+  /** Warnings about encrypted networks, shown by `docker info`. */
   get warnings(): readonly string[] {
     if (this.#error !== '') return [`this node cannot run encrypted networks: ${this.#error}`];
     if (this.#failure === '') return [];
@@ -77,7 +82,10 @@ export class Encryption {
       throw new ShoalError('failedPrecondition', `encryption is not available: ${this.#error}`);
   }
 
-  /** Finds out whether the host has WireGuard, and loads or creates the node's key. Does nothing while all is well. */
+  /**
+   * Checks whether the host has WireGuard, and loads or creates the node's key. Does nothing if the
+   * last check succeeded and WireGuard has not failed.
+   */
   async probe(signal: AbortSignal): Promise<void> {
     if (this.#error === '' && this.#failure === '') return;
     try {
@@ -91,12 +99,15 @@ export class Encryption {
     }
   }
 
-  /** To be called when the plan may have changed. */
+  /** Requests a WireGuard reconcile pass. Call it when the node's network plan may have changed. */
   requestPass(): void {
     this.#requested.notify();
   }
 
-  /** Follows the plan, and polls WireGuard while the node needs it, until `signal` aborts. The devices stay when it ends. */
+  /**
+   * Reconciles the WireGuard devices with the plan and polls them while the node needs them, until
+   * `signal` aborts. The devices are left in place afterwards.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     for (;;) {
@@ -113,7 +124,7 @@ export class Encryption {
   }
 
   /**
-   * Brings the devices to the plan.
+   * Reconciles the WireGuard devices with the current plan.
    * @throws ShoalError with the reason when that fails
    */
   async sync(signal: AbortSignal): Promise<void> {

@@ -7,7 +7,7 @@ import { commandError } from '../kernel-tools.ts';
 export interface WireGuardKeyFileParts {
   readonly commands: Commands;
   readonly disk: Disk;
-  /** The worker's folder of the data root. It is removed when the node leaves. */
+  /** The worker's directory under the data root. It is removed when the node leaves. */
   readonly directory: string;
 }
 

@@ -55,7 +55,10 @@ export class WireGuardDevices {
     return (await this.#show('listen-port', signal))?.trim() === String(port);
   }
 
-  /** Writes what differs from the plan. @returns true when a device was created or changed */
+  /**
+   * Creates or reconfigures the WireGuard devices to match the plan. @returns true when a device
+   * was created or changed
+   */
   async converge(plan: WireGuardPlan, key: WireGuardKey, signal: AbortSignal): Promise<boolean> {
     const tools = this.#tools;
     let links = await tools.links(signal);
@@ -98,13 +101,14 @@ export class WireGuardDevices {
     const stale = links.filter(({ name }) => /^\w+$/.test(afterPrefix(name)));
     for (const { name } of stale) await this.#delete(name, signal);
     if (await this.#addToKernel(this.#device, signal)) return;
-    // It forks once the device exists. In a session of its own it gets none of the daemon's signals.
+    // `wireguard-go` daemonizes once the device exists. `setsid` keeps the daemon's signals from
+    // reaching it.
     const args = ['--wait', 'wireguard-go', this.#device];
     const { exitCode, stdout, stderr } = await this.#commands.run(
       { program: 'setsid', args },
       signal,
     );
-    // Errors go to standard output, after a banner on standard error.
+    // `wireguard-go` prints errors to standard output and a banner to standard error.
     if (exitCode !== 0)
       throw commandError('wireguard-go', stdout || (stderr.trim().split('\n').at(-1) ?? ''));
   }
@@ -130,7 +134,10 @@ export class WireGuardDevices {
     throw new ShoalError('unavailable', message);
   }
 
-  /** The route to a peer's tunnel address leads through the plain VXLAN device. */
+  /**
+   * Sets loose reverse-path filtering on the WireGuard devices, because the route to a peer's
+   * tunnel address goes through the unencrypted VXLAN device.
+   */
   async #loosenReversePath(signal: AbortSignal): Promise<void> {
     const names = [this.#device, encryptedTunnelDevice].map(
       (device) => `net.ipv4.conf.${device}.rp_filter`,
@@ -161,7 +168,7 @@ export class WireGuardDevices {
     return output === undefined ? undefined : readWireGuard(output);
   }
 
-  /** Undefined when `wg` does not find the device. */
+  /** Returns the output of `wg show`, or undefined when the device does not exist. */
   async #show(what: string, signal: AbortSignal): Promise<string | undefined> {
     const args = ['show', this.#device, what];
     const { exitCode, stdout } = await this.#commands.run({ program: 'wg', args }, signal);
@@ -182,7 +189,7 @@ export class WireGuardDevices {
   }
 }
 
-/** Empty for a device that is not a WireGuard device of Shoal. */
+/** Returns the part of a device name after Shoal's WireGuard prefix; empty for any other device. */
 function afterPrefix(name: string): string {
   return name.startsWith(wireGuardPrefix) ? name.slice(wireGuardPrefix.length) : '';
 }

@@ -32,7 +32,7 @@ export class NodePeerSockets implements PeerSockets {
     const socket = createSocket('udp4', (message, { address, port }) => {
       if (port === peerPort) receive(address, message);
     });
-    // A datagram that cannot be sent is a lost one.
+    // Treat a send error as a lost datagram; the next report repairs it.
     socket.on('error', () => undefined);
     try {
       const bound = once(socket, 'listening');

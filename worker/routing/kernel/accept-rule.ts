@@ -28,7 +28,8 @@ export function acceptRuleCalls(listing: string): string[][] {
   if (index >= 0 && index === end - 1) return jump;
   const insertion = ['-I', chain, String(end + 1), ...rule];
   if (index < 0) return [...jump, insertion];
-  // A removal takes the first match. A rule that is in effect goes only once its successor is there.
+  // `iptables -D` deletes the first match. If the old rule is in effect, insert the new one first
+  // so that no traffic is dropped.
   return index < end ? [...jump, insertion, removal] : [...jump, removal, insertion];
 }
 

@@ -6,7 +6,7 @@ import { portEntries, vipEntries } from './frontend-entries.ts';
 import { addressWithin, plainId, tunnelMac, type NodePlan } from './node-plan.ts';
 import { replyEntries } from './reply-path.ts';
 
-/** What the node itself knows about its published ports. */
+/** The node-local inputs to the kernel rules for published ports. */
 export interface IngressInfo {
   /** The keys of the ports that the proxy has bound. */
   readonly boundPorts: ReadonlySet<string>;
@@ -14,7 +14,7 @@ export interface IngressInfo {
   readonly hasOtherGateway: (taskId: string) => boolean;
 }
 
-/** The entries for the node's networks and peers. */
+/** The routes, neighbours and nftables elements for the node's networks and peers. */
 export function nodeEntries({ tunnel, peers, networks }: NodePlan): Entry[] {
   const entries: Entry[] = [];
   for (const network of networks.values()) {
@@ -85,7 +85,10 @@ export function serviceEntries(set: EndpointSet, plan: NodePlan, facts: IngressI
   return [...entries, ...vips, ...portEntries(set, backends, facts.boundPorts)];
 }
 
-/** The addresses at which VIPs or published ports lead, or have led, to a task. Only that on ingress once its service is removed. */
+/**
+ * The task's addresses that VIPs or published ports route to, or used to. After its service is
+ * removed, only the ingress address is returned.
+ */
 export function backendAddresses(
   sets: Iterable<EndpointSet>,
   taskId: string,

@@ -69,10 +69,16 @@ export function diffEntries(actual: Iterable<Entry>, desired: Iterable<Entry>): 
   return changes;
 }
 
-/** The desired entries, by owner: the node or a service. An entry that several owners name stays until the last of them drops it. */
+/**
+ * The desired kernel entries, by owner: the node or a service. An entry with several owners stays
+ * until the last of them drops it.
+ */
 export class EntryLedger {
   readonly #byOwner = new Map<string, readonly Entry[]>();
-  /** By entry id, then by owner. The oldest claim decides the value. */
+  /**
+   * The claims on each kernel entry, by entry id and then owner. The oldest claim decides the
+   * value.
+   */
   readonly #claims = new Map<string, Map<string, Entry>>();
 
   /** Replaces the entries of some owners. The cost depends on their entries alone. */

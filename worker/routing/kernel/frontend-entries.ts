@@ -4,7 +4,10 @@ import { PortProtocol, PublishMode, type PortConfig } from '../../../proto/gen/s
 import { entry, type Entry } from './entries.ts';
 import { backendKey, pickerChain, pickerKey, portKey } from './nft-table.ts';
 
-/** The route makes the bridge answer ARP for the VIP. Without backends the VIP has only that route, and the table rejects its packets. */
+/**
+ * The kernel entries of one VIP. Its route makes the bridge answer ARP for the VIP. Without
+ * backends the VIP has only that route, and nftables rejects its packets.
+ */
 export function vipEntries(set: EndpointSet, vip: string, backends: readonly string[]): Entry[] {
   const route = entry('route', vip);
   return backends.length === 0
@@ -29,7 +32,7 @@ export function portEntries(
   });
 }
 
-/** Undefined for a port that the kernel cannot translate. */
+/** The nftables key of a published port; undefined for a port that the kernel cannot translate. */
 export function publishedKey({
   protocol,
   publishMode,

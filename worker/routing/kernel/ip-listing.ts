@@ -9,15 +9,15 @@ export interface Link {
   readonly mac: string;
   readonly mtuBytes: number;
   readonly isUp: boolean;
-  /** IPv4, without prefix length. */
+  /** The device's IPv4 addresses, without prefix length. */
   readonly addresses: readonly string[];
-  /** Of a VXLAN device. `local` is empty when it is not bound to an address. */
+  /** The settings of a VXLAN device. `local` is empty when it is not bound to an address. */
   readonly vxlan:
     | { readonly vni: number; readonly port: number; readonly local: string }
     | undefined;
   /** True for a bridge that passes its IPv4 packets through the `ip` tables. */
   readonly callsNetfilter: boolean;
-  /** The bridge of which it is a port, or empty. */
+  /** The bridge that this device is a port of, or empty. */
   readonly master: string;
   readonly hasHairpin: boolean;
 }

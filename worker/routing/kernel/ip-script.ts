@@ -32,7 +32,7 @@ export function hairpinLines(plan: NodePlan, links: readonly Link[]): string[] {
     .map(({ name }) => `link set dev ${name} type bridge_slave hairpin on`);
 }
 
-/** The kernel settings of the plan, by name. */
+/** The sysctls that the node's network plan requires, by name. */
 export function plannedSysctls({ tunnel, networks }: NodePlan): Map<string, string> {
   const settings = new Map<string, string>();
   if (tunnel !== undefined) settings.set(`net.ipv4.conf.${tunnelDevice}.rp_filter`, '2');

@@ -1,4 +1,4 @@
-// Total accessors for the JSON that `ip`, `bridge` and `nft` print.
+// Accessors for the JSON that `ip`, `bridge` and `nft` print. A missing field never throws.
 import { ShoalError } from '../../../common/pure/errors.ts';
 
 /** @throws ShoalError `unavailable` when the text is not JSON */

@@ -10,9 +10,9 @@ import {
   protocolNumbers,
 } from './nft-table.ts';
 
-/** The table as the kernel has it. */
+/** Shoal's nftables table as read from the kernel. */
 export interface TableListing {
-  /** The id of the node that wrote it; empty when it does not say. */
+  /** The id of the node that wrote the table; empty when the table has no owner chain. */
   readonly owner: string;
   /** False when a set, chain or rule is missing or foreign: the table must be replaced. */
   readonly isIntact: boolean;
@@ -57,7 +57,7 @@ function elementsOf(listed: unknown): Entry[] {
   );
 }
 
-/** A key or a value in the syntax of a script. */
+/** Converts a key or value from `nft`'s JSON output to `nft` script syntax. */
 function textOf(value: unknown): string {
   if (value === 'tcp' || value === 'udp') return protocolNumbers[value];
   if (at(value, 'concat') !== undefined) return listAt(value, 'concat').map(textOf).join(' . ');

@@ -24,7 +24,7 @@ export function emptyTableLines(nodeId: string): string[] {
   ];
 }
 
-/** Lines for `nft -f` that make the table's part of `changes`. */
+/** Lines for `nft -f` that apply those of `changes` that concern the nftables table. */
 export function nftLines(changes: readonly Change[]): string[] {
   const pickers = changes.filter(({ collection }) => collection === 'picker');
   const elements = changes.filter(({ collection }) => isNftCollection(collection));

@@ -18,7 +18,10 @@ export const nftTable = 'ip shoal';
 /** The VXLAN network identifier of all traffic between nodes. */
 export const vni = 4242;
 
-/** The bit of the packet mark with which the table tells the rule in DOCKER-USER to accept a packet. */
+/**
+ * The packet mark bit that Shoal's nftables table sets so that its iptables rule in DOCKER-USER
+ * accepts the packet.
+ */
 export const acceptMark = '0x1000';
 
 /** The chosen backend's index is kept in the conntrack mark, from this value on. */
@@ -50,7 +53,7 @@ export const nftCollections: Readonly<Record<NftCollection, string>> = {
 
 export interface NftChain {
   readonly name: string;
-  /** Only of a base chain. */
+  /** The netfilter hook declaration. Only base chains have one. */
   readonly hook?: string;
   readonly rules: readonly string[];
 }
@@ -84,7 +87,8 @@ const natChains: readonly NftChain[] = [
     name: 'services',
     rules: [
       'ip daddr vmap @vips',
-      // A connection to the proxy that began while nothing tracked it stays there.
+      // Do not translate non-SYN packets: a connection to the proxy that began before conntrack
+      // tracked it must stay with the proxy.
       'tcp flags & syn == 0 return',
       `${notLoopback} ip daddr != @nets fib daddr type local ${port} vmap @ports`,
     ],
@@ -102,15 +106,17 @@ const natChains: readonly NftChain[] = [
     name: 'nat_postrouting',
     hook: 'type nat hook postrouting priority 95;',
     rules: [
-      // A task that reaches itself through its VIP.
+      // Masquerade a task that reaches itself through its VIP (hairpin).
       'ip saddr . ip daddr @self masquerade',
-      // A task whose default route is not on ingress.
+      // Masquerade traffic to a task whose default route is not on ingress, so that its replies
+      // return the same way.
       'ip daddr @masqueraded masquerade',
-      // A node that reaches its own task through another node would get the reply directly.
+      // Masquerade when a node reaches its own task through another node; otherwise the reply would
+      // bypass this node.
       `oifname ${tunnel} ct status dnat ip saddr . rt ip nexthop @own_tunnel masquerade`,
-      // Other nodes may have the same address, as with docker0.
+      // Masquerade local source addresses that other nodes may also have, such as that of docker0.
       `oifname ${tunnel} ct status dnat ip saddr != @nodes fib saddr type local masquerade`,
-      // A task that reaches a published port.
+      // Masquerade a task that connects to a published port.
       'ip saddr @nets ct status dnat ct original ip daddr != @nets masquerade',
       `ip saddr @nets ip daddr != @nets oifname != ${bridge} oifname != ${tunnel} masquerade`,
     ],
@@ -129,7 +135,8 @@ const forwardChains: readonly NftChain[] = [
   { name: 'allow', rules: [`meta mark set meta mark | ${acceptMark} accept`] },
   { name: 'refuse', rules: ['meta l4proto tcp reject with tcp reset', 'reject'] },
   {
-    // What passes all of these rules is outbound traffic, which the engine's rules decide.
+    // Filters forwarded overlay traffic. A packet that matches no rule is outbound traffic and is
+    // left to the engine's rules.
     name: 'overlay',
     rules: [
       'ct state established,related goto allow',
@@ -141,7 +148,8 @@ const forwardChains: readonly NftChain[] = [
       'ip saddr @internal drop',
       'ct status dnat ct original ip daddr != @nets goto allow',
       `iifname ${tunnel} oifname ${bridge} ip saddr @tunnels goto allow`,
-      // The peer has translated a published port: it sends nothing else to ingress.
+      // Accept ingress traffic from the tunnel: a peer sends it only after translating a published
+      // port.
       `${toIngress} oifname ${bridge} goto allow`,
       'ip daddr @nets drop',
       `iifname ${tunnel} drop`,
@@ -152,7 +160,8 @@ const forwardChains: readonly NftChain[] = [
     name: 'filter_forward',
     hook: 'type filter hook forward priority -5;',
     rules: [
-      // Masqueraded, a container's own VXLAN packets would pass for this node's.
+      // Drop VXLAN packets that a container sends to a node. After masquerading they would look
+      // like this node's own.
       `${foreignVxlan} ip daddr @nodes drop`,
       // As in swarm mode, `--dport` in DOCKER-USER must match the published port. The packet carries it until `task_port`.
       ...setPort('ct original proto-dst'),
@@ -178,7 +187,8 @@ const replyChains: readonly NftChain[] = [
     rules: [`${toIngress} ct original zone set ether saddr map @peer_zones`],
   },
   {
-    // Directly after connection tracking, so that no mark of other software is overwritten.
+    // This chain runs directly after connection tracking, so that it overwrites no mark set by
+    // other software.
     name: 'reply_mark',
     hook: 'type filter hook prerouting priority -199;',
     rules: [
@@ -219,7 +229,7 @@ const hostChains: readonly NftChain[] = [
     name: 'filter_postrouting',
     hook: 'type filter hook postrouting priority -150;',
     rules: [
-      // The outer packet inherits the mark.
+      // Clear Shoal's mark bits, because the outer VXLAN packet inherits the mark.
       `oifname ${tunnel} meta mark set meta mark & 0xffffefff`,
       `oifname ${tunnel} ${isSteered} meta mark set meta mark & ${~replyMask >>> 0}`,
       `oifname ${tunnel} tcp flags & syn == syn tcp option maxseg size set rt mtu`,
@@ -227,7 +237,7 @@ const hostChains: readonly NftChain[] = [
   },
 ];
 
-/** A chain comes after the chains that it jumps to. */
+/** All chains of the table, each listed after the chains that it jumps to. */
 export const nftChains: readonly NftChain[] = [
   ...natChains,
   ...forwardChains,
@@ -238,7 +248,7 @@ export const nftChains: readonly NftChain[] = [
 
 export const pickerPrefix = 'pick_';
 
-/** One picker of each kind. */
+/** The keys of one backend-picking chain of each kind. */
 export const samplePickers: readonly string[] = ['1', 'hash_2', 'port_1', 'port_hash_2'];
 
 /** The comment of every rule. It changes with the layout, so a table of another release is recognised and replaced. */
@@ -265,7 +275,11 @@ export function pickerChain(key: string): string {
   return `${pickerPrefix}${key}`;
 }
 
-/** `numgen inc` could starve a backend: a bridged packet may be evaluated twice. The fixed seed makes all nodes hash alike. */
+/**
+ * Builds the chain that picks a backend. It uses `numgen random`, because `numgen inc` could starve
+ * a backend when a bridged packet is evaluated twice. For affinity, the fixed seed makes all nodes
+ * hash alike.
+ */
 export function picker(key: string): NftChain {
   const modulus = `mod ${key.slice(key.lastIndexOf('_') + 1)}`;
   const index = key.includes('hash_')

@@ -20,13 +20,16 @@ import type { Link } from './ip-listing.ts';
 /** Bytes that VXLAN adds to a packet. */
 export const vxlanOverheadBytes = 50;
 
-/** Assumed when no interface has the data path address, as behind NAT. */
+/** The underlay MTU that is assumed when no interface has the data path address, as behind NAT. */
 const ethernetMtuBytes = 1500;
 
-/** What a node sets up apart from services. Every text in it is validated, and safe in a command. */
+/**
+ * The node's network configuration apart from services. Every string in it is validated and safe to
+ * use in a command.
+ */
 export interface NodePlan {
   readonly nodeId: string;
-  /** Undefined while the topology does not list this node. */
+  /** This node's VXLAN tunnel; undefined while the topology does not list this node. */
   readonly tunnel: Tunnel | undefined;
   /** The other nodes, by id. Empty without a tunnel. */
   readonly peers: ReadonlyMap<string, Peer>;
@@ -66,7 +69,10 @@ export interface NodePlanInput {
   readonly links: readonly Link[];
 }
 
-/** Plans the node. Networks and peers with a malformed id or address are left out. */
+/**
+ * Computes the node's network plan from the topology. Networks and peers with a malformed id or
+ * address are skipped.
+ */
 export function planNode({ nodeId, topology, bridged, links }: NodePlanInput): NodePlan {
   const names = new Set(links.map(({ name }) => name));
   const networks = new Map<string, LocalNetwork>();
@@ -92,7 +98,7 @@ export function planNode({ nodeId, topology, bridged, links }: NodePlanInput): N
   return { nodeId: plainId(nodeId), tunnel, peers, networks, unrouted, addresses, canEncrypt };
 }
 
-/** False when the node needs no kernel state. */
+/** True when the node has a bridge of a cluster network, and therefore needs kernel state. */
 export function hasBridges({ networks, unrouted }: NodePlan): boolean {
   return networks.size + unrouted.size > 0;
 }
@@ -111,7 +117,7 @@ export function wireMtu(underlay: Link | undefined): number {
   return underlay === undefined || underlay.name === 'lo' ? ethernetMtuBytes : underlay.mtuBytes;
 }
 
-/** At most 15 characters, the kernel's limit. */
+/** The device name of a network's routed bridge, cut to the kernel's limit of 15 characters. */
 export function routedBridgeName(networkId: string): string {
   return `${routedBridgePrefix}${plainId(networkId)}`.slice(0, 15);
 }

@@ -3,7 +3,10 @@
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { entry, type Entry } from './entries.ts';
 
-/** Set in the marks of all peers. The marks of Tailscale, kube-proxy and wg-quick lack this bit. */
+/**
+ * The mark bit that is set for connections from every peer. The marks of Tailscale, kube-proxy and
+ * wg-quick do not use it.
+ */
 export const replyFlag = 0x2000;
 
 /** Tunnel addresses share a /20, so their last 12 bits identify a peer. */
@@ -12,7 +15,9 @@ const peerBits = 0xfff;
 /** The bits of a mark that the routing rules compare. */
 export const replyMask: number = replyFlag | peerBits;
 
-/** Before the rules of VPN software, which take all traffic. */
+/**
+ * Priority of the reply routing rules. They must come before the catch-all rules of VPN software.
+ */
 export const replyRulePriority = 500;
 
 const firstTable = 4_240_000;

@@ -14,12 +14,15 @@ export interface WireGuardPlan {
   readonly address: string;
   readonly port: number;
   readonly vxlanPort: number;
-  /** Of the WireGuard device. */
+  /** The MTU of the WireGuard device. */
   readonly mtuBytes: number;
   readonly peers: readonly Peer[];
 }
 
-/** Undefined while the node has no tunnel. */
+/**
+ * Derives the WireGuard configuration from the node's plan. Returns undefined while the node has no
+ * tunnel.
+ */
 export function planWireGuard({ nodeId, tunnel, peers }: NodePlan): WireGuardPlan | undefined {
   if (tunnel === undefined) return undefined;
   return {
@@ -32,7 +35,10 @@ export function planWireGuard({ nodeId, tunnel, peers }: NodePlan): WireGuardPla
   };
 }
 
-/** The name differs between nodes because `wireguard-go` names its socket after it, and network namespaces share /run. */
+/**
+ * The name of the node's WireGuard device. It differs between nodes because `wireguard-go` names
+ * its socket after it, and network namespaces share /run.
+ */
 export function wireGuardDevice(nodeId: string): string {
   return `${wireGuardPrefix}${plainId(nodeId)}`.slice(0, 15);
 }

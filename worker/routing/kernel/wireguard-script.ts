@@ -13,7 +13,10 @@ export interface WireGuardListing {
   readonly peers: ReadonlyMap<string, string>;
 }
 
-/** Keeps a command line far below the kernel's limit. */
+/**
+ * Maximum number of peers in one `wg set` call, which keeps the command line far below the kernel's
+ * limit.
+ */
 const peersPerCall = 200;
 
 /** Reads the output of `wg show DEVICE dump`. */

@@ -1,4 +1,4 @@
-// Decides which backends of the managers' endpoint sets a node takes out of its rotation.
+// Decides which backends of the managers' endpoint sets a node excludes from load balancing.
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 
 /** Ids of containers that do not run. A task never runs again; an attached container may. */
@@ -19,7 +19,10 @@ export interface Backend {
 
 export const noneDead: DeadContainers = { tasks: new Set(), attachments: new Set() };
 
-/** The set without its dead containers, and without the backends on silent nodes unless no other is left. Members keep their addresses. */
+/**
+ * Returns the endpoint set without its dead containers, and without the backends on unresponsive
+ * nodes unless no others are left. Members keep their addresses.
+ */
 export function inRotation(set: EndpointSet, exclusions: Exclusions): EndpointSet {
   if (!someBackend(set, (backend) => isExcluded(backend, exclusions))) return set;
   const members = usable(
@@ -79,8 +82,9 @@ export function findDead(
 }
 
 /**
- * Ids of the nodes whose silence would change this node's traffic. They have a backend of a service that this node can send to, and that has
- * backends on another node too. A silent node stays among them for as long as it has such a service at all.
+ * Ids of the nodes to probe: those whose failure would change this node's traffic. Such a node has
+ * a backend of a service that this node can reach and that also has backends elsewhere. An
+ * unresponsive node stays a target while it has any backend of a reachable service.
  *
  * @param local `networks`: ids of the networks that have a bridge on this node
  */
@@ -103,7 +107,10 @@ export function someBackend(set: EndpointSet, matches: (backend: Backend) => boo
   return backendsOf(set).some(matches);
 }
 
-/** A task may be listed twice. A manager of the previous release sends endpoints without members. */
+/**
+ * Lists the serving backends of a set, possibly with duplicates. Both fields are read because a
+ * manager of the previous release sends endpoints without members.
+ */
 function backendsOf({ members, endpoints }: EndpointSet): Backend[] {
   return [
     ...members.filter(({ serving }) => serving),

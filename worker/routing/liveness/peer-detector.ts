@@ -1,11 +1,17 @@
-/** The length of one tick of the detector, milliseconds. A dead peer is silent after at most 7 ticks. */
+/**
+ * The length of one tick of the peer failure detector, in milliseconds. A dead peer is marked
+ * `silent` after at most 7 ticks.
+ */
 export const probeTickMs = 170;
 
-/** Ticks between two probes of a peer whose state is not in doubt. */
+/** Number of ticks between probes of a peer whose state is stable. */
 const periodTicks = 3;
-/** Probes in a row without a response that make a peer silent. */
+/** Number of consecutive unanswered probes after which a peer is marked `silent`. */
 const missesToSilence = 4;
-/** Responses that end a silence, so that one stray packet brings no task back. */
+/**
+ * Number of responses that a `silent` peer needs to count as answering again, so that one stray
+ * packet does not restore its tasks.
+ */
 const responsesToReturn = 2;
 
 /** `unprobed`: no backend of this node depends on the peer, so its state is not known. */

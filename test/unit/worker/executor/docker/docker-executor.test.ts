@@ -325,7 +325,7 @@ describe('images', () => {
       errors.push((await run(executor.inspect(image.replace(':', ''), signal)))?.error ?? 'none');
     }
     expect(errors).toEqual([
-      'task: non-zero exit (1): the image is made for arm64, this node is amd64',
+      'task: non-zero exit (1): the image was built for arm64, this node is amd64',
       '',
       '',
     ]);

@@ -16,26 +16,32 @@ it.each([
   ],
   [
     'Head "http://reg:5000/v2/web/manifests/1": no basic auth credentials',
-    'the registry asks for another login',
+    'the registry requires valid credentials',
   ],
   [
     'Head "https://reg/v2/web/manifests/1": unauthorized: authentication required',
-    'the registry asks for another login',
+    'the registry requires valid credentials',
   ],
   [`${pull}dial tcp 127.0.0.1:1: connect: connection refused`, 'the registry refuses connections'],
-  [`${pull}x509: certificate signed by unknown authority`, 'no trusted connection to the registry'],
+  [
+    `${pull}x509: certificate signed by unknown authority`,
+    'no trusted TLS connection to the registry',
+  ],
   [
     `${pull}http: server gave HTTP response to HTTPS client`,
-    'no trusted connection to the registry',
+    'no trusted TLS connection to the registry',
   ],
-  [`${pull}dial tcp 192.168.199.77:5003: connect: no route to host`, 'no network to the registry'],
+  [
+    `${pull}dial tcp 192.168.199.77:5003: connect: no route to host`,
+    'no network route to the registry',
+  ],
   [
     `${pull}dial tcp: lookup reg on 10.0.0.53:53: read udp 10.0.0.1:44815->10.0.0.53:53: i/o timeout`,
-    'the name of the registry cannot be found',
+    'cannot resolve the host name of the registry',
   ],
   [
     `${pull}dial tcp: lookup reg: Temporary failure in name resolution`,
-    'the name of the registry cannot be found',
+    'cannot resolve the host name of the registry',
   ],
   [
     `${pull}net/http: request canceled (Client.Timeout exceeded while awaiting headers)`,
@@ -43,7 +49,7 @@ it.each([
   ],
   [
     'no matching manifest for linux/amd64 in the manifest list entries',
-    'the image is not made for the platform of this node',
+    'the image was not built for the platform of this node',
   ],
   [
     'write /var/lib/docker/tmp/GetImageBlob3579016708: no space left on device',
@@ -51,21 +57,24 @@ it.each([
   ],
   [
     `filesystem layer verification failed for digest ${digest}`,
-    'what the registry sent does not match its digest',
+    'the downloaded content does not match its digest',
   ],
   [
     `error pulling image configuration: image config verification failed for digest ${digest}`,
-    'what the registry sent does not match its digest',
+    'the downloaded content does not match its digest',
   ],
   [
     'toomanyrequests: You have reached your pull rate limit.',
-    'the registry refuses more pulls for now',
+    'the registry is rate-limiting pulls',
   ],
   [
     `${pull}read tcp 10.0.0.1:1->10.0.0.2:5000: read: connection reset by peer`,
     'the connection to the registry broke',
   ],
-  ['received unexpected HTTP status: 503 Service Unavailable', 'the registry has a failure'],
+  [
+    'received unexpected HTTP status: 503 Service Unavailable',
+    'the registry returned a server error',
+  ],
 ])('%s', (text, words) => {
   expect(pullFailure('web:1', text)).toBe(`No such image: web:1: ${words}: ${text}`);
 });
