@@ -12,7 +12,8 @@ import {
 import { at } from './render/json-fields.ts';
 import { printable } from './render/text.ts';
 
-// `import 'node:http'` fires every lazy getter of the module and costs 37 ms; this costs 4.
+// Loaded this way because `import 'node:http'` triggers every lazy getter of the module and takes
+// 37 ms instead of 4.
 const http = process.getBuiltinModule('node:http');
 
 /** Longest path that fits the kernel's address of a unix socket, in bytes (108 with its closing zero). */
@@ -21,8 +22,8 @@ const socketPathBytesMax = 107;
 type Body = string | Uint8Array | undefined;
 
 /**
- * The daemon's API over its unix socket: one connection that is kept between calls.
- * Whoever makes one closes it, or the process stays.
+ * Client for the daemon's API on its Unix socket, with keep-alive connections. The caller must
+ * dispose of it, or the process does not exit.
  */
 export class UnixApiClient implements DaemonApi, Disposable {
   readonly #host: string;
@@ -52,7 +53,7 @@ export class UnixApiClient implements DaemonApi, Disposable {
     if (status >= 400) {
       throw new DaemonError(status, refusalText(await this.#readText(response, signal), response));
     }
-    // Logs that are followed may be silent for days.
+    // Disable the socket timeout, because a followed log may be silent for days.
     response.socket.setTimeout(0);
     return this.#pieces(response, signal);
   }
@@ -68,8 +69,8 @@ export class UnixApiClient implements DaemonApi, Disposable {
       socketPath: this.#socketPath,
       method: request.method,
       path: query === '' ? request.path : `${request.path}?${query}`,
-      // The name of a unix socket is no host: servers of HTTP/1.1 want some.
-      // Node.js makes one of the header otherwise, though nothing here is encrypted, and that takes 4 ms.
+      // A Unix socket has no host name, but HTTP/1.1 requires a Host header. Without an explicit
+      // `servername`, Node.js derives one from that header even without TLS, which takes 4 ms.
       servername: '',
       headers: { Host: 'shoal', 'User-Agent': 'shoal', ...contentHeaders(body) },
       signal,
@@ -195,7 +196,7 @@ function refusalText(text: string, response: IncomingMessage): string {
     const message = at(parseExactJson(text), 'message');
     if (typeof message === 'string' && message !== '') return printable(message);
   } catch {
-    // Not JSON: what came is all there is to show.
+    // The error response is not JSON, so show its raw text.
   }
   const plain = printable(text.trim().slice(0, 500));
   return plain === '' ? `status ${String(response.statusCode)}` : plain;

@@ -2,7 +2,10 @@ import type { Argument, Command, Option } from 'commander';
 
 import type { ArgumentInfo, CommandInfo, OptionInfo } from './render/command-info.ts';
 
-/** What lies in a tree of commands, for those who cannot know the library that reads command lines. */
+/**
+ * Converts a Commander command tree to plain data, so that completion and the reference pages do
+ * not depend on Commander.
+ */
 export function describeCommand(command: Command): CommandInfo {
   const help = command.createHelp();
   const visible = new Set(help.visibleCommands(command));

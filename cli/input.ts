@@ -1,7 +1,10 @@
 import { CliError } from './commands/context.ts';
 import { at } from './render/json-fields.ts';
 
-/** Node's own messages contain the path, which the caller may have to keep out of its error. */
+/**
+ * Error texts by error code. Node's own messages contain the path, which the caller may have to
+ * keep out of its error.
+ */
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file',
   ENOTDIR: 'no such file',

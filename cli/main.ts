@@ -24,7 +24,9 @@ const complain = (text: string): void => {
   stderr.print(text);
 };
 
-/** Runs one command line and gives its exit code. Errors are printed here and nowhere else. */
+/**
+ * Runs one command line and returns its exit code. This is the only place where errors are printed.
+ */
 async function main(argv: readonly string[]): Promise<number> {
   using interrupt = new Interrupt();
   const run = async (host: string, body: CommandBody): Promise<void> => {
@@ -78,7 +80,7 @@ function report(error: unknown, signal: AbortSignal): number {
   return exitCodes.failed;
 }
 
-/** Ctrl-C asks the command to end; a second one ends the process at once. */
+/** Handles Ctrl-C: the first one cancels the command, and the second exits immediately. */
 class Interrupt implements Disposable {
   readonly #controller = new AbortController();
   readonly #onSignal = (): void => {
@@ -117,7 +119,7 @@ const systemClock: CommandContext['clock'] = {
     }),
 };
 
-// A bundle cannot wait at its top level.
+// The CommonJS bundle cannot use top-level await.
 void main(process.argv.slice(2)).then((code) => {
   process.exitCode = code;
 });

@@ -1,8 +1,8 @@
 import { type ByteSink, exitCodes } from './commands/context.ts';
 
 /**
- * Standard output or standard error. Its stream is opened by the first use: that takes longer than most commands do, and
- * most need only one of the two.
+ * Standard output or standard error, opened lazily. Opening a stream takes longer than most
+ * commands do, and most commands need only one of the two.
  */
 export class Output implements ByteSink {
   readonly #open: () => NodeJS.WriteStream;
@@ -34,7 +34,7 @@ export class Output implements ByteSink {
 
   #openStream(): NodeJS.WriteStream {
     const stream = this.#open();
-    // The reader of a pipe may go away early, as `head` does: there is nobody left to tell.
+    // Exit quietly when the reader of a pipe closes it early, as `head` does.
     stream.on('error', () => process.exit(exitCodes.failed));
     return stream;
   }

@@ -22,7 +22,10 @@ export async function writePrivateFile(path: string, bytes: Uint8Array): Promise
   }
 }
 
-/** A rename would replace a symbolic link or a device instead of writing to it. */
+/**
+ * Resolves symbolic links and rejects non-regular files, because a rename would replace a link or a
+ * device instead of writing to it.
+ */
 async function resolveTarget(path: string): Promise<string> {
   const fs = process.getBuiltinModule('node:fs');
   const stats = fs.statSync(path, { throwIfNoEntry: false });
@@ -44,7 +47,8 @@ async function replace(path: string, bytes: Uint8Array): Promise<void> {
     await fs.rm(temporary, { force: true });
     throw error;
   }
-  // A drop directory may be writable but not readable. The file is complete either way.
+  // Skip the directory fsync if the directory is writable but not readable. The file is complete
+  // either way.
   await using parent = await fs.open(directory, 'r').catch(() => undefined);
   await parent?.sync();
 }

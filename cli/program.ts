@@ -12,7 +12,7 @@ import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
 
-/** What the program needs of its process. */
+/** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
   /** Runs `body` against the daemon at `host`. */
   readonly run: (host: string, body: CommandBody) => Promise<void>;
@@ -20,11 +20,11 @@ export interface ProgramPorts {
   readonly err: (text: string) => void;
 }
 
-/** The command line: reads words, and runs the command that they name. */
+/** The CLI's command tree, which parses arguments and runs the selected command. */
 export interface Program {
   /**
-   * Runs the command that `argv` names.
-   * @returns the exit code; wrong words were reported already.
+   * Runs the command that `argv` selects.
+   * @returns the exit code; usage errors have already been printed.
    * @throws what the command throws.
    */
   run(argv: readonly string[]): Promise<number>;
@@ -87,7 +87,8 @@ export function buildProgram(ports: ProgramPorts): Program {
   return {
     run: async (argv) => {
       if (argv[0] === completeVerb) return complete(describe(), argv.slice(1), ports);
-      // This verb of the library shows other commands without asking for their insides first.
+      // Commander's `help` command does not trigger the lazy subcommand hooks, so build the whole
+      // tree first.
       if (argv.includes('help')) lazy.fillAll();
       return runProgram(program, argv, ports);
     },
@@ -95,7 +96,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   };
 }
 
-/** A `--format` that does not parse is a wrong argument. */
+/** Reports a `--format` template that does not parse as a usage error. */
 async function checkFormatOption(command: Command): Promise<void> {
   const { format } = command.opts<{ format?: string }>();
   if (format === undefined) return;
@@ -108,7 +109,10 @@ async function checkFormatOption(command: Command): Promise<void> {
   }
 }
 
-/** The verb that scripts of shells call; its words are those of another command line. */
+/**
+ * The hidden command that the shell completion scripts call, with the command line to complete as
+ * its arguments.
+ */
 const completeVerb = '__complete';
 
 async function runProgram(

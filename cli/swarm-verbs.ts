@@ -45,7 +45,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
     });
 }
 
-/** The launcher runs the daemon: here it is only named. */
+/** Registers `daemon` only so that help lists it. The launcher script starts the daemon itself. */
 function addDaemon(program: Command): void {
   program
     .command('daemon')
@@ -160,7 +160,7 @@ function addUnlock(program: Command, run: RunBody): void {
     });
 }
 
-/** Adds the verb that prints the scripts of shells. */
+/** Adds the `completion` command, which prints a shell completion script. */
 export function addCompletionVerb(program: Command, out: (text: string) => void): void {
   program
     .command('completion')

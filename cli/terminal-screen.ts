@@ -1,21 +1,21 @@
 import type { ProgressScreen } from './commands/context.ts';
 
-/** What the screen needs of a terminal. */
+/** The terminal operations that the progress display uses. */
 export interface Terminal {
   readonly columns: number;
   readonly rows: number;
   write(text: string): unknown;
 }
 
-/** Size of a terminal that does not know its own, such as a serial line. */
+/** Fallback size for a terminal that does not report its own, such as a serial line. */
 const usualColumns = 80;
 const usualRows = 24;
 
 /**
- * Draws lines over those that it drew before, with a few of the sequences that every terminal knows.
+ * Redraws lines in place with a few widely supported ANSI escape sequences.
  *
- * A library for this measures characters by tables that take longer to load than a whole client verb; here lines are
- * cut to the width of the terminal beforehand, so that none wraps.
+ * A library for this would load character-width tables, which takes longer than a whole CLI
+ * command. Instead the caller truncates lines to the terminal width, so that none wraps.
  */
 export class TerminalScreen implements ProgressScreen {
   readonly #terminal: Terminal;
@@ -30,7 +30,7 @@ export class TerminalScreen implements ProgressScreen {
   }
 
   draw(lines: readonly string[]): void {
-    // The cursor cannot go up to what has left the terminal at its top.
+    // Draw at most one screen, because the cursor cannot move up to lines that have scrolled off.
     const shown = lines.slice(0, Math.max(1, (this.#terminal.rows || usualRows) - 1));
     if (shown.join('\n') === this.#drawn.join('\n')) return;
     const up = this.#drawn.length === 0 ? '' : `\u001b[${String(this.#drawn.length)}A`;

@@ -3,24 +3,24 @@ import { type Command, Option } from 'commander';
 import type { CommandContext } from './commands/context.ts';
 import type { ListPath } from './commands/resources.ts';
 
-/** What a command does once its words are read. */
+/** The action of a command, which runs after its arguments are parsed. */
 export type CommandBody = (context: CommandContext, signal: AbortSignal) => Promise<void>;
 
 /** Runs a command's body against the daemon that the command line names. */
 export type RunBody = (body: CommandBody) => Promise<void>;
 
-/** What a group of verbs is added with. */
+/** The dependencies that are needed to register a group of commands. */
 export interface VerbPorts {
   readonly run: RunBody;
   readonly lazy: LazyCommands;
 }
 
-/** Gathers every use of an option. */
+/** Collects all values of a repeatable option. */
 export function collect(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }
 
-/** An option that takes one of a few words. */
+/** Creates an option whose value must be one of `choices`. */
 export function choiceOption(
   flags: string,
   description: string,
@@ -60,14 +60,17 @@ export function addRemoveVerb(group: Command, path: ListPath, run: RunBody): voi
 }
 
 /**
- * Commands whose insides, verbs or options, are made when they are needed: making all of them takes longer than what most
- * verbs do.
+ * Defers the creation of subcommands and options until their command is selected. Building the
+ * whole tree takes longer than most commands take to run.
  */
 export class LazyCommands {
   readonly #fills = new Map<Command, () => void>();
   readonly #hooked = new Set<Command>();
 
-  /** Says how `command`, which stands below `parent`, is filled: once, before it reads words. */
+  /**
+   * Registers `fill`, which adds the options and subcommands of `command`. It runs once, when
+   * `parent` dispatches to `command`.
+   */
   add(parent: Command, command: Command, fill: () => void): void {
     this.#fills.set(command, fill);
     if (this.#hooked.has(parent)) return;
@@ -77,9 +80,9 @@ export class LazyCommands {
     });
   }
 
-  /** Fills all commands, for those who want to see the whole tree. */
+  /** Builds the whole command tree, for help, completion and the reference pages. */
   fillAll(): void {
-    // Those that a fill adds come up in the same loop.
+    // Commands that a `fill` registers are visited by this same loop.
     for (const command of this.#fills.keys()) this.#fill(command);
   }
 

@@ -68,7 +68,10 @@ export async function decryptBackup(
   }
 }
 
-/** Drops the line ending that an env file may leave: nobody could type it at the prompt of `age`. */
+/**
+ * Reads the backup passphrase from the environment. Strips a trailing line ending left by an env
+ * file, which a user could not type at the `age` prompt.
+ */
 function readPassphrase(context: CommandContext): string {
   return (context.variable(passphraseVariable) ?? '').replace(/[\r\n]+$/, '');
 }

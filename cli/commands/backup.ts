@@ -19,7 +19,7 @@ export interface RestoreFlags {
   readonly availability: string;
 }
 
-/** Room for the header of age, and its 16 bytes for each 64 KiB. */
+/** The largest backup file, allowing for the age header and its 16 bytes of overhead per 64 KiB. */
 const fileBytesMax = limits.backupBytes + limits.backupBytes / 1024;
 
 /** `backup`: gets the cluster's state from a manager, encrypts it in memory, and writes it to `file`, or to standard output for `-`. */

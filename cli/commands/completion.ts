@@ -14,10 +14,10 @@ import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
 import { askList, listNodes, listServices } from './resources.ts';
 
-/** What completion needs of its process. */
+/** The output and daemon access that shell completion needs. */
 export interface CompletionPorts {
   readonly out: (text: string) => void;
-  /** Runs `body` against the daemon at `host`, or at the usual one. */
+  /** Runs `body` against the daemon at `host`, or at the default address. */
   readonly run: (
     host: string | undefined,
     body: (context: CommandContext, signal: AbortSignal) => Promise<void>,
@@ -25,8 +25,9 @@ export interface CompletionPorts {
 }
 
 /**
- * `__complete`, which scripts of shells call: prints what may stand at the end of a command line. Names come from the
- * daemon; one that does not answer at once, or at all, adds none, and nothing is said of it.
+ * `__complete`, called by the shell completion scripts: prints the candidates for the last word of
+ * a command line. Object names come from the daemon; if it is slow or unreachable they are silently
+ * omitted.
  */
 export async function runComplete(
   tree: CommandInfo,
@@ -43,7 +44,7 @@ export async function runComplete(
       out(candidateLines(nameCandidates(known, names, partial)));
     });
   } catch {
-    // Nobody who presses a key in a shell wants to read an error.
+    // Shell completion must never print an error.
   }
 }
 

@@ -1,9 +1,9 @@
 import type { Clock } from '../../common/ports/clock.ts';
 
-/** One call of the API. */
+/** One request to the daemon's API. */
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** Already escaped where it holds names: see `apiPath`. */
+  /** The request path, with any names already escaped; see `apiPath`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   /** A `Uint8Array` is sent as it is, anything else as JSON. */
@@ -13,50 +13,58 @@ export interface ApiRequest {
 /** The daemon's API, as the commands call it. */
 export interface DaemonApi {
   /**
-   * Asks the daemon and waits for the whole answer.
-   * @returns the decoded JSON; `undefined` for an empty answer. Numbers too large for a `number` survive being sent back.
-   * @throws DaemonError if the daemon refuses; CliError if it cannot be reached or does not answer in its language.
+   * Sends a request and waits for the complete response.
+   * @returns the decoded JSON, or `undefined` for an empty body. Integers too large for a `number`
+   *   keep their exact value when sent back.
+   * @throws DaemonError for an error response; CliError if the daemon is unreachable or the
+   *   response is not JSON.
    */
   call(request: ApiRequest, signal: AbortSignal): Promise<unknown>;
 
   /**
-   * Asks the daemon and gives its answer piece by piece. Whoever stops reading early ends the connection.
-   * @returns once the answer has begun; how long it goes on has no limit.
-   * @throws as `call` does, at any piece too.
+   * Sends a request and streams the response body. Stopping the iteration early closes the
+   * connection.
+   * @returns once the response headers have arrived; the body has no time limit.
+   * @throws like `call`, also during iteration.
    */
   stream(request: ApiRequest, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
 }
 
-/** Lines at the bottom of a terminal that are drawn over and over. */
+/** A progress display at the bottom of the terminal that is redrawn in place. */
 export interface ProgressScreen {
-  /** Characters that fit on a line now. */
+  /** The terminal's current width in characters. */
   columns(): number;
-  /** Shows `lines` in place of those drawn before. They are printable already. */
+  /**
+   * Replaces the previously drawn lines. The caller must already have escaped control characters.
+   */
   draw(lines: readonly string[]): void;
-  /** Leaves what was drawn where it is. */
+  /** Ends the progress display and leaves its last lines on the screen. */
   done(): void;
 }
 
-/** Where a stream of bytes goes. */
+/** An output stream for bytes, with backpressure. */
 export interface ByteSink {
   readonly isTerminal: boolean;
-  /** Resolves once the reader has room for more. */
+  /** Writes bytes, and resolves once the stream can accept more. */
   write(bytes: Uint8Array): Promise<void>;
 }
 
-/** What a command may touch. */
+/** All the I/O that a CLI command may use. */
 export interface CommandContext {
   readonly api: DaemonApi;
   readonly clock: Clock;
-  /** Writes results, for people and pipes. Text carries its own line feeds. */
+  /** Writes results to standard output. The text must include its own line feeds. */
   readonly out: (text: string) => void;
-  /** Writes progress and errors. */
+  /** Writes progress and errors to standard error. */
   readonly err: (text: string) => void;
-  /** Standard output and standard error for what is too much to be kept, such as logs. */
+  /**
+   * Standard output and standard error as byte streams, for output too large to buffer, such as
+   * logs.
+   */
   readonly sinks: { readonly out: ByteSink; readonly err: ByteSink };
-  /** Opens a screen for progress; gives `undefined` where nobody looks at a terminal. */
+  /** Opens a progress display. Returns `undefined` when standard error is not a terminal. */
   readonly openScreen: () => ProgressScreen | undefined;
-  /** The variable `name` of the shell that called, for `--env NAME`. */
+  /** Reads an environment variable of the CLI process, as for `--env NAME`. */
   readonly variable: (name: string) => string | undefined;
   /**
    * Replaces a file atomically and durably, with mode 0600. After a failure the old file is unchanged and no new one is left.
@@ -74,19 +82,22 @@ export interface CommandContext {
   readonly readSecret: (prompt: string, signal: AbortSignal) => Promise<string>;
 }
 
-/** What the process tells its caller. */
+/** The CLI's exit codes. */
 export const exitCodes = {
   ok: 0,
   failed: 1,
   usage: 2,
-  /** The service runs as before the update. */
+  /** The update was rolled back, and the service runs its previous spec. */
   rolledBack: 3,
-  /** An update or a rollback stopped half-way: tasks of two specs are there. */
+  /** An update or a rollback paused halfway, so tasks of both specs exist. */
   stoppedHalfway: 4,
   interrupted: 130,
 } as const;
 
-/** A failure that ends the client: `message` is the whole text for people, `exitCode` one of `exitCodes`. */
+/**
+ * An error that ends the CLI. `message` is the complete text for the user, and `exitCode` is one of
+ * `exitCodes`.
+ */
 export class CliError extends Error {
   readonly exitCode: number;
 
@@ -97,7 +108,7 @@ export class CliError extends Error {
   }
 }
 
-/** The daemon answered, and refused. `detail` is its own text. */
+/** An error response from the daemon. `detail` is the daemon's message. */
 export class DaemonError extends CliError {
   readonly status: number;
   readonly detail: string;
@@ -110,7 +121,10 @@ export class DaemonError extends CliError {
   }
 }
 
-/** A flag or argument that cannot be used: names it and says what to give instead. */
+/**
+ * Creates the error for an invalid flag or argument. The message should name it and say what to
+ * give instead.
+ */
 export function usageError(message: string): CliError {
   return new CliError(message, exitCodes.usage);
 }

@@ -81,7 +81,7 @@ export interface DataInspectArgs {
   readonly flags: InspectFlags;
 }
 
-/** `inspect`: prints secrets or configs as the API gives them. */
+/** `inspect`: prints secrets or configs as the API returns them. */
 export function runDataInspect(
   context: CommandContext,
   { kind, refs, flags }: DataInspectArgs,

@@ -16,7 +16,7 @@ export interface InitFlags {
   readonly autolock?: boolean;
 }
 
-/** Bits of a network's mask when the cluster takes networks from its pools: Docker's default. */
+/** Prefix length of the subnets that are allocated from the address pools (Docker's default). */
 const subnetMaskBits = 24;
 
 /** `init`: starts a swarm whose first manager is this node. */

@@ -4,16 +4,16 @@ import { CliError, type CommandContext } from './context.ts';
 import { isNotFound, printJson } from './resources.ts';
 
 export interface InspectFlags {
-  /** Text for people instead of JSON. */
+  /** Print human-readable text instead of JSON. */
   readonly pretty?: boolean;
-  /** What is the default anyway. */
+  /** Print JSON, which is already the default. */
   readonly json?: boolean;
   readonly format?: string;
 }
 
-/** What is inspected, and how. */
+/** The objects that an `inspect` command prints, and how to fetch and render them. */
 export interface Inspection {
-  /** What it is called, such as `service`. */
+  /** The object type for error messages, such as `service`. */
   readonly kind: string;
   readonly refs: readonly string[];
   readonly flags: InspectFlags;
@@ -23,8 +23,8 @@ export interface Inspection {
 }
 
 /**
- * Prints a list of objects as the daemon gave them, or text about each. Those that exist are printed even if others do
- * not; the exit code is 1 then.
+ * Prints objects as the daemon's JSON or as text. If some do not exist, the others are still
+ * printed and the exit code is 1.
  */
 export async function inspect(context: CommandContext, inspection: Inspection): Promise<void> {
   const found: Json[] = [];

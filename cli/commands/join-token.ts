@@ -6,7 +6,7 @@ export interface JoinTokenFlags {
   readonly rotate?: boolean;
 }
 
-/** `join-token`: prints what a further node needs to join, as a command line unless quiet. */
+/** `join-token`: prints the command that joins another node, or only the token with `--quiet`. */
 export async function runJoinToken(
   context: CommandContext,
   { role, flags }: { readonly role: 'worker' | 'manager'; readonly flags: JoinTokenFlags },

@@ -9,7 +9,7 @@ export interface JoinFlags {
   readonly availability: string;
 }
 
-/** `join`: takes this node into a swarm, and says as what. */
+/** `join`: joins this node to a swarm and prints its role. */
 export async function runJoin(
   context: CommandContext,
   { managers, flags }: { readonly managers: readonly string[]; readonly flags: JoinFlags },

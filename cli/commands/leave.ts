@@ -1,6 +1,6 @@
 import type { CommandContext } from './context.ts';
 
-/** `leave`: takes this node out of its swarm. */
+/** `leave`: removes this node from its swarm. */
 export async function runLeave(
   context: CommandContext,
   flags: { readonly force?: boolean },

@@ -5,22 +5,22 @@ import type { CommandContext } from './context.ts';
 import { apiPath, isNotFound } from './resources.ts';
 
 export interface LogNameOptions {
-  /** Whether ids are turned into names. */
+  /** Whether ids are resolved to names. */
   readonly isResolved: boolean;
   readonly hasTaskIds: boolean;
-  /** Whether ids are shown whole. */
+  /** Whether ids are shown in full instead of truncated. */
   readonly isWhole: boolean;
 }
 
-/** Where a line of logs came from. */
+/** The task and node that a log line came from. */
 export interface LogSourceIds {
   readonly taskId: string;
   readonly nodeId: string;
 }
 
 /**
- * The names that stand in front of lines of logs, `web.1.k2h3…@host`, as Docker's client writes them. Each task and node
- * is asked for once; what is gone by now is shown by its id.
+ * Builds log line prefixes in the Docker CLI's format, `web.1.k2h3…@host`. Each task and node is
+ * looked up once; one that no longer exists is shown by its id.
  */
 export class LogNames {
   readonly #context: CommandContext;
@@ -90,7 +90,10 @@ export class LogNames {
   }
 }
 
-/** Blanks that line up the names of a replicated service, whose slots have numbers of different lengths. */
+/**
+ * The number of spaces that aligns the log prefixes of a replicated service, whose slot numbers
+ * differ in length.
+ */
 function slotPadding(slot: number, service: ServiceView | undefined): number {
   const digits = service?.replicas === undefined ? 0 : String(service.replicas).length;
   return Math.max(0, digits - String(slot).length);

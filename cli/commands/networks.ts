@@ -43,7 +43,7 @@ export async function runNetworkLs(
   }
 }
 
-/** `network inspect`: prints networks as the API gives them. */
+/** `network inspect`: prints networks as the API returns them. */
 export function runNetworkInspect(
   context: CommandContext,
   { refs, flags }: { readonly refs: readonly string[]; readonly flags: InspectFlags },

@@ -4,12 +4,12 @@ import { inspect, type InspectFlags } from './inspect.ts';
 import { getNode } from './resources.ts';
 
 export interface NodeInspectArgs {
-  /** Ids or host names; `self` is the node that is asked. */
+  /** Node ids or host names; `self` is the node that the CLI is connected to. */
   readonly nodes: readonly string[];
   readonly flags: InspectFlags;
 }
 
-/** `node inspect`: prints nodes as the API gives them. */
+/** `node inspect`: prints nodes as the API returns them. */
 export function runNodeInspect(
   context: CommandContext,
   { nodes, flags }: NodeInspectArgs,

@@ -9,7 +9,7 @@ export interface NodeLsFlags {
   readonly format?: string;
 }
 
-/** `node ls`: prints the nodes, only their ids, or all that the API says of them. */
+/** `node ls`: prints a table of nodes, only their ids, or the API's JSON. */
 export async function runNodeLs(
   context: CommandContext,
   flags: NodeLsFlags,

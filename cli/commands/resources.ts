@@ -11,10 +11,13 @@ import {
 } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 
-/** Values wanted of each filter, as `--filter key=value` gives them. */
+/** The accepted values of each filter key, from `--filter key=value`. */
 export type Filters = Readonly<Record<string, readonly string[]>>;
 
-/** Joins a path, names escaped, so that a name such as `../nodes` cannot lead elsewhere. */
+/**
+ * Joins and escapes path segments, so that a name such as `../nodes` cannot reach another API
+ * route.
+ */
 export function apiPath(...parts: readonly string[]): string {
   return parts.map((part) => `/${escapePart(part)}`).join('');
 }
@@ -24,7 +27,7 @@ function escapePart(part: string): string {
   return encodeURIComponent(part);
 }
 
-/** Reads `key=value` words, as `--filter` takes them. */
+/** Parses the `key=value` arguments of `--filter`. */
 export function parseFilters(words: readonly string[]): Filters {
   const filters: Record<string, string[]> = Object.create(null) as Record<string, string[]>;
   for (const word of words) {
@@ -35,7 +38,7 @@ export function parseFilters(words: readonly string[]): Filters {
   return filters;
 }
 
-/** The query that carries filters; empty without any. */
+/** Encodes filters as the API's `filters` query parameter. Empty when there are none. */
 export function filterQuery(filters: Filters): Readonly<Record<string, string>> {
   const entries = Object.entries(filters);
   if (entries.length === 0) return {};
@@ -46,15 +49,15 @@ export function filterQuery(filters: Filters): Readonly<Record<string, string>> 
   return { filters: JSON.stringify(Object.fromEntries(encoded)) };
 }
 
-/** Asks for what the daemon says about itself and its swarm. */
+/** Fetches `/info`, which describes the daemon's node and its swarm. */
 export async function getInfo(context: CommandContext, signal: AbortSignal): Promise<InfoView> {
   return readInfo(await context.api.call({ method: 'GET', path: '/info' }, signal));
 }
 
-/** A list of the API that commands print. */
+/** The API path of a list that the CLI can print. */
 export type ListPath = '/nodes' | '/services' | '/tasks' | '/networks' | '/secrets' | '/configs';
 
-/** Asks for a list as the daemon gives it; services come with their counts of tasks. */
+/** Fetches a list of objects as raw JSON. Services include their task counts. */
 export async function askList(
   context: CommandContext,
   path: ListPath,
@@ -68,7 +71,7 @@ export async function askList(
   throw new CliError('the daemon answered something else than a list');
 }
 
-/** Asks for all nodes. */
+/** Fetches all nodes. */
 export async function listNodes(
   context: CommandContext,
   signal: AbortSignal,
@@ -76,7 +79,7 @@ export async function listNodes(
   return (await askList(context, '/nodes', {}, signal)).map(readNode);
 }
 
-/** Asks for services with their counts of tasks. */
+/** Fetches the matching services with their task counts. */
 export async function listServices(
   context: CommandContext,
   filters: Filters,
@@ -85,7 +88,7 @@ export async function listServices(
   return (await askList(context, '/services', filters, signal)).map(readService);
 }
 
-/** Asks for tasks. */
+/** Fetches the matching tasks. */
 export async function listTasks(
   context: CommandContext,
   filters: Filters,
@@ -94,16 +97,16 @@ export async function listTasks(
   return (await askList(context, '/tasks', filters, signal)).map(readTask);
 }
 
-/** Blanks for each level of printed JSON: Docker's. */
+/** Indentation of printed JSON, the same as in the Docker CLI. */
 const jsonIndent = 4;
 
-/** Prints what the daemon gave, for programs. */
+/** Prints a value as indented JSON. */
 export function printJson(context: CommandContext, value: Json): void {
   context.out(`${JSON.stringify(value, null, jsonIndent)}\n`);
 }
 
 /**
- * Asks for one service by id, name or unique start of an id, as it came.
+ * Fetches one service as raw JSON, by id, name or unique id prefix.
  * @throws DaemonError with status 404 if there is none.
  */
 export function getService(
@@ -114,14 +117,18 @@ export function getService(
   return context.api.call({ method: 'GET', path: apiPath('services', service) }, signal);
 }
 
-/** Asks for one node by id, host name or unique start of an id, as it came; `self` is the node that was asked. */
+/**
+ * Fetches one node as raw JSON, by id, host name or unique id prefix. `self` is the node that the
+ * CLI is connected to.
+ */
 export async function getNode(
   context: CommandContext,
   node: string,
   signal: AbortSignal,
 ): Promise<Json> {
   const ref = node === 'self' ? (await getInfo(context, signal)).nodeId : node;
-  // A node of no swarm has no id: the daemon says so itself.
+  // A node outside a swarm has no id. Send the request anyway, so that the daemon returns its own
+  // error.
   return context.api.call({ method: 'GET', path: apiPath('nodes', ref || 'self') }, signal);
 }
 
@@ -140,24 +147,24 @@ export async function findSwarmNetwork(
   }
 }
 
-/** Prints what the daemon warns of, one line each. */
+/** Prints the warnings in a daemon response, one per line. */
 export function printWarnings(context: CommandContext, answer: Json): void {
   for (const warning of listAt(answer, 'Warnings')) {
     if (typeof warning === 'string') context.err(`WARNING: ${warning}\n`);
   }
 }
 
-/** The id in an answer to a creation. */
+/** Returns the object id from a create response. */
 export function idOf(answer: Json): string {
   return textAt(answer, 'ID');
 }
 
-/** True when the daemon refused because there is no such thing. */
+/** True for a 404 response from the daemon. */
 export function isNotFound(error: unknown): boolean {
   return error instanceof DaemonError && error.status === 404;
 }
 
-/** How often an edit is tried while other clients keep changing the object. */
+/** Maximum number of attempts at an update while other clients keep changing the object. */
 export const editsMax = 5;
 
 /** True when the daemon refused an update because the object has changed since it was read. */

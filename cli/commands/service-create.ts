@@ -14,8 +14,9 @@ export interface ServiceCreateArgs {
 }
 
 /**
- * `service create`: creates a service, prints its id and, unless detached, waits until it has converged.
- * Only the id, or with `--json` the verdict, goes to standard output; progress goes to standard error.
+ * `service create`: creates a service, prints its id and, unless detached, waits until it has
+ * converged. Standard output gets only the id, or the outcome with `--json`; progress goes to
+ * standard error.
  */
 export async function runServiceCreate(
   context: CommandContext,

@@ -9,7 +9,7 @@ export interface ServiceInspectArgs {
   readonly flags: InspectFlags;
 }
 
-/** `service inspect`: prints services as the API gives them, with the values that hold where the spec is silent. */
+/** `service inspect`: prints services as the API returns them, with defaults filled in. */
 export function runServiceInspect(
   context: CommandContext,
   { services, flags }: ServiceInspectArgs,

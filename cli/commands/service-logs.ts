@@ -21,20 +21,21 @@ export interface ServiceLogsFlags {
   /** False for `--no-task-ids`. */
   readonly taskIds?: boolean;
   readonly trunc?: boolean;
-  /** What the containers wrote, and nothing else. */
+  /** Print only the containers' output, without task prefixes. */
   readonly raw?: boolean;
   readonly json?: boolean;
 }
 
 export interface ServiceLogsArgs {
-  /** A service, or else a task. */
+  /** A service name or id, or a task id if no service matches. */
   readonly target: string;
   readonly flags: ServiceLogsFlags;
 }
 
 /**
- * `service logs`: prints what the tasks of a service wrote, each line with its task and node in front, as Docker's
- * client does. Bytes go to pipes as they came; a terminal gets no control sequences but colours, unless `--raw`.
+ * `service logs`: prints the logs of a service's tasks, each line prefixed with its task and node
+ * as in the Docker CLI. Pipes get the original bytes. On a terminal, control sequences other than
+ * colours are escaped unless `--raw` is given.
  */
 export async function runServiceLogs(
   context: CommandContext,
@@ -62,7 +63,7 @@ function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<stri
   return {
     stdout: '1',
     stderr: '1',
-    // Without the details nobody knows which task a line is of.
+    // Request details, because they identify the task that wrote each line.
     ...(flags.raw === true ? {} : { details: '1' }),
     ...(flags.follow === true ? { follow: '1' } : {}),
     ...(flags.timestamps === true || flags.json === true ? { timestamps: '1' } : {}),
@@ -75,7 +76,7 @@ function tailText(text: string): string {
   return text === 'all' ? text : String(parseCount('--tail', text, Number.MAX_SAFE_INTEGER));
 }
 
-/** Seconds since the Unix epoch, with a fraction: what the API takes. */
+/** Converts `--since` to the API's format: fractional seconds since the Unix epoch. */
 function sinceText(text: string, nowMs: number): string {
   if (/^\d+(?:\.\d{1,9})?$/.test(text)) return text;
   const atMs = parseRfc3339(text);
@@ -149,7 +150,7 @@ function failureText({ bytes }: LogFrame): string {
   return text === '' ? 'the daemon ended the logs with an error' : text;
 }
 
-/** The daemon broke off the logs and says why, or sent what is no log. */
+/** The daemon ended the log stream with an error, or sent malformed log data. */
 class LogStreamError extends Error {}
 
 class LogPrinter {

@@ -11,7 +11,7 @@ export interface ListFlags {
   readonly format?: string;
 }
 
-/** `service ls`: prints the services, only their ids, or all that the API says of them. */
+/** `service ls`: prints a table of services, only their ids, or the API's JSON. */
 export async function runServiceLs(
   context: CommandContext,
   flags: ListFlags,

@@ -25,8 +25,8 @@ export interface ServicePsArgs {
 }
 
 /**
- * `service ps`: prints the tasks of services, with those that came before them.
- * Tasks of the services that exist are printed even if others do not; the exit code is 1 then.
+ * `service ps`: prints the tasks of services, including their history. If some services do not
+ * exist, the others are still printed and the exit code is 1.
  */
 export async function runServicePs(
   context: CommandContext,
@@ -51,7 +51,7 @@ interface ServiceTasks {
   readonly flags: ServicePsFlags;
 }
 
-/** Prints tasks as `flags` ask. `services` gives them their names. */
+/** Prints tasks in the format that `flags` select. `services` provides the task names. */
 export async function printTasks(
   context: CommandContext,
   { tasks: given, services, flags }: ServiceTasks,

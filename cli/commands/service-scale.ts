@@ -12,7 +12,7 @@ interface Target {
 }
 
 export interface ServiceScaleArgs {
-  /** `SERVICE=REPLICAS` words. */
+  /** The `SERVICE=REPLICAS` arguments. */
   readonly targets: readonly string[];
   readonly flags: WaitFlags;
 }
@@ -43,7 +43,10 @@ export async function runServiceScale(
   if (messages.length > 0) throw new CliError(messages.join('\n'), exitCode);
 }
 
-/** Waits for each in turn, also after one that did not converge: every service gets its verdict. */
+/**
+ * Waits for each service in turn, even after one fails to converge, so that every outcome is
+ * reported.
+ */
 async function waitForAll(
   context: CommandContext,
   serviceIds: readonly string[],
@@ -93,7 +96,7 @@ async function scaleService(
   return id;
 }
 
-/** The spec as the daemon gave it, fields that this client does not know included, with another count. */
+/** Returns the spec with a new replica count, preserving fields that this CLI does not know. */
 function withReplicas(spec: Json, replicas: number): Json {
   return { ...(spec as object), Mode: { Replicated: { Replicas: replicas } } };
 }

@@ -7,7 +7,7 @@ import { type EditFlags, editServiceSpec } from './spec/service-edit.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
 
 export interface ServiceUpdateFlags extends EditFlags, ReferenceFlags, WaitFlags {
-  /** Go back to the spec before instead of editing. */
+  /** Roll back to the previous spec instead of editing the service. */
   readonly rollback?: boolean;
 }
 
@@ -17,8 +17,8 @@ export interface ServiceUpdateArgs {
 }
 
 /**
- * `service update`: changes a service and, unless detached, waits until it has converged to what was asked for.
- * Prints the service's name, or with `--json` the verdict, to standard output.
+ * `service update`: changes a service and, unless detached, waits until it has converged to the new
+ * spec. Prints the service's name, or the outcome with `--json`, to standard output.
  */
 export async function runServiceUpdate(
   context: CommandContext,
@@ -40,7 +40,10 @@ export async function runServiceUpdate(
   await waitForService(context, id, { flags }, signal);
 }
 
-/** `service rollback`: goes back to the spec before and, unless detached, waits until the service has converged. */
+/**
+ * `service rollback`: restores the previous spec and, unless detached, waits until the service has
+ * converged.
+ */
 export async function runServiceRollback(
   context: CommandContext,
   { service, flags }: { readonly service: string; readonly flags: WaitFlags },
@@ -56,7 +59,10 @@ export async function runServiceRollback(
   await waitForService(context, id, { flags, isRollbackWanted: true }, signal);
 }
 
-/** Flags that only say how to wait go with a rollback; any other would be lost silently. */
+/**
+ * Rejects flags that edit the spec, because a rollback would silently ignore them. Only the flags
+ * that control waiting are allowed.
+ */
 function refuseEdits(flags: ServiceUpdateFlags): void {
   const { rollback: _, detach: _d, quiet: _q, json: _j, ...edits } = flags;
   const isEdited = Object.entries(edits).some(([key, value]) => !(key === 'healthcheck' && value));
@@ -70,8 +76,8 @@ interface ServiceChange {
 }
 
 /**
- * Sends an edit of what the service is now. Where somebody else changed it in between, the daemon refuses, and the edit
- * is made again on what came of that; a rollback is not, as it would go back to another spec.
+ * Reads the service, applies `edit` and sends the update. After a version conflict it retries with
+ * the new spec. A rollback is not retried, because it would restore a different spec.
  * @returns the service's id.
  */
 async function changeService(

@@ -13,11 +13,11 @@ interface Lists {
 const noLists: Lists = { nodes: [], services: [], tasks: [] };
 
 /**
- * `status`: prints one screen about this node, its swarm, the services and what is wrong; with `--json` all that the
- * API says of them.
+ * `status`: prints a summary of this node, its swarm, the services and any problems. With `--json`
+ * it prints the API's responses.
  *
- * Where the swarm cannot be asked, as without a leader, the node's own part is printed all the same.
- * @throws DaemonError after printing, if the swarm refused to answer.
+ * If the swarm cannot be queried, as when it has no leader, the node's own status is still printed.
+ * @throws DaemonError after printing, if the swarm returned an error.
  */
 export async function runStatus(
   context: CommandContext,

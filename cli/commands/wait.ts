@@ -11,22 +11,22 @@ import {
 } from './context.ts';
 import { apiPath, getService, isNotFound, listTasks } from './resources.ts';
 
-/** Time between two looks at a service, in milliseconds: Docker's client polls as often. */
+/** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
 const pollMs = 200;
 
-/** How verbs that change a service follow it. */
+/** The flags that control how a command waits for a service to converge. */
 export interface WaitFlags {
-  /** End at once, with the daemon's word only. */
+  /** Exit as soon as the daemon has accepted the change. */
   readonly detach?: boolean;
   /** Print no progress. */
   readonly quiet?: boolean;
-  /** Print the verdict as one line of JSON. */
+  /** Print the outcome as one line of JSON. */
   readonly json?: boolean;
 }
 
 export interface WaitOptions {
   readonly flags: WaitFlags;
-  /** Whether going back to the spec before is what was asked for. */
+  /** Whether the user requested the rollback, so that it does not count as a failure. */
   readonly isRollbackWanted?: boolean;
 }
 
@@ -38,11 +38,11 @@ const endingCodes = {
 } as const;
 
 /**
- * Unless detached, waits until a service has converged, and shows what changes on the way. With `--json` it prints the
- * verdict to standard output.
+ * Unless detached, waits until a service has converged and shows its progress. With `--json` it
+ * prints the outcome to standard output.
  *
- * @throws CliError if the service did not converge to what was asked for: the exit code says in which way. If `signal`
- * aborts, that is 130, and the service stays.
+ * @throws CliError if the service did not converge to the requested spec; the exit code gives the
+ *   reason. If `signal` aborts, the exit code is 130 and the change continues in the background.
  */
 export async function waitForService(
   context: CommandContext,
@@ -108,10 +108,13 @@ async function followService(
   }
 }
 
-/** Where the daemon names the task that ended an update. */
+/** Extracts the id of the task that stopped an update from the daemon's update message. */
 const blamedTask = /failure or early termination of task (\w+)/;
 
-/** Adds what the task died of that stopped an update, unless it was seen on the way. */
+/**
+ * Appends the error of the task that stopped an update to the final message, unless the message
+ * already contains it.
+ */
 async function withCause(
   context: CommandContext,
   ending: Ending,
@@ -136,7 +139,7 @@ async function findTaskError(
     const task = readTask(await context.api.call({ method: 'GET', path }, signal));
     return task.error === '' ? '' : `${task.state}: ${task.error}`;
   } catch (error) {
-    // The task may be forgotten by now: the verdict stands without it.
+    // The task may already have been deleted; report the outcome without its error.
     if (error instanceof DaemonError) return '';
     throw error;
   }

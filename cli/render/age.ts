@@ -7,7 +7,10 @@ const hoursPerWeek = 7 * hoursPerDay;
 const hoursPerMonth = 30 * hoursPerDay;
 const hoursPerYear = 365 * hoursPerDay;
 
-/** A duration in Docker's words (go-units `HumanDuration`), which clients parse: "About a minute", "3 hours". */
+/**
+ * Formats a duration exactly as Docker does (go-units `HumanDuration`), because scripts parse it:
+ * "About a minute", "3 hours".
+ */
 export function humanDuration(durationMs: number): string {
   const seconds = Math.trunc(durationMs / secondMs);
   if (seconds < 1) return 'Less than a second';

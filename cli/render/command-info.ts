@@ -1,30 +1,33 @@
-/** One command of the command line, as completion and the reference page know it. */
+/** A plain-data description of one CLI command, used by completion and the reference pages. */
 export interface CommandInfo {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly description: string;
-  /** Whether help and completion leave it out. */
+  /** Whether the command is omitted from help and completion. */
   readonly isHidden: boolean;
   readonly options: readonly OptionInfo[];
   readonly arguments: readonly ArgumentInfo[];
   readonly commands: readonly CommandInfo[];
-  /** Whether all that follows the first argument belongs to somebody else. */
+  /**
+   * Whether everything after the first argument is passed to the container instead of being parsed
+   * as options.
+   */
   readonly passesThrough: boolean;
 }
 
 export interface OptionInfo {
-  /** As help shows it, such as `-e, --env <name=value>`. */
+  /** The option's syntax as help shows it, such as `-e, --env <name=value>`. */
   readonly flags: string;
-  /** With its dash; empty without one. */
+  /** The short flag, such as `-e`; empty if the option has none. */
   readonly short: string;
-  /** With its dashes. */
+  /** The long flag, such as `--env`. */
   readonly long: string;
   readonly description: string;
   readonly takesValue: boolean;
   readonly choices: readonly string[];
-  /** What holds if it is not given; empty if that stands in the description. */
+  /** The option's default value; empty if it has none or the description states it. */
   readonly defaultText: string;
-  /** The variable that stands in for it; empty without one. */
+  /** The environment variable that can set the option; empty if there is none. */
   readonly variable: string;
 }
 

@@ -1,6 +1,6 @@
 import type { ArgumentInfo, CommandInfo, OptionInfo } from './command-info.ts';
 
-/** A word that may stand where the cursor is. */
+/** One shell completion candidate for the word at the cursor. */
 export interface Candidate {
   readonly value: string;
   readonly description: string;
@@ -9,34 +9,35 @@ export interface Candidate {
 /** An argument or option value with one of these placeholders is completed with names from the daemon. */
 const nameKinds = ['service', 'node', 'network', 'secret', 'config'] as const;
 
-/** Objects of the cluster whose names may stand where the cursor is. */
+/** The type of cluster object whose names complete the word at the cursor. */
 export interface WantedNames {
   readonly kind: (typeof nameKinds)[number];
-  /** What follows the name at once, such as `=`. */
+  /** Text to append directly after the name, such as `=`. */
   readonly suffix: string;
 }
 
 export interface Completion {
   readonly candidates: readonly Candidate[];
   readonly names: WantedNames | undefined;
-  /** The daemon that the words name; `undefined` if they name none. */
+  /** The value of `--host` on the command line being completed, if any. */
   readonly host: string | undefined;
 }
 
-/** What was read of a command line up to the cursor. */
+/** The parser state of a command line at the cursor. */
 interface Position {
   readonly command: CommandInfo;
   readonly argumentsGiven: readonly string[];
   /** The option whose value comes next. */
   readonly option: OptionInfo | undefined;
-  /** After `--`, or in what belongs to the container. */
+  /** True after `--`, or within the container's own arguments. */
   readonly isPastOptions: boolean;
   readonly host: string | undefined;
 }
 
 /**
- * Says what may stand at the end of a command line.
- * @param words what follows the program's name; the last one is under the cursor and may be empty.
+ * Computes the completions for the last word of a command line.
+ * @param words the arguments after the program name; the last one is at the cursor and may be
+ *   empty.
  */
 export function completeWords(tree: CommandInfo, words: readonly string[]): Completion {
   let position: Position = {
@@ -138,10 +139,13 @@ function argumentAt(command: CommandInfo, index: number): ArgumentInfo | undefin
   return command.arguments[index] ?? (last?.isVariadic === true ? last : undefined);
 }
 
-/** Names that a shell takes literally: whatever is offered here ends in a line that a shell runs. */
+/**
+ * Only names without shell metacharacters are offered, because a completion becomes part of a
+ * command line that the shell runs.
+ */
 const plainName = /^[\w.@:-]+$/;
 
-/** The names that fit what stands under the cursor. */
+/** Returns the names that are shell-safe and start with the word at the cursor. */
 export function nameCandidates(
   names: readonly Candidate[],
   wanted: WantedNames,
@@ -152,7 +156,9 @@ export function nameCandidates(
     .map(({ value, description }) => ({ value: value + wanted.suffix, description }));
 }
 
-/** What the scripts of the shells read: a line each, the description after a tab. */
+/**
+ * Formats candidates for the completion scripts: one per line, with the description after a tab.
+ */
 export function candidateLines(candidates: readonly Candidate[]): string {
   return candidates
     .map(({ value, description }) => `${value}\t${description.replaceAll(/[\t\n]/g, ' ')}\n`)

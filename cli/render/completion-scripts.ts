@@ -1,13 +1,16 @@
-/** Shells that completion is written for. */
+/** The shells that have a completion script. */
 export type Shell = 'bash' | 'zsh' | 'fish';
 
 /*
- * Each script hands the words, as they were typed, to `shoal __complete`, which answers with a line for each candidate:
- * the word, a tab, its description. No script evaluates a word: what is typed may hold `$(…)`, and a name comes from
- * the daemon.
+ * Each script passes the typed words to `shoal __complete`, which prints one line per candidate:
+ * the word, a tab and its description. No script evaluates a word, because typed text may contain
+ * `$(…)` and names come from the daemon.
  */
 
-/** Needs no package of completions. Bash cuts words at `=` and `:`, and completes only what follows. */
+/**
+ * The Bash script, which does not need the bash-completion package. Bash splits words at `=` and
+ * `:` and completes only the last part, so the script rejoins them.
+ */
 const bash = String.raw`# Completion of shoal for bash: source it, or write it to /etc/bash_completion.d/shoal.
 _shoal() {
   local words=() word previous='' index line value head

@@ -2,7 +2,7 @@
 export interface DataKind {
   readonly noun: 'secret' | 'config';
   readonly path: '/secrets' | '/configs';
-  /** Fields of a reference in a container spec. */
+  /** The id and name fields of a reference to a secret or config in a container spec. */
   readonly idField: string;
   readonly nameField: string;
 }

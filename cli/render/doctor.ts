@@ -6,7 +6,7 @@ import {
 } from '../../proto/http/doctor-report.ts';
 import { printable } from './text.ts';
 
-/** Findings shown for one check; the rest is counted. */
+/** Maximum number of findings shown for one check; the rest are only counted. */
 const findingsMax = 6;
 const statusWidth = 6;
 const nameWidth = 15;
@@ -35,7 +35,7 @@ function checkLines({ Name, Description, Status, Findings }: DoctorCheck): strin
   return [...lines, ...moreLines(problems.length - shown.length)];
 }
 
-/** A reason that applies to several checks is shown once. */
+/** Renders the skipped checks. A reason that applies to several checks is shown once. */
 function skippedLines(checks: readonly DoctorCheck[]): string[] {
   const skipped = checks.flatMap(({ Name, Findings }) =>
     Findings.filter(({ Status }) => Status === 'skipped').map((finding) => ({ Name, finding })),

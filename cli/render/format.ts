@@ -13,7 +13,7 @@ import { printable } from './text.ts';
 /** One object of a list, with the field names of the Docker CLI. */
 export interface Row {
   readonly fields: Readonly<Record<string, string | boolean>>;
-  /** Behind `.Labels` and `.Label "key"`, for the kinds that have them. */
+  /** The data for `.Labels` and `.Label "key"` in a template, for object types that have labels. */
   readonly labels?: readonly (readonly [key: string, value: string])[];
 }
 
@@ -23,7 +23,7 @@ export interface Listing {
   readonly rows: readonly Row[];
 }
 
-/** True if `format` asks for the verb's own table. */
+/** True if `format` selects the command's default table. */
 export function isPlainTable(format: string | undefined): format is undefined | '' | 'table' {
   return format === undefined || format === '' || format === 'table';
 }
@@ -55,7 +55,10 @@ export function formatObjects(objects: readonly Json[], format: string): string 
   return objects.map((object) => `${run(objectValue(object))}\n`).join('');
 }
 
-/** A shell leaves `\t` and `\n` as two characters each. Inside a quoted string they are Go's escapes already. */
+/**
+ * Converts a list's `--format` to a template. The shell passes `\t` and `\n` as two characters
+ * each, so they are unescaped here, except inside `{{ }}`, where Go's own escapes apply.
+ */
 function listSource(format: string): string {
   if (format === 'json') return '{{json .}}';
   return format
@@ -101,7 +104,10 @@ function objectValue(object: Json): Value {
   return { ...value, methods: new Map([['ID', id]]) };
 }
 
-/** A listing of a table's cells. `fields` names its columns. */
+/**
+ * Builds the `--format` input from a table's cells. `fields` gives the template name of each
+ * column.
+ */
 export function listingOf(
   fields: readonly string[],
   header: readonly string[],

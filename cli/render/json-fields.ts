@@ -1,4 +1,4 @@
-/** An answer of the API as it came: anything may be missing or of another type. */
+/** An unvalidated API response: any field may be missing or have another type. */
 export type Json = unknown;
 
 /** The field `name` of an object, or `undefined`. Reads own fields only. */
@@ -7,37 +7,37 @@ function field(value: Json, name: string): Json {
   return (value as Readonly<Record<string, unknown>>)[name];
 }
 
-/** What lies at the end of `path`, or `undefined` as soon as a step is missing. */
+/** The value at `path`, or `undefined` if any part of the path is missing. */
 export function at(value: Json, ...path: readonly string[]): Json {
   let found = value;
   for (const name of path) found = field(found, name);
   return found;
 }
 
-/** A text at the end of `path`; empty if there is none. */
+/** The string at `path`; empty if there is none. */
 export function textAt(value: Json, ...path: readonly string[]): string {
   const found = at(value, ...path);
   return typeof found === 'string' ? found : '';
 }
 
-/** A finite number at the end of `path`, or `undefined`. */
+/** The finite number at `path`, or `undefined`. */
 export function numberAt(value: Json, ...path: readonly string[]): number | undefined {
   const found = at(value, ...path);
   return typeof found === 'number' && Number.isFinite(found) ? found : undefined;
 }
 
-/** True only when there is a `true` at the end of `path`. */
+/** True only when the value at `path` is `true`. */
 export function isTrueAt(value: Json, ...path: readonly string[]): boolean {
   return at(value, ...path) === true;
 }
 
-/** The elements at the end of `path`; none if there is no list. */
+/** The array at `path`; empty if there is none. */
 export function listAt(value: Json, ...path: readonly string[]): readonly Json[] {
   const found = at(value, ...path);
   return Array.isArray(found) ? found : [];
 }
 
-/** The entries of the object at the end of `path`, sorted by key, such as labels. */
+/** The entries of the object at `path`, such as labels, sorted by key. */
 export function pairsAt(
   value: Json,
   ...path: readonly string[]

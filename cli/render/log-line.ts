@@ -1,18 +1,18 @@
 import { readUtf8 } from '../../common/pure/utf8.ts';
 
-/** One frame of a service's logs, taken apart. */
+/** One parsed line of a service's logs. */
 export interface LogLine {
-  /** As the daemon wrote it; empty where it was not asked for. */
+  /** The timestamp as the daemon wrote it; empty if timestamps were not requested. */
   readonly time: string;
-  /** What the daemon and the log driver say about the line. */
+  /** The attributes that the daemon and the log driver added to the line. */
   readonly details: ReadonlyMap<string, string>;
-  /** What the container wrote, with its line feed. */
+  /** The container's output, including its line feed. */
   readonly message: Uint8Array;
 }
 
 const space = 0x20;
 
-/** Where the swarm's own facts stand among the details of a line. */
+/** The detail keys that hold a log line's node, service and task ids. */
 const idKeys = {
   node: 'com.docker.swarm.node.id',
   service: 'com.docker.swarm.service.id',
@@ -20,8 +20,8 @@ const idKeys = {
 } as const;
 
 /**
- * Takes a frame apart that was asked for with details: `[time ]key=value,key=value message`.
- * @returns `undefined` if it is of another form.
+ * Parses a log frame that was requested with details: `[time ]key=value,key=value message`.
+ * @returns `undefined` if the frame is malformed.
  */
 export function parseLogLine(bytes: Uint8Array, hasTime: boolean): LogLine | undefined {
   const timeEnd = hasTime ? bytes.indexOf(space) : -1;
@@ -50,7 +50,7 @@ function unescapeQuery(text: string): string {
   }
 }
 
-/** The task and the node that a line came from; empty where the daemon does not say. */
+/** The ids of the task and node that a log line came from; empty if the daemon omitted them. */
 export function sourceOf(line: LogLine): { readonly taskId: string; readonly nodeId: string } {
   return {
     taskId: line.details.get(idKeys.task) ?? '',
@@ -58,7 +58,7 @@ export function sourceOf(line: LogLine): { readonly taskId: string; readonly nod
   };
 }
 
-/** What the log driver adds to a line, as `key=value,key=value`: the swarm's own facts are left out. */
+/** Formats the log driver's attributes as `key=value,key=value`, without the swarm's own ids. */
 export function detailsText(line: LogLine): string {
   const own: readonly string[] = Object.values(idKeys);
   return [...line.details]

@@ -15,8 +15,8 @@ const headers = {
 };
 
 /**
- * The table of `node ls`, in the order of host names.
- * @param selfId id of the node that was asked: it gets a star.
+ * The table of `node ls`, sorted by host name.
+ * @param selfId the id of the node that the CLI is connected to, which is marked with `*`.
  */
 export function renderNodeList(
   nodes: readonly NodeView[],
@@ -33,7 +33,7 @@ export function renderNodeList(
   );
 }
 
-/** Nodes by host name, numbers within names counted as numbers. */
+/** Sorts nodes by host name in natural order. */
 export function sortNodes(nodes: readonly NodeView[]): readonly NodeView[] {
   return nodes.toSorted((left, right) => compareNatural(left.hostname, right.hostname));
 }

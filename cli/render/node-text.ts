@@ -5,10 +5,10 @@ import { capitalize, printable } from './text.ts';
 
 type Row = readonly [name: string, value: string];
 
-/** Characters before the values. */
+/** The column at which values start in `node inspect --pretty`. */
 const valueColumn = 24;
 
-/** The text of `node inspect --pretty`: what there is of one node. */
+/** Renders one node for `node inspect --pretty`. */
 export function renderNode(node: Json): string {
   return sections(node)
     .flatMap(({ title, rows }) => (rows.length === 0 ? [] : [title, ...rows.map(rowText)]))
@@ -18,7 +18,7 @@ export function renderNode(node: Json): string {
 }
 
 interface Section {
-  /** Empty for rows that stand by themselves. */
+  /** The section's heading; empty for top-level rows. */
   readonly title: string;
   readonly rows: readonly Row[];
 }
@@ -93,7 +93,7 @@ function resourceRows(resources: Json): readonly Row[] {
   ];
 }
 
-/** Names by kind of plugin. */
+/** One row of plugin names for each plugin type. */
 function pluginRows(plugins: readonly Json[]): readonly Row[] {
   const kinds = Map.groupBy(plugins, (plugin) => textAt(plugin, 'Type'));
   return [...kinds]

@@ -2,7 +2,7 @@ import { type ProgressStep, reportedSlotsMax } from './progress.ts';
 import type { SlotView } from './slots.ts';
 import { printable } from './text.ts';
 
-/** The states of a task on its way to running, in their order. */
+/** The task states that lead to `running`, in order. */
 const stateOrder: readonly string[] = [
   'new',
   'allocated',
@@ -20,10 +20,13 @@ const stateWidth = 9;
 
 const barWidthMax = 50;
 
-/** Widths below this leave no room for a bar. */
+/** The narrowest progress bar; with less space only the state is shown. */
 const barWidthMin = 10;
 
-/** What a screen shows of a service on its way: the count, a bar for each task, what failed, and what is waited for. */
+/**
+ * Renders the progress display of a converging service: the task count, a bar or error for each
+ * task, and what the CLI is waiting for.
+ */
 export function progressScreen(step: ProgressStep, columns: number): readonly string[] {
   const shown = step.wanted <= reportedSlotsMax ? step.slots : [];
   const total = String(step.wanted);
@@ -55,7 +58,10 @@ function bar(state: string, width: number): string {
   return `[${`${'='.repeat(done)}>`.slice(-width).padEnd(width)}]`;
 }
 
-/** A line that wraps would move those below it. What is not ASCII may be as wide as two characters. */
+/**
+ * Truncates a line to the terminal width, because a wrapped line would break the redraw. Non-ASCII
+ * characters count as two columns.
+ */
 function clip(line: string, columns: number): string {
   let width = 0;
   let end = 0;

@@ -4,28 +4,31 @@ import type { ServiceView, TaskView } from './views.ts';
 /** How long tasks must stay up before a service counts as converged, unless its spec says otherwise. Docker's default. */
 const monitorMsDefault = 5000;
 
-/** How long a slot must lack a live task before it counts as given up: replacements are made at once. */
+/**
+ * How long a slot must have no live task before the CLI concludes that none will be started. The
+ * orchestrator creates replacements immediately.
+ */
 const givenUpMs = 3000;
 
-/** Services with more tasks than this report no line for each task's state. */
+/** Services with more tasks than this do not get a progress line for each task. */
 export const reportedSlotsMax = 20;
 
-/** Lines about single tasks that one wait prints, errors included. */
+/** Maximum number of per-task lines, including errors, that one wait prints. */
 const taskLinesMax = 200;
 
-/** What was printed and seen so far of a service that is on its way. */
+/** The state that the CLI keeps between polls while it waits for a service to converge. */
 export interface Progress {
   readonly overall: string;
   readonly taskLines: ReadonlySet<string>;
-  /** Since when all tasks run, on the caller's clock. */
+  /** The time since which all tasks have been running, on the caller's clock. */
   readonly runningSinceMs: number | undefined;
-  /** Since when a slot is without a task and gets no new one. */
+  /** The time since which a slot has had no task and no replacement. */
   readonly givenUpSinceMs: number | undefined;
-  /** Why the service went back to an earlier spec; `undefined` as long as it did not. */
+  /** Why the service was rolled back; `undefined` if it was not. */
   readonly rollbackCause: string | undefined;
-  /** The newest error of a task, seen before a rollback; empty without one. */
+  /** The last task error seen before a rollback; empty if there was none. */
   readonly taskError: string;
-  /** What is waited for once all tasks run; empty before. */
+  /** The `verify:` message that is shown once all tasks run; empty until then. */
   readonly note: string;
 }
 
@@ -39,45 +42,45 @@ export const startProgress: Progress = {
   note: '',
 };
 
-/** How a wait ended; `message` is the whole text for people. */
+/** The outcome of waiting for a service. `message` is the complete text for the user. */
 export type Ending =
   | { readonly kind: 'converged' }
-  /** It cannot converge by itself. */
+  /** The service cannot converge without intervention. */
   | { readonly kind: 'failed'; readonly message: string }
-  /** It converged, but to the spec before the one that was asked for. */
+  /** The update was rolled back, and the service converged to its previous spec. */
   | { readonly kind: 'rolledBack'; readonly message: string }
-  /** An update or rollback stands still, with tasks of two specs. */
+  /** An update or rollback is paused, so tasks of both specs exist. */
   | { readonly kind: 'stoppedHalfway'; readonly message: string };
 
 export type Verdict = { readonly kind: 'waiting' } | Ending;
 
 export interface ProgressStep {
   readonly progress: Progress;
-  /** What to print now, without line feeds; not yet made printable. */
+  /** The new lines to print, without line feeds. Control characters are not escaped yet. */
   readonly lines: readonly string[];
-  /** The slots as they are, for a screen that shows them all. */
+  /** The service's current slots, for the terminal progress display. */
   readonly slots: readonly SlotView[];
-  /** How many slots there should be. */
+  /** The desired number of slots. */
   readonly wanted: number;
   readonly verdict: Verdict;
 }
 
 export interface Observation {
   readonly service: ServiceView;
-  /** The tasks that follow the service's newest spec, history included. */
+  /** The tasks of the service's current spec, including finished ones. */
   readonly tasks: readonly TaskView[];
-  /** Monotonic, in milliseconds. */
+  /** The current monotonic time, in milliseconds. */
   readonly nowMs: number;
-  /** Whether the user asked for the spec before: going back to it is no failure then. */
+  /** Whether the user requested the rollback, so that it does not count as a failure. */
   readonly isRollbackWanted: boolean;
 }
 
 /**
- * Decides what one look at a service adds to what was printed, and whether the wait is over.
+ * Processes one poll of a service: returns the new lines to print and whether the wait is over.
  *
- * Converged means that no update is under way and that every slot's task ran without a break for the service's monitor
- * time, or that the daemon says so of an update that it watched itself. Failed means that it can never come to that: a
- * task ended whose restart policy wants no new one.
+ * The service has converged when no update is in progress and every slot's task has run
+ * continuously for the monitor period, or when the daemon reports a completed update. It has failed
+ * when a task ended and its restart policy allows no replacement.
  */
 export function stepProgress(before: Progress, seen: Observation): ProgressStep {
   const slots = groupBySlot(seen.tasks);
@@ -118,7 +121,10 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
   };
 }
 
-/** A global service has a task for each node that takes one, which only the cluster knows: those that it made count. */
+/**
+ * The desired number of tasks. For a global service only the cluster knows the eligible nodes, so
+ * the live tasks that it has created are counted.
+ */
 function countWanted(service: ServiceView, slots: readonly SlotView[]): number {
   if (service.mode !== 'global') return service.replicas ?? 0;
   return slots.filter((slot) => slot.live !== undefined).length;
@@ -133,18 +139,24 @@ function isUpdating(service: ServiceView): boolean {
   return service.updateState === 'updating' || service.updateState === 'rollback_started';
 }
 
-/** Of a global service no tasks at all may also mean that they are not made yet. */
+/**
+ * True when no update is in progress. A global service without tasks is not settled, because its
+ * tasks may not have been created yet.
+ */
 function isServiceSettled(service: ServiceView, wanted: number): boolean {
   return !isUpdating(service) && (service.mode !== 'global' || wanted > 0);
 }
 
 interface ToldTasks {
   readonly lines: readonly string[];
-  /** The last error among them. */
+  /** The last of the new lines that reports a task error. */
   readonly error: string | undefined;
 }
 
-/** Each line is told once: a task that fails over and over would fill the screen. */
+/**
+ * Returns the task lines that were not printed yet. Each is printed once, so that a crash-looping
+ * task does not fill the screen.
+ */
 function newTaskLines(
   told: ReadonlySet<string>,
   slots: readonly SlotView[],
@@ -171,7 +183,10 @@ interface Rollback {
   readonly lines: readonly string[];
 }
 
-/** Told once. The cause stands in the first message: later ones only say how the rollback goes. */
+/**
+ * Detects a rollback and reports it once. Only the first update message contains the cause; later
+ * ones describe the rollback's progress.
+ */
 function stepRollback(before: Progress, seen: Observation): Rollback {
   const { updateState, updateMessage } = seen.service;
   if (before.rollbackCause !== undefined) return { cause: before.rollbackCause, lines: [] };
@@ -205,7 +220,10 @@ function stepStability(before: Progress, seen: Observation, isComplete: boolean)
   return { runningSinceMs, note, lines: note === before.note ? [] : [note], isConverged };
 }
 
-/** The daemon watched each task of an update for as long, before it called the update completed. */
+/**
+ * How long the CLI must see all tasks running. It is 0 after a completed update, because the daemon
+ * has already monitored each task for that period.
+ */
 function monitorMsOf(service: ServiceView): number {
   const isWatched = ['completed', 'rollback_completed'].includes(service.updateState);
   if (service.replicas === 0 || isWatched) return 0;
@@ -227,7 +245,10 @@ function findStop(service: ServiceView): Ending | undefined {
   return { kind: 'stoppedHalfway', message };
 }
 
-/** The task that ended in a slot which has no other, while the service lacks a slot. */
+/**
+ * Finds a task that ended by itself and has no replacement in its slot, while the service has too
+ * few live slots.
+ */
 function findAbandoned(slots: readonly SlotView[], wanted: number): TaskView | undefined {
   const liveSlots = slots.filter((slot) => slot.live !== undefined).length;
   if (liveSlots >= wanted) return undefined;

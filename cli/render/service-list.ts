@@ -13,7 +13,7 @@ export function renderServiceList(services: readonly ServiceView[], format?: str
   return formatListing(listingOf(fields, header, rows), format);
 }
 
-/** Services by name, numbers within names counted as numbers. */
+/** Sorts services by name in natural order. */
 export function sortServices(services: readonly ServiceView[]): readonly ServiceView[] {
   return services.toSorted((left, right) => compareNatural(left.name, right.name));
 }
@@ -29,7 +29,10 @@ function serviceCells(service: ServiceView): readonly string[] {
   ];
 }
 
-/** Running and wanted tasks: "2/3", "2/3 (max 1 per node)", of jobs "0/1 (3/5 completed)". */
+/**
+ * The REPLICAS column, running and desired tasks: "2/3", "2/3 (max 1 per node)", or for jobs "0/1
+ * (3/5 completed)".
+ */
 export function replicasText(service: ServiceView): string {
   const { running, desired, completed } = service.status ?? {
     running: 0,
@@ -53,7 +56,10 @@ interface PortRange {
   readonly target: readonly [first: number, last: number];
 }
 
-/** Ports published through the ingress, neighbours joined: "*:80-82->80-82/tcp, *:53->53/udp". */
+/**
+ * The PORTS column: ingress ports with consecutive ones merged, as in "*:80-82->80-82/tcp,
+ * *:53->53/udp".
+ */
 export function portsText(ports: readonly PortView[]): string {
   const ranges: PortRange[] = [];
   for (const port of ports
@@ -71,7 +77,10 @@ function comparePorts(left: PortView, right: PortView): number {
   return left.publishedPort - right.publishedPort;
 }
 
-/** Docker's rule: both ports follow at once, or repeat the last one, but a range of targets is never left again. */
+/**
+ * Docker's rule for extending a port range: the published and target ports must each repeat or
+ * increase by one, but once the targets form a range they must keep increasing.
+ */
 function continues(range: PortRange, port: PortView): boolean {
   const [firstTarget, lastTarget] = range.target;
   const publishedStep = port.publishedPort - range.published[1];

@@ -5,7 +5,9 @@ import { at, isTrueAt, type Json, listAt, numberAt, pairsAt, textAt } from './js
 import { printable } from './text.ts';
 import { readService } from './views.ts';
 
-/** The text of `service inspect --pretty`: what there is of one service, in the words and order of Docker's client. */
+/**
+ * Renders one service for `service inspect --pretty`, with the wording and order of the Docker CLI.
+ */
 export function renderService(
   service: Json,
   nowMs: number,
@@ -37,7 +39,7 @@ export function renderService(
     .join('');
 }
 
-/** The tabs between names and values stay. */
+/** Escapes control characters in a line, but keeps the tabs between names and values. */
 function printableLine(line: string): string {
   return line.split('\t').map(printable).join('\t');
 }

@@ -1,11 +1,11 @@
 import { shortId } from './text.ts';
 import type { TaskView } from './views.ts';
 
-/** One place of a service that a task fills: a numbered slot, or a node of a global service. */
+/** The tasks of one slot of a replicated service, or of one node of a global service. */
 export interface SlotView {
   /** Number of the slot, or the short id of the node. */
   readonly key: string;
-  /** Newest first. */
+  /** The slot's tasks, newest first. */
   readonly tasks: readonly TaskView[];
   /** The newest task that is meant to run. */
   readonly live: TaskView | undefined;

@@ -6,16 +6,19 @@ import { sortTasks, taskName, type TaskNames } from './task-list.ts';
 import { familiarImage, printable } from './text.ts';
 import type { InfoView, NodeView, ServiceView, TaskView } from './views.ts';
 
-/** Problems that one screen lists; the rest is counted. */
+/** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
 
-/** What `status` asks the daemon for. Lists are empty on a node that is not a manager. */
+/**
+ * The data that `status` fetches from the daemon. The lists are empty on a node that is not a
+ * manager.
+ */
 export interface StatusView {
   readonly info: InfoView;
   readonly nodes: readonly NodeView[];
   readonly services: readonly ServiceView[];
   readonly tasks: readonly TaskView[];
-  /** Whether the swarm answered, so that empty lists mean that there is nothing. */
+  /** Whether the swarm responded, so that an empty list really means that there are no objects. */
   readonly isKnown: boolean;
   /** Wall time, in milliseconds since the Unix epoch. */
   readonly nowMs: number;
@@ -88,7 +91,10 @@ function renderProblems(status: StatusView): string {
   return `Problems:\n${shown.join('')}${rest}`;
 }
 
-/** Everything that keeps the cluster from being as it should, one line each. */
+/**
+ * Lists the cluster's problems, one line each: daemon errors, nodes that are not ready, services
+ * with too few tasks, and task errors.
+ */
 function findProblems(status: StatusView): readonly string[] {
   const { info, nodes, services } = status;
   const own = [info.error, ...info.warnings].filter((text) => text !== '');
@@ -112,7 +118,10 @@ function isShort(service: ServiceView): boolean {
   return !isJob && service.status !== undefined && service.status.running < service.status.desired;
 }
 
-/** Of each slot without a running task, in services that lack tasks, the newest task that says why. */
+/**
+ * For services with too few tasks, reports the newest task error of each slot that has no running
+ * task.
+ */
 function findTaskProblems(status: StatusView): readonly string[] {
   const lacking = new Set(status.services.filter(isShort).map((service) => service.id));
   const names: TaskNames = {

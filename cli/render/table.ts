@@ -1,6 +1,6 @@
 import { printable } from './text.ts';
 
-/** Docker prints its tables with Go's tabwriter: cells at least this wide, padding included. */
+/** Minimum cell width including padding, as in the Go tabwriter settings of the Docker CLI. */
 const cellWidthMin = 10;
 const cellPadding = 3;
 

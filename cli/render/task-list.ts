@@ -10,10 +10,10 @@ const fields = ['ID', 'Name', 'Image', 'Node', 'DesiredState', 'CurrentState', '
 /** Marks an earlier task of the slot in the line above. */
 const historyIndent = String.raw` \_ `;
 
-/** Characters of an error that the table shows unless asked for all. */
+/** Maximum length of a task error in the table, unless `--no-trunc` is given. */
 const errorLengthMax = 30;
 
-/** Names that the ids in tasks stand for; an id without a name is shown itself. */
+/** Service and node names by id. An id without a name is printed as it is. */
 export interface TaskNames {
   readonly services: ReadonlyMap<string, string>;
   readonly nodes: ReadonlyMap<string, string>;
@@ -22,7 +22,7 @@ export interface TaskNames {
 export interface TaskListOptions {
   /** Wall time, in milliseconds since the Unix epoch. */
   readonly nowMs: number;
-  /** Whether ids, digests and errors are shown whole. */
+  /** Whether ids, digests and errors are shown in full (`--no-trunc`). */
   readonly isWhole: boolean;
   /** The value of `--format`. */
   readonly format?: string | undefined;
@@ -55,7 +55,7 @@ export function sortTasks(tasks: readonly TaskView[], names: TaskNames): readonl
   );
 }
 
-/** `web.1`; for tasks that belong to a node `web.<node id>`. */
+/** A task's display name: `web.1`, or `web.<node id>` for a task of a global service. */
 export function taskName(task: TaskView, names: TaskNames): string {
   const service = names.services.get(task.serviceId) ?? task.serviceId;
   return `${service}.${task.slot > 0 ? String(task.slot) : task.nodeId}`;

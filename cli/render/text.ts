@@ -1,4 +1,4 @@
-/** Characters of an id that tables show. */
+/** The length to which tables truncate an id. */
 const shortIdLength = 12;
 
 /** The first characters of an id, as Docker's tables show it. */
@@ -12,8 +12,8 @@ export function capitalize(text: string): string {
 }
 
 /**
- * Makes control characters visible, so that a name or an error that came from a container cannot drive the terminal
- * or break a line. Line feeds and tabs become blanks.
+ * Escapes control characters, so that a name or error from a container cannot control the terminal
+ * or break a line. Line feeds and tabs become spaces.
  */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu, showControl);
@@ -26,8 +26,9 @@ function showControl(character: string): string {
 }
 
 /**
- * Makes what a container wrote fit for a terminal: colours, tabs and line feeds stay, all that could move the cursor,
- * ask the terminal for answers or set its title becomes visible. Colours end with the text.
+ * Sanitizes container output for a terminal. Colours, tabs and line feeds are kept; sequences that
+ * could move the cursor, query the terminal or set its title are escaped. Colours are reset at the
+ * end.
  */
 export function printableLog(text: string): string {
   // oxlint-disable-next-line no-control-regex
@@ -51,8 +52,8 @@ export function familiarImage(image: string): string {
 }
 
 /**
- * Orders names so that numbers within them count as numbers: `web.2` comes before `web.10`.
- * @returns below 0, 0 or above 0, as `Array.sort` wants it.
+ * Compares names in natural order, so that `web.2` comes before `web.10`.
+ * @returns a negative number, 0 or a positive number, as `Array.sort` expects.
  */
 export function compareNatural(left: string, right: string): number {
   const leftParts = splitNumbers(left);

@@ -11,23 +11,26 @@ export interface PortView {
 
 export type ServiceMode = 'replicated' | 'global' | 'replicated job' | 'global job';
 
-/** What the client shows of a service. */
+/** The fields of a service that the CLI displays. */
 export interface ServiceView {
   readonly id: string;
   readonly name: string;
   readonly mode: ServiceMode;
   readonly image: string;
-  /** Wanted tasks by the spec; `undefined` where the mode has no such number. */
+  /** The spec's replica count; `undefined` for a mode that has none. */
   readonly replicas: number | undefined;
-  /** At most so many tasks on one node; 0 without a bound. */
+  /** Maximum number of tasks per node; 0 means unlimited. */
   readonly maxPerNode: number;
   readonly ports: readonly PortView[];
-  /** Counts of tasks; `undefined` when the answer carried none. */
+  /** The service's task counts; `undefined` when the response had none. */
   readonly status: ServiceStatusView | undefined;
   /** State and message of a rolling update; empty without one. */
   readonly updateState: string;
   readonly updateMessage: string;
-  /** How long tasks must stay up before the service counts as converged; `undefined` if the spec is silent. */
+  /**
+   * How long tasks must stay up before the service counts as converged; `undefined` if the spec
+   * does not set it.
+   */
   readonly monitorMs: number | undefined;
 }
 
@@ -37,12 +40,12 @@ export interface ServiceStatusView {
   readonly completed: number;
 }
 
-/** What the client shows of a task. */
+/** The fields of a task that the CLI displays. */
 export interface TaskView {
   readonly id: string;
   readonly serviceId: string;
   readonly nodeId: string;
-  /** From 1; 0 for tasks that belong to a node instead of a slot. */
+  /** The slot number, starting at 1; 0 for a task of a global service. */
   readonly slot: number;
   readonly image: string;
   readonly state: string;
@@ -50,13 +53,13 @@ export interface TaskView {
   /** Why the task failed or waits; empty otherwise. */
   readonly error: string;
   readonly ports: readonly PortView[];
-  /** When the task was made, in milliseconds since the Unix epoch; 0 if unknown. */
+  /** When the task was created, in milliseconds since the Unix epoch; 0 if unknown. */
   readonly createdMs: number;
   /** When its state last changed; 0 if unknown. */
   readonly changedMs: number;
 }
 
-/** What the client shows of a node. */
+/** The fields of a node that the CLI displays. */
 export interface NodeView {
   readonly id: string;
   readonly hostname: string;
@@ -64,7 +67,7 @@ export interface NodeView {
   readonly message: string;
   readonly availability: string;
   readonly engineVersion: string;
-  /** `undefined` for a worker. */
+  /** The node's manager status; `undefined` for a worker. */
   readonly manager: ManagerView | undefined;
 }
 
@@ -74,7 +77,7 @@ export interface ManagerView {
   readonly address: string;
 }
 
-/** What the client shows of the machine that it talks to. */
+/** The fields of `/info` that the CLI displays. */
 export interface InfoView {
   readonly hostname: string;
   readonly engineVersion: string;
@@ -93,7 +96,7 @@ export interface InfoView {
 
 const nanosecondsPerMs = 1_000_000;
 
-/** Reads a service as the API gives it; what is missing reads as empty. */
+/** Parses a service from the API. Missing fields get empty values. */
 export function readService(value: Json): ServiceView {
   const mode = readMode(value);
   const template = at(value, 'Spec', 'TaskTemplate');
@@ -146,7 +149,7 @@ function readPort(value: Json): PortView {
   };
 }
 
-/** Reads a task as the API gives it; what is missing reads as empty. */
+/** Parses a task from the API. Missing fields get empty values. */
 export function readTask(value: Json): TaskView {
   return {
     id: textAt(value, 'ID'),
@@ -168,7 +171,7 @@ function timeAt(value: Json, ...path: readonly string[]): number {
   return Math.max(0, parseRfc3339(textAt(value, ...path)) ?? 0);
 }
 
-/** Reads a node as the API gives it; what is missing reads as empty. */
+/** Parses a node from the API. Missing fields get empty values. */
 export function readNode(value: Json): NodeView {
   return {
     id: textAt(value, 'ID'),
@@ -191,7 +194,7 @@ function readManager(value: Json): ManagerView | undefined {
   };
 }
 
-/** Reads `/info`; a daemon that knows no swarm reads as inactive. */
+/** Parses `/info`. A response without swarm information counts as inactive. */
 export function readInfo(value: Json): InfoView {
   const swarm = at(value, 'Swarm');
   return {

@@ -7,7 +7,7 @@ import {
   PublishMode,
 } from '../../proto/gen/specs.ts';
 
-/** Where one connection may go. */
+/** A backend (task address and port) that the proxy can forward a connection to. */
 export interface Target {
   readonly taskId: string;
   readonly nodeId: string;
@@ -22,13 +22,13 @@ export interface PublishedPort {
   readonly protocol: 'tcp' | 'udp';
   readonly serviceId: string;
   readonly options: Balancing;
-  /** One for each task, sorted by task id. */
+  /** The port's backends, one for each task, sorted by task id. */
   readonly targets: readonly Target[];
 }
 
-/** What the proxy is to listen on. */
+/** The ports that the proxy should listen on, and those that it cannot serve. */
 export interface ProxyPortPlan {
-  /** Sorted by port and protocol; each pair once. */
+  /** The ports to listen on, sorted by port and protocol, without duplicates. */
   readonly ports: readonly PublishedPort[];
   /** Ports that are asked for and cannot be served, sorted by port and protocol. */
   readonly failures: readonly PortFailure[];
@@ -41,8 +41,9 @@ const highestPort = 65_535;
 /**
  * Decides which ports the proxy listens on, from the endpoint sets of all services.
  *
- * It skips ports in host mode and ports that have no number yet. Of two services that ask for one port (the
- * allocator never allows it; a stale journal might) the one with the lower id gets it, and the other is a failure.
+ * It skips host-mode ports and ports that are not allocated yet. If two services publish the same
+ * port (the allocator prevents this, but a stale journal might not), the lower service id wins and
+ * the other is reported as a failure.
  */
 export function planPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
   const ports = new Map<string, PublishedPort>();

@@ -14,7 +14,10 @@ const binaryStart = [0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49,
 const tcpOverIpv4 = 0x11;
 const tcpOverIpv6 = 0x21;
 
-/** The header that tells a task who connected, and to which address. Undefined unless both ends are IP addresses of one family. */
+/**
+ * Builds the PROXY protocol header, which gives a task the client's address and the address that it
+ * connected to. Returns undefined unless both are IP addresses of the same family.
+ */
 export function proxyHeader(
   version: number,
   { client, server }: { readonly client: TcpEnd; readonly server: TcpEnd },
@@ -32,12 +35,12 @@ export function proxyHeader(
   return Uint8Array.from([...binaryStart, isIpv4 ? tcpOverIpv4 : tcpOverIpv6, ...body]);
 }
 
-/** A link-local address comes as `fe80::1%eth0`. */
+/** Strips the zone from a link-local IPv6 address such as `fe80::1%eth0`. */
 function withoutZone(host: string): string {
   return host.split('%')[0] ?? '';
 }
 
-/** The address in words of 16 bits. */
+/** Splits an IPv4 or IPv6 address into 16-bit words. */
 function wordsOf(host: string): readonly number[] | undefined {
   const ipv4 = parseIpv4(host);
   return ipv4 === undefined ? parseIpv6(host) : [ipv4 >>> 16, ipv4 & 0xffff];

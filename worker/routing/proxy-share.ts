@@ -14,9 +14,9 @@ export interface ReservedPort {
 /** The part of the published services that the proxy of one node gets. */
 export interface ProxyShare {
   readonly sets: readonly EndpointSet[];
-  /** The ids of the tasks that were left out. */
+  /** The ids of the tasks that were omitted because this node has no route to them. */
   readonly unreachable: readonly string[];
-  /** The published ports that were left out. */
+  /** The published ports that were omitted because Shoal itself uses them. */
   readonly refused: readonly PortFailure[];
 }
 

@@ -12,7 +12,7 @@ export class RecordIndex<Value> {
     for (const entries of this.#byKey.values()) for (const { value } of entries) yield value;
   }
 
-  /** Oldest first. */
+  /** The values stored under `key`, oldest first. */
   get(key: string): readonly Owned<Value>[] {
     return this.#byKey.get(key) ?? [];
   }

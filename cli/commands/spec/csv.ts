@@ -1,9 +1,10 @@
 import { usageError } from '../context.ts';
 
 /**
- * Splits `key=value,flag,"key=a,b"` as Docker's long forms are written: a field in double quotes may hold commas, and
- * two quotes in it stand for one. Keys come back in lower case; a field without `=` has the value `undefined`.
- * @param flag named in errors.
+ * Parses Docker's long flag syntax, `key=value,flag,"key=a,b"`. A double-quoted field may contain
+ * commas, and `""` inside it is one quote. Keys are lower-cased; a field without `=` has the value
+ * `undefined`.
+ * @param flag the flag's name, for error messages.
  */
 export function parseFields(flag: string, text: string): ReadonlyMap<string, string | undefined> {
   const fields = new Map<string, string | undefined>();

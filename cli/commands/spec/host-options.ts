@@ -42,7 +42,10 @@ function editDevices(flags: HostOptionFlags, spec: Json): string | undefined {
   return [...kept, ...added].join(',');
 }
 
-/** A CDI name may contain colons, and has no path. */
+/**
+ * Returns the host path of a `--device` value. A CDI name has no path and may contain colons, so it
+ * is returned unchanged.
+ */
 function hostPathOf(device: string): string {
   return device.startsWith('/') ? device.replace(/:.*/, '') : device;
 }

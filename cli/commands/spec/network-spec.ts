@@ -3,7 +3,7 @@ import { usageError } from '../context.ts';
 import { type Draft, draft } from './template.ts';
 import { parsePairs } from './shell-words.ts';
 
-/** The flags of `network create` as they were written. */
+/** The unparsed flags of `network create`. */
 export interface NetworkFlags {
   readonly driver: string;
   readonly scope?: string;

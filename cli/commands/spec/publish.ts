@@ -5,7 +5,7 @@ import { parseFields } from './csv.ts';
 export interface PortSpec {
   readonly Protocol: string;
   readonly TargetPort: number;
-  /** Left out, the cluster chooses one. */
+  /** When omitted, the cluster allocates a published port. */
   readonly PublishedPort?: number;
   readonly PublishMode: string;
 }

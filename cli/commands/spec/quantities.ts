@@ -11,7 +11,9 @@ const nanosecondsPerUnit: Readonly<Record<string, number>> = {
   h: 3600e9,
 };
 
-/** A duration as Go writes it, such as `1m30s` or `500ms`, in nanoseconds: the unit of the API. Never negative. */
+/**
+ * Parses a non-negative Go duration, such as `1m30s` or `500ms`, into nanoseconds, the API's unit.
+ */
 export function parseDurationNanoseconds(
   flag: string,
   text: string,
@@ -29,7 +31,7 @@ export function parseDurationNanoseconds(
   return Math.round(total);
 }
 
-/** The value of `--cert-expiry`, in nanoseconds: the one duration that may be longer than 2^53 of them. */
+/** Parses `--cert-expiry` into nanoseconds. It is the only duration that may exceed 2^53 ns. */
 export function parseCertExpiry(text: string): number {
   return parseDurationNanoseconds('--cert-expiry', text, 2 ** 62);
 }
@@ -43,7 +45,7 @@ export function parseMemoryBytes(flag: string, text: string): number {
   return bytes;
 }
 
-/** Processors such as `0.5` or `2`, in billionths of one: the unit of the API. */
+/** Parses a CPU count such as `0.5` or `2` into NanoCPUs, the API's unit. */
 export function parseNanoCpus(flag: string, text: string): number {
   const nanoCpus = /^\d*\.?\d+$/.test(text) ? Number(text) * 1e9 : Number.NaN;
   const rounded = Math.round(nanoCpus);
@@ -56,14 +58,14 @@ export function parseNanoCpus(flag: string, text: string): number {
   return rounded;
 }
 
-/** A whole number from 0 to `max`. */
+/** Parses an integer from 0 to `max`. */
 export function parseCount(flag: string, text: string, max: number): number {
   const count = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(count) && count <= max) return count;
   throw usageError(`${flag} "${text}" is not a whole number from 0 to ${String(max)}`);
 }
 
-/** A share from 0 to 1, such as `0.25`. */
+/** Parses a ratio from 0 to 1, such as `0.25`. */
 export function parseRatio(flag: string, text: string): number {
   const ratio = /^(?:\d+\.?\d*|\.\d+)$/.test(text) ? Number(text) : Number.NaN;
   if (ratio <= 1) return ratio;

@@ -7,7 +7,10 @@ import { type FileReference, parseFileReference } from './file-reference.ts';
 import { type NetworkReference, parseNetworkReference } from './network-reference.ts';
 import { type Draft, given, merge } from './template.ts';
 
-/** The flags that name secrets, configs and networks: the plain ones of `create`, the pairs of `update`. */
+/**
+ * The flags that refer to secrets, configs and networks: the plain ones of `create`, and the `-add`
+ * and `-rm` pairs of `update`.
+ */
 export interface ReferenceFlags {
   readonly secret?: readonly string[];
   readonly secretAdd?: readonly string[];
@@ -29,7 +32,7 @@ export interface ReferenceChanges {
 
 interface ListChange {
   readonly added: readonly Draft[];
-  /** Names or ids. */
+  /** The names or ids of the objects to remove from the service. */
   readonly removed: readonly string[];
 }
 
@@ -75,7 +78,10 @@ function parseAdded<Reference>(
   ];
 }
 
-/** Matches whole names only: inspecting by name would also accept the prefix of another secret's id. */
+/**
+ * Resolves secret or config names to ids. It matches whole names only, because inspecting by name
+ * would also accept a prefix of another object's id.
+ */
 async function resolveFiles(
   context: CommandContext,
   kind: DataKind,
@@ -102,7 +108,8 @@ async function resolveNetworks(
   const added: Draft[] = [];
   for (const reference of references) {
     const network = await findSwarmNetwork(context, reference.Target, signal);
-    // Given the name, the daemon says whether the network is missing or has the wrong scope.
+    // If the lookup failed, pass the name on, so that the daemon reports whether the network is
+    // missing or has the wrong scope.
     added.push({ ...reference, Target: textAt(network, 'Id') || reference.Target });
   }
   const removed: string[] = [];
@@ -135,7 +142,10 @@ export function applyReferences(spec: Json, changes: ReferenceChanges): Draft {
   });
 }
 
-/** @returns `undefined` if the change is empty. */
+/**
+ * Applies removals, then additions, to a list in the spec. @returns `undefined` if the change is
+ * empty.
+ */
 function editList(
   list: readonly Json[],
   { added, removed }: ListChange,

@@ -24,11 +24,11 @@ import {
 import { parseEnv, parsePairs, splitWords } from './shell-words.ts';
 import { nextCount } from '../../../common/pure/wide-integer.ts';
 
-/** The flags of `service update` as they were written; lists hold every use of a flag. */
+/** The unparsed flags of `service update`. A repeatable flag is a list of all its values. */
 export interface EditFlags extends TemplateFlags, HostOptionFlags {
   readonly image?: string;
   readonly args?: string;
-  /** Replace the tasks even if nothing of them changes. */
+  /** Replace the tasks even if their spec does not change. */
   readonly force?: boolean;
   readonly replicas?: string;
   readonly envAdd?: readonly string[];
@@ -45,7 +45,7 @@ export interface EditFlags extends TemplateFlags, HostOptionFlags {
   readonly publishRm?: readonly string[];
 }
 
-/** What an edit needs besides flags. */
+/** The inputs of `service update`: its flags, env files and environment. */
 export interface EditCommandLine {
   readonly flags: EditFlags;
   /** The variables of `--env-file`; `--env-add` overrides them. */
@@ -54,8 +54,9 @@ export interface EditCommandLine {
 }
 
 /**
- * Edits the spec of a service as the API gave it. Fields that no flag names, those that this client does not know
- * included, stay as they are; what is to be removed and is not there is no error, as with Docker's client.
+ * Applies the flags of `service update` to a spec from the API. All other fields are preserved,
+ * including those that this CLI does not know. As in the Docker CLI, removing something that is
+ * absent is not an error.
  * @throws CliError with the exit code for usage, naming the flag.
  */
 export function editServiceSpec(spec: Json, line: EditCommandLine): Json {
@@ -150,7 +151,10 @@ function editMounts(mounts: readonly Json[], flags: EditFlags): readonly Json[] 
   return [...byTarget.values()];
 }
 
-/** A command in place of a check that was switched off switches checks on. */
+/**
+ * Applies the health check flags. Setting any `--health-*` flag re-enables a check that was
+ * disabled.
+ */
 function editHealth(health: Json, flags: EditFlags): Draft | undefined {
   const fields = healthFields(flags);
   if (fields === 'none') return { Test: ['NONE'] };
@@ -211,12 +215,18 @@ function parseRemovedPort(text: string): RemovedPort {
   return { target: Number(match[1]), protocol: match[2]?.toLowerCase() ?? 'tcp' };
 }
 
-/** Ports are removed by their target, as with Docker's client. */
+/**
+ * Matches a port for `--publish-rm`. As in the Docker CLI, it compares the target port and
+ * protocol.
+ */
 function isSamePort(removed: RemovedPort, port: Json): boolean {
   return numberAt(port, 'TargetPort') === removed.target && protocolOf(port) === removed.protocol;
 }
 
-/** A published port serves one target: the newest one. */
+/**
+ * True when an added port has the same published port and protocol as an existing one, and so
+ * replaces it.
+ */
 function isReplacedBy(port: Json, added: PortSpec): boolean {
   return (
     added.PublishedPort !== undefined &&

@@ -22,7 +22,7 @@ import {
 } from './template.ts';
 import { parseEnv, parsePairs } from './shell-words.ts';
 
-/** The flags of `service create` as they were written; lists hold every use of a flag. */
+/** The unparsed flags of `service create`. A repeatable flag is a list of all its values. */
 export interface ServiceFlags extends TemplateFlags, HostOptionFlags {
   readonly name?: string;
   /** `replicated`, which is the default, or `global`. */
@@ -36,11 +36,11 @@ export interface ServiceFlags extends TemplateFlags, HostOptionFlags {
   readonly mount?: readonly string[];
 }
 
-/** What the builder of a spec needs besides flags. */
+/** The inputs of `service create`: its flags, image, arguments and environment. */
 export interface ServiceCommandLine {
   readonly flags: ServiceFlags;
   readonly image: string;
-  /** What follows the image: handed to the container's entry point. */
+  /** The arguments after the image name, which are passed to the container's entrypoint. */
   readonly args: readonly string[];
   /** The variables of `--env-file`; `--env` overrides them. */
   readonly fileEnv?: readonly string[] | undefined;
@@ -48,7 +48,8 @@ export interface ServiceCommandLine {
 }
 
 /**
- * Builds the spec of a service for the API. What was not given is left out: the daemon knows the defaults.
+ * Builds a service spec for the API. Fields without a flag are omitted, so that the daemon applies
+ * its defaults.
  * @throws CliError with the exit code for usage, naming the flag.
  */
 export function buildServiceSpec(line: ServiceCommandLine): Draft {

@@ -21,7 +21,10 @@ function unquote(word: string): string {
   );
 }
 
-/** Reads `key=value` words into an object; a word without `=` has an empty value. The last of a key counts. */
+/**
+ * Parses `key=value` arguments into an object. An argument without `=` has an empty value, and the
+ * last value of a repeated key wins.
+ */
 export function parsePairs(
   flag: string,
   words: readonly string[],
@@ -36,8 +39,9 @@ export function parsePairs(
 }
 
 /**
- * Reads `--env` words. `NAME` without `=` takes the value that `variable` gives, and is dropped where there is none, as
- * Docker's client does. The last of a name counts, in the place of the first.
+ * Parses `--env` arguments. As in the Docker CLI, a bare `NAME` takes its value from the
+ * environment and is dropped if it is unset. A repeated name keeps its first position and its last
+ * value.
  */
 export function parseEnv(
   words: readonly string[],

@@ -10,7 +10,7 @@ import { splitWords } from './shell-words.ts';
 
 /** Flags that mean the same when a service is created and when it is updated: each sets one field. */
 export interface TemplateFlags extends PolicyFlags {
-  /** Paths; the caller reads the files. */
+  /** The paths of `--env-file`; the caller reads the files. */
   readonly envFile?: readonly string[];
   readonly endpointMode?: string;
   readonly entrypoint?: string;
@@ -37,7 +37,7 @@ export interface TemplateFlags extends PolicyFlags {
   readonly replicasMaxPerNode?: string;
 }
 
-/** Flags about restarts and about how tasks are replaced. */
+/** The flags of the restart, update and rollback policies. */
 interface PolicyFlags {
   readonly restartCondition?: string;
   readonly restartDelay?: string;
@@ -57,7 +57,7 @@ interface PolicyFlags {
   readonly rollbackMaxFailureRatio?: string;
 }
 
-/** A part of a spec: fields that are `undefined` are left out. */
+/** A fragment of a service spec as JSON. Fields that are `undefined` are omitted. */
 export type Draft = Readonly<Record<string, unknown>>;
 
 /** `fields` without those that are `undefined`. */
@@ -65,18 +65,18 @@ export function draft(fields: Draft): Draft {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
-/** Like `draft`, but nothing at all if no field is left. */
+/** Like `draft`, but returns `undefined` if no field is set. */
 export function draftIfAny(fields: Draft): Draft | undefined {
   const left = draft(fields);
   return Object.keys(left).length === 0 ? undefined : left;
 }
 
-/** `object` with `fields` that are not `undefined` in place of its own. */
+/** Returns a copy of `object` in which the defined values of `fields` override its own. */
 export function merge(object: unknown, fields: Draft): Draft {
   return { ...(object as object | undefined), ...draft(fields) };
 }
 
-/** What `read` makes of a flag that was given. */
+/** Parses a flag with `read`, or returns `undefined` if the flag was not given. */
 export function given<Flag, Value>(
   flag: Flag | undefined,
   read: (value: Flag) => Value,
@@ -100,8 +100,8 @@ export function containerFields(flags: TemplateFlags): Draft {
 }
 
 /**
- * The fields of the health check.
- * @returns `none` for `--no-healthcheck`; `undefined` if no flag speaks of it.
+ * Builds the health check fields from the `--health-*` flags.
+ * @returns `none` for `--no-healthcheck`; `undefined` if no health flag was given.
  */
 export function healthFields(flags: TemplateFlags): Draft | 'none' | undefined {
   const check = draftIfAny({
@@ -143,7 +143,7 @@ export function restartFields(flags: TemplateFlags): Draft | undefined {
   });
 }
 
-/** What holds of `UpdateConfig` and `RollbackConfig` where only some of their fields were ever given. Docker's defaults. */
+/** Docker's defaults for the fields of `UpdateConfig` and `RollbackConfig` that no flag sets. */
 export const updateDefaults: Draft = {
   Parallelism: 1,
   FailureAction: 'pause',
@@ -180,7 +180,7 @@ export function rollbackFields(flags: TemplateFlags): Draft | undefined {
   });
 }
 
-/** Tasks of one service on one node; 0 without a bound. */
+/** Parses `--replicas-max-per-node`; 0 means unlimited. */
 export function maxPerNode(flags: TemplateFlags): number | undefined {
   return count('--replicas-max-per-node', flags.replicasMaxPerNode);
 }

@@ -40,9 +40,11 @@ interface Target {
 }
 
 /**
- * Decides when to probe each peer and which peers are silent.
+ * Failure detector for peer nodes: decides when to probe each peer and which peers are `silent`
+ * (unresponsive).
  *
- * It counts missed probes and never reads a clock, so a stalled caller misses at most one probe. A peer that has never answered is never silent.
+ * It counts missed probes and never reads a clock, so a stalled caller costs at most one missed
+ * probe. A peer that has never answered is never marked `silent`.
  */
 export class PeerDetector {
   readonly #answered: Set<string>;
@@ -70,7 +72,7 @@ export class PeerDetector {
     return this.#answered.has(nodeId) ? 'answering' : 'neverAnswered';
   }
 
-  /** Sets the nodes to probe, and forgets the nodes that are no `members` of the cluster any more. */
+  /** Sets the nodes to probe, and forgets the nodes that are no longer `members` of the cluster. */
   retarget(nodes: { targets: ReadonlySet<string>; members: ReadonlySet<string> }): void {
     const { targets, members } = nodes;
     for (const id of this.#answered) if (!members.has(id)) this.#answered.delete(id);

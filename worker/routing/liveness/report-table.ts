@@ -2,7 +2,10 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { PeerReport } from '../../../proto/gen/node.ts';
 import { noneDead, type DeadContainers } from './exclusions.ts';
 
-/** An attached container can start while its daemon is down, so a report of one ends unless it is repeated. */
+/**
+ * How long a peer's report of a stopped standalone container stays valid unless it is repeated.
+ * Such a container can start while its daemon is down.
+ */
 const attachmentExpiryMs = 3.5 * limits.peerReportMs;
 
 interface Row extends DeadContainers {
@@ -11,16 +14,19 @@ interface Row extends DeadContainers {
   readonly receivedAtMs: number;
 }
 
-/** The newest report of each peer. */
+/** The newest report of dead containers from each peer. */
 export class ReportTable {
   readonly #rows = new Map<string, Row>();
 
-  /** By node id. */
+  /** The dead containers that each peer has reported, by node id. */
   get reports(): ReadonlyMap<string, DeadContainers> {
     return this.#rows;
   }
 
-  /** Ignores a report that a newer one has overtaken. @returns true when the node's dead containers have changed */
+  /**
+   * Stores a peer's report, unless a newer one has already arrived. @returns true when the node's
+   * dead containers have changed
+   */
   take(nodeId: string, report: PeerReport, nowMs: number): boolean {
     const { incarnation, sequence } = report;
     const before = this.#rows.get(nodeId);
