@@ -87,7 +87,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
   const wanted = countWanted(seen.service, slots);
   const running = slots.filter((slot) => slot.isRunning).length;
   const overall = overallText(seen.service, running, wanted);
-  const told = newTaskLines(before.taskLines, slots, seen.service);
+  const added = newTaskLines(before.taskLines, slots, seen.service);
   const rollback = stepRollback(before, seen);
   const isComplete = running === wanted && isServiceSettled(seen.service, wanted);
   const stability = stepStability(before, seen, isComplete);
@@ -96,19 +96,19 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
     abandoned === undefined ? undefined : (before.givenUpSinceMs ?? seen.nowMs);
   const progress: Progress = {
     overall,
-    taskLines: new Set([...before.taskLines, ...told.lines]),
+    taskLines: new Set([...before.taskLines, ...added.lines]),
     runningSinceMs: stability.runningSinceMs,
     givenUpSinceMs,
     rollbackCause: rollback.cause,
     taskError:
-      before.rollbackCause === undefined ? (told.error ?? before.taskError) : before.taskError,
+      before.rollbackCause === undefined ? (added.error ?? before.taskError) : before.taskError,
     note: stability.note,
   };
   return {
     progress,
     lines: [
       ...(overall === before.overall ? [] : [overall]),
-      ...told.lines,
+      ...added.lines,
       ...rollback.lines,
       ...stability.lines,
     ],
@@ -147,7 +147,7 @@ function isServiceSettled(service: ServiceView, wanted: number): boolean {
   return !isUpdating(service) && (service.mode !== 'global' || wanted > 0);
 }
 
-interface ToldTasks {
+interface NewTaskLines {
   readonly lines: readonly string[];
   /** The last of the new lines that reports a task error. */
   readonly error: string | undefined;
@@ -158,10 +158,10 @@ interface ToldTasks {
  * task does not fill the screen.
  */
 function newTaskLines(
-  told: ReadonlySet<string>,
+  printed: ReadonlySet<string>,
   slots: readonly SlotView[],
   service: ServiceView,
-): ToldTasks {
+): NewTaskLines {
   const isReported = Math.max(service.replicas ?? 0, slots.length) <= reportedSlotsMax;
   const lines = new Set<string>();
   let error: string | undefined;
@@ -170,12 +170,12 @@ function newTaskLines(
     for (const task of slot.tasks.toReversed()) {
       const line = `${name}: ${task.state}${task.error === '' ? '' : `: ${task.error}`}`;
       const isShown = task.error !== '' || (isReported && task === slot.live);
-      if (!isShown || told.has(line)) continue;
+      if (!isShown || printed.has(line)) continue;
       lines.add(line);
       if (task.error !== '') error = line;
     }
   }
-  return { lines: [...lines].slice(0, Math.max(0, taskLinesMax - told.size)), error };
+  return { lines: [...lines].slice(0, Math.max(0, taskLinesMax - printed.size)), error };
 }
 
 interface Rollback {

@@ -131,7 +131,7 @@ export class Session {
       { signal: group.signal },
     );
     group.spawn('session messages', async () => {
-      for await (const message of messages) this.#hear(message, group);
+      for await (const message of messages) this.#handleMessage(message, group);
       group.abort();
     });
     await group.settle();
@@ -156,7 +156,7 @@ export class Session {
     this.#description.put(description);
   }
 
-  #hear(message: SessionMessage, group: TaskGroup): void {
+  #handleMessage(message: SessionMessage, group: TaskGroup): void {
     this.#heartbeatPeriodMs = message.heartbeatPeriodMs;
     this.#clusterIncarnation = message.clusterIncarnation;
     this.#parts.sink.heard(message);

@@ -301,16 +301,16 @@ export class TaskRunner {
    */
   async #prepare(signal: AbortSignal): Promise<void> {
     const { executor, launches } = this.#parts;
-    const tell = (message: string): void => {
+    const onProgress = (message: string): void => {
       this.#progress(message);
     };
-    await executor.pull(this.#assignment, tell, signal);
+    await executor.pull(this.#assignment, onProgress, signal);
     this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     this.#launch = await launches.take(signal);
     signal.throwIfAborted();
     await this.#parts.secrets.provide(this.#assignment);
-    await executor.prepare(this.#assignment, tell, signal);
+    await executor.prepare(this.#assignment, onProgress, signal);
   }
 
   /**

@@ -41,7 +41,7 @@ export class DisconnectWatch {
   /**
    * Queues an event for each container that still runs after its disconnect, until `signal` aborts.
    */
-  async tell(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
     const { clock, table, queue } = this.#parts;
     while (!signal.aborted) {
       await this.#someLeft.wait(signal);

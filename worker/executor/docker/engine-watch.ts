@@ -105,7 +105,7 @@ export class EngineWatch {
     const disconnects = new DisconnectWatch({ clock, table, queue: this.#queue });
     group.spawn('engine events', () => this.#read(stream));
     group.spawn('engine network events', () => this.#readNetworks(networkStream, disconnects));
-    group.spawn('disconnected containers', (inner) => disconnects.tell(inner));
+    group.spawn('disconnected containers', (inner) => disconnects.run(inner));
     group.spawn('engine pings', (inner) => this.#ping(inner));
     await group.settle();
     signal.throwIfAborted();
@@ -114,7 +114,7 @@ export class EngineWatch {
   #connected(): void {
     this.#connectedAtMs = this.#parts.clock.nowMs();
     this.#parts.networks.forget();
-    this.#tellAvailable(true);
+    this.#reportAvailable(true);
     this.#queue.push({ kind: 'resync' });
   }
 
@@ -176,7 +176,7 @@ export class EngineWatch {
     this.#failures += 1;
     if (this.#failures === 1 && this.#isAvailable === true) return;
     if (this.#isAvailable !== false) this.#parts.log.at('warn', 'engine is unavailable', { error });
-    this.#tellAvailable(false);
+    this.#reportAvailable(false);
     const doubled = limits.engineBackoffMs * 2 ** Math.min(this.#failures - 1, 16);
     const longestMs = Math.min(doubled, limits.engineBackoffMsMax);
     await this.#parts.clock
@@ -184,7 +184,7 @@ export class EngineWatch {
       .catch(() => undefined);
   }
 
-  #tellAvailable(available: boolean): void {
+  #reportAvailable(available: boolean): void {
     if (this.#isAvailable === available) return;
     if (this.#isAvailable === false) this.#parts.log.at('info', 'engine is available', {});
     this.#isAvailable = available;

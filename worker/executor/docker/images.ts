@@ -72,7 +72,7 @@ export class Images {
     try {
       await this.#looking.run(
         key,
-        (shared) => this.#find(request, (text) => tell(audience, text), shared),
+        (shared) => this.#find(request, (text) => broadcast(audience, text), shared),
         signal,
       );
     } finally {
@@ -153,7 +153,7 @@ export class Images {
   }
 }
 
-function tell(audience: Audience, text: string): void {
+function broadcast(audience: Audience, text: string): void {
   audience.text = text;
   for (const listener of audience.listeners) listener(text);
 }
