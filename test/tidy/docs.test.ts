@@ -1,10 +1,21 @@
-// Shows that the pages in docs/ name exactly the options and metrics that the code has.
+// Checks the options, metrics, paths and messages in the docs against the code.
+import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { daemonHelp } from '../../node/daemon/config.ts';
-import { readText, sourceFiles } from './repository.ts';
+import { readText, repositoryFiles, sourceFiles } from './repository.ts';
 
 function namesIn(text: string, pattern: RegExp): readonly string[] {
   return [...new Set([...text.matchAll(pattern)].map(([, name = '']) => name))].toSorted();
+}
+
+/** Paths in the data root that look like paths of the repository. */
+const notPaths = new Set(['worker/wireguard.key']);
+
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
 }
 
 describe('docs', () => {
@@ -24,5 +35,46 @@ describe('docs', () => {
       .flatMap((path) => namesIn(readText(path), /name: '(shoal_[a-z_]+)'/g));
     expect(declared).not.toEqual([]);
     expect(namesIn(readText('docs/metrics.md'), /`(shoal_[a-z_]+)`/g)).toEqual(declared.toSorted());
+  });
+
+  test('every repository path that a page names exists', () => {
+    const files = repositoryFiles();
+    const pages = files.filter((path) => /^(docs\/.*|README|CONTRIBUTING)\.md$/.test(path));
+    const pathPattern =
+      /[` ]((?:cli|common|dashboard|deploy|docs|manager|node|proto|test|worker)\/[\w./-]*)(?=[`\s])/g;
+    const named = pages.flatMap((page) =>
+      namesIn(readText(page), pathPattern).map((path) => ({ page, path })),
+    );
+    expect(named).toContainEqual({ page: 'docs/architecture.md', path: 'manager/raft' });
+    const exists = (path: string): boolean =>
+      files.some((file) => file === path || file.startsWith(path.replace(/\/?$/, '/')));
+    expect(named.filter(({ path }) => !exists(path) && !notPaths.has(path))).toEqual([]);
+  });
+
+  test('every link to a section leads to a heading', () => {
+    const pages = repositoryFiles().filter((path) => path.endsWith('.md'));
+    const links = pages.flatMap((page) =>
+      namesIn(readText(page), /\]\(([\w./-]*#[\w-]+)\)/g).map((link) => ({ page, link })),
+    );
+    expect(links).not.toEqual([]);
+    const broken = links.filter(({ page, link }) => {
+      const [file = '', anchor = ''] = link.split('#');
+      const target = file === '' ? page : posix.join(posix.dirname(page), file);
+      return !namesIn(readText(target), /^#+ (.+)$/gm)
+        .map(anchorOf)
+        .includes(anchor);
+    });
+    expect(broken).toEqual([]);
+  });
+
+  test('troubleshooting.md quotes only messages that the code has', () => {
+    const firstCells = namesIn(readText('docs/troubleshooting.md'), /^\| (`[^|]+`) \|/gm);
+    const messages = namesIn(firstCells.join(), /`([^`]+)`/g);
+    expect(messages).toContain('update out of sequence');
+    const code = sourceFiles()
+      .filter((path) => !path.startsWith('test/'))
+      .map(readText)
+      .join('\n');
+    expect(messages.filter((message) => !code.includes(message))).toEqual([]);
   });
 });
