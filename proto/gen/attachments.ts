@@ -16,9 +16,9 @@ export interface NodeAttachment {
   /** Version of the spec; 0 in the response to `Attach`. */
   readonly version: number;
   readonly spec: AttachmentSpec | undefined;
-  /** Without prefix length. */
+  /** The IP address, without prefix length. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -95,7 +95,7 @@ export function readNodeAttachment(reader: Reader): NodeAttachment {
 
 export interface FindNetworkRequest {
   readonly ref: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -147,7 +147,7 @@ export function readFindNetworkRequest(reader: Reader): FindNetworkRequest {
 
 export interface FindNetworkResponse {
   readonly network: NodeNetwork | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -209,7 +209,7 @@ export interface AttachRequest {
   readonly spec: AttachmentSpec | undefined;
   /** The value of `--ip`; empty = any free address. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -273,7 +273,7 @@ export function readAttachRequest(reader: Reader): AttachRequest {
 }
 
 export interface ListAttachmentsRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -316,7 +316,7 @@ export interface ListAttachmentsResponse {
   readonly attachments: readonly NodeAttachment[];
   /** The networks of the attachments. */
   readonly networks: readonly NodeNetwork[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -391,7 +391,7 @@ export interface UpdateAttachmentRequest {
   readonly version: number;
   /** `node_id` and `network_id` are ignored. */
   readonly spec: AttachmentSpec | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -461,7 +461,7 @@ export function readUpdateAttachmentRequest(reader: Reader): UpdateAttachmentReq
 }
 
 export interface UpdateAttachmentResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -503,7 +503,7 @@ export function readUpdateAttachmentResponse(reader: Reader): UpdateAttachmentRe
 export interface DetachRequest {
   readonly id: string;
   readonly version: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -560,7 +560,7 @@ export function readDetachRequest(reader: Reader): DetachRequest {
 }
 
 export interface DetachResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

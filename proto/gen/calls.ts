@@ -3,7 +3,7 @@ import { type Draft, noBytes, Reader, Writer } from './wire.ts';
 
 export interface ListenCallsRequest {
   readonly sessionId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -63,7 +63,7 @@ export interface NodeCall {
   /** The manager that made the call. */
   readonly managerId: string;
   readonly clusterId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -148,7 +148,7 @@ export interface CallResult {
   /** The code of a `ShoalError`; empty when the call succeeded. */
   readonly errorCode: string;
   readonly errorMessage: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -214,7 +214,7 @@ export interface AnswerCallRequest {
   readonly sessionId: string;
   readonly callId: string;
   readonly result: CallResult | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -284,7 +284,7 @@ export function readAnswerCallRequest(reader: Reader): AnswerCallRequest {
 }
 
 export interface AnswerCallResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -326,7 +326,7 @@ export function readAnswerCallResponse(reader: Reader): AnswerCallResponse {
 export interface ForwardCallRequest {
   readonly nodeId: string;
   readonly call: NodeCall | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -95,22 +95,25 @@ import {
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
 export interface ChangeSet {
-  /** De-duplicates: a set with the id of one that is known is answered with that one's outcome. */
+  /** Idempotency key: a change set with a known id returns the recorded outcome. */
   readonly id: string;
-  /** Fences sets of controllers: dropped at apply when the entry's term differs. 0 for sets of users and nodes. */
+  /**
+   * Fencing token for controllers: the set is refused if its log entry has another Raft term. 0 for
+   * sets from users and nodes.
+   */
   readonly term: number;
-  /** `user:...`, `controller:...` or `node:...`. */
+  /** The author: `user:...`, `controller:...` or `node:...`. */
   readonly actor: string;
   readonly reason: string;
   readonly traceId: string;
   /** Stamped by the leader, milliseconds since the Unix epoch. */
   readonly wallMs: number;
-  /** Level of the cluster below which this set must not be applied. */
+  /** The lowest cluster level at which this set may be applied. */
   readonly minLevel: number;
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
   readonly ops: readonly Op[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -235,7 +238,7 @@ export function readChangeSet(reader: Reader): ChangeSet {
   return value;
 }
 
-/** What the decision relied on. The set is refused when any of it has changed. */
+/** A precondition of a change set. The set is refused if the facet or bucket has another version. */
 export interface Read {
   readonly table: Table;
   /** Key of a row; or the name of an index bucket (`service/<id>`), when facet is unspecified. */
@@ -243,7 +246,7 @@ export interface Read {
   readonly facet: Facet;
   /** Version of the facet; 0 means that the row or facet is absent. Of a bucket: the revision of its last change. */
   readonly version: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -311,15 +314,18 @@ export function readRead(reader: Reader): Read {
   return value;
 }
 
-/** Takes or gives back a unique key. */
+/** Takes or releases a unique key, such as a name, port or address. */
 export interface Claim {
-  /** `service-name`, `port/tcp`, `address/<network id>`, `subnet`, `vni`, `raft-id`, ... */
+  /**
+   * The key's namespace: `service-name`, `port/tcp`, `address/<network id>`, `subnet`, `vni`,
+   * `raft-id`, ...
+   */
   readonly space: string;
   readonly key: string;
-  /** Id of the object that holds it. */
+  /** Id of the object that owns the key. */
   readonly owner: string;
   readonly giveBack: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -394,7 +400,7 @@ export type OpOp =
 
 export interface Op {
   readonly op: OpOp | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -493,7 +499,7 @@ export type CreateObject =
 
 export interface Create {
   readonly object: CreateObject | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -654,7 +660,7 @@ export function readCreate(reader: Reader): Create {
 export interface Delete {
   readonly table: Table;
   readonly key: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -740,7 +746,7 @@ export interface Put {
   readonly key: string;
   readonly facet: Facet;
   readonly value: PutValue | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1072,12 +1078,18 @@ export function readPut(reader: Reader): Put {
   return value;
 }
 
-/** One entry of the log: sets that were proposed together, applied in order, each whole or not at all. */
+/**
+ * One Raft log entry: change sets that were proposed together. They are applied in order, each
+ * atomically.
+ */
 export interface Batch {
   readonly sets: readonly ChangeSet[];
-  /** What the leader had made of the log before: a member that made something else of it must stop. */
+  /**
+   * The leader's state checksums at an earlier entry, which other managers compare with their own
+   * to detect divergence.
+   */
   readonly check: StateCheck | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1148,13 +1160,13 @@ export function readBatch(reader: Reader): Batch {
 }
 
 export interface StateCheck {
-  /** An entry that the leader had applied. */
+  /** Index of the log entry that the checksums refer to. */
   readonly index: number;
-  /** Sum over all outcomes up to it. */
+  /** Running checksum of all change-set outcomes up to `index`. */
   readonly sum: number;
-  /** Sum over the content of all rows, spec revisions and claims after it; 0: not told. */
+  /** Checksum of all rows, spec revisions and claims after `index`; 0 = not reported. */
   readonly content: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1216,7 +1228,7 @@ export function readStateCheck(reader: Reader): StateCheck {
   return value;
 }
 
-/** A line of the timeline, and the memory that answers a retry. */
+/** The timeline's record of one change set. It also holds the outcome returned for a retry. */
 export interface TimelineLine {
   readonly setId: string;
   readonly revision: number;
@@ -1225,11 +1237,11 @@ export interface TimelineLine {
   readonly reason: string;
   readonly traceId: string;
   readonly applied: boolean;
-  /** What was refused, when `applied` is false. */
+  /** The refusal as JSON, when `applied` is false. */
   readonly refusal: string;
   /** What changed, as `create tasks/<id>`; bounded. */
   readonly changes: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1336,10 +1348,13 @@ export type SnapshotRecordRecord =
   | { readonly kind: 'end'; readonly value: SnapshotEnd }
   | { readonly kind: 'bucket'; readonly value: Bucket };
 
-/** Pieces of a snapshot of the whole store, in this order: header, rows, claims, timeline, end. */
+/**
+ * One record of a store snapshot. The order is: header, spec revisions, rows, claims, buckets,
+ * timeline, end.
+ */
 export interface SnapshotRecord {
   readonly record: SnapshotRecordRecord | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1480,9 +1495,9 @@ export interface SnapshotHeader {
   readonly level: number;
   readonly index: number;
   readonly term: number;
-  /** Sum over all outcomes up to `index`. */
+  /** Running checksum of all change-set outcomes up to `index`. */
   readonly outcomeSum: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1585,7 +1600,7 @@ export interface Row {
   readonly previousSpecVersion: number;
   /** Replaces `object` for the tables of level 2 and later. */
   readonly later: Create | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1748,7 +1763,7 @@ export function readRow(reader: Reader): Row {
 export interface FacetVersion {
   readonly facet: Facet;
   readonly version: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1808,9 +1823,9 @@ export interface SpecRevision {
   readonly serviceId: string;
   readonly version: number;
   readonly spec: ServiceSpec | undefined;
-  /** Cluster time at which it was written. */
+  /** Cluster time at which the revision was written. */
   readonly writtenAtMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1889,7 +1904,7 @@ export interface SnapshotClaim {
   readonly space: string;
   readonly key: string;
   readonly owner: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1955,7 +1970,7 @@ export interface Bucket {
   readonly table: Table;
   readonly name: string;
   readonly version: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2019,9 +2034,9 @@ export function readBucket(reader: Reader): Bucket {
 
 export interface SnapshotEnd {
   readonly records: number;
-  /** Hash of the state, to compare with other members. */
+  /** Hash of the whole state, verified when the snapshot is loaded. */
   readonly stateHash: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -6,7 +6,7 @@ export interface InspectRequest {
   readonly dial: readonly string[];
   /** The cluster's VXLAN port; 0 when it is not known. */
   readonly vxlanPort: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -80,7 +80,7 @@ export interface HostFacts {
   readonly dataPlane: DataPlaneFacts | undefined;
   readonly certificate: CertificateFacts | undefined;
   readonly proxy: ProxyFacts | undefined;
-  /** Why the node's roles do not run as they should, or empty. */
+  /** The error that keeps the node's manager or worker role from running, or empty. */
   readonly roleError: string;
   /** Why the kernel parts could not be probed, or empty. */
   readonly kernelError: string;
@@ -91,7 +91,7 @@ export interface HostFacts {
   /** Ids of the nodes that have stopped answering this node's probes through the tunnel. */
   readonly silentPeers: readonly string[];
   readonly locked: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -290,7 +290,7 @@ export interface DialResult {
   /** Empty when the connection was accepted. */
   readonly error: string;
   readonly refused: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -358,7 +358,7 @@ export interface DiskFacts {
   readonly error: string;
   /** False for the engine's directory. */
   readonly dataRoot: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -427,7 +427,7 @@ export function readDiskFacts(reader: Reader): DiskFacts {
 }
 
 export interface FirewallFacts {
-  /** Why the rules could not be read. The other fields mean nothing then. */
+  /** Why the firewall rules could not be read. If set, the other fields are meaningless. */
   readonly error: string;
   /** The engine's chain DOCKER-USER exists. */
   readonly hasUserChain: boolean;
@@ -439,7 +439,7 @@ export interface FirewallFacts {
   readonly ipForward: boolean;
   /** Shoal's devices and nftables tables that exist, such as `device shvx`. */
   readonly objects: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -534,7 +534,7 @@ export interface DataPlaneFacts {
   /** Why the node's last reconcile pass failed, or empty. */
   readonly reconcileError: string;
   readonly collisions: readonly SubnetCollision[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -621,7 +621,7 @@ export interface SubnetCollision {
   readonly subnet: string;
   /** Such as `route 10.0.0.0/24 dev eth0`. */
   readonly overlaps: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -686,7 +686,7 @@ export function readSubnetCollision(reader: Reader): SubnetCollision {
 export interface CertificateFacts {
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -746,7 +746,7 @@ export interface ProxyFacts {
   /** Why no proxy runs although one is needed, or empty. */
   readonly error: string;
   readonly ports: readonly UnservedPort[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -813,7 +813,7 @@ export interface UnservedPort {
   readonly port: number;
   readonly protocol: string;
   readonly error: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -876,9 +876,9 @@ export function readUnservedPort(reader: Reader): UnservedPort {
 }
 
 export interface ProbeRun {
-  /** Tells the probes of this run from all other packets. */
+  /** Distinguishes the probes of this run from all other packets. */
   readonly token: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -929,7 +929,7 @@ export function readProbeRun(reader: Reader): ProbeRun {
 }
 
 export interface RecordProbesResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -975,7 +975,7 @@ export interface SendProbesRequest {
   readonly targets: readonly ProbeTarget[];
   /** The largest path MTU that any network needs; 0 = that of the sender's interface. */
   readonly mtuBytesMax: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1056,7 +1056,7 @@ export interface ProbeTarget {
   readonly port: number;
   /** Also send probes up to the MTU. */
   readonly measureMtu: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1121,7 +1121,7 @@ export function readProbeTarget(reader: Reader): ProbeTarget {
 export interface SendProbesResponse {
   /** Size of the largest probe, as an IP packet. */
   readonly mtuBytes: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1173,7 +1173,7 @@ export function readSendProbesResponse(reader: Reader): SendProbesResponse {
 
 export interface CollectProbesResponse {
   readonly arrivals: readonly ProbeArrival[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1239,7 +1239,7 @@ export interface ProbeArrival {
   readonly port: number;
   readonly largestBytes: number;
   readonly largestUnfragmentedBytes: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -28,7 +28,7 @@ import {
 import { type Draft, noBytes, noEntries, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReadyRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -69,7 +69,7 @@ export function readReadyRequest(reader: Reader): ReadyRequest {
 
 export interface ReadyResponse {
   readonly clusterIncarnation: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -122,15 +122,15 @@ export function readReadyResponse(reader: Reader): ReadyResponse {
 export interface SessionRequest {
   readonly protocolMin: number;
   readonly protocolMax: number;
-  /** Draws anew at each start of the daemon. */
+  /** Random id, generated at each start of the daemon. */
   readonly nodeIncarnation: string;
   readonly description: NodeDescription | undefined;
-  /** What the node last applied, for the manager to continue from; 0 = nothing. */
+  /** The versions that the node last applied, from which the manager resumes; 0 = none. */
   readonly assignmentsVersion: number;
   readonly endpointsVersion: number;
   /** Incarnation of the cluster that these versions belong to. */
   readonly clusterIncarnation: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -234,7 +234,7 @@ export interface SessionMessage {
   readonly managers: readonly ManagerAddress[];
   /** Absent from a manager of the first release. */
   readonly certificatePolicy: CertificatePolicy | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -341,12 +341,15 @@ export function readSessionMessage(reader: Reader): SessionMessage {
   return value;
 }
 
-/** How the cluster issues certificates now. A node whose certificate differs renews it. */
+/**
+ * The cluster's current root CAs and certificate lifetime. A node renews a certificate that does
+ * not match.
+ */
 export interface CertificatePolicy {
-  /** As in `Trust`. */
+  /** The trusted root certificates; see `Trust.roots_pem`. */
   readonly rootsPem: string;
   readonly validityMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -404,11 +407,11 @@ export function readCertificatePolicy(reader: Reader): CertificatePolicy {
 
 export interface ManagerAddress {
   readonly nodeId: string;
-  /** host:port of its cluster services. */
+  /** The host:port of the manager's cluster port. */
   readonly address: string;
-  /** Its number in consensus. */
+  /** The manager's Raft id. */
   readonly raftId: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -472,9 +475,12 @@ export function readManagerAddress(reader: Reader): ManagerAddress {
 
 export interface HeartbeatRequest {
   readonly sessionId: string;
-  /** The daemon ends in order and comes back: the node is waited for as if it were only silent. */
+  /**
+   * The daemon is shutting down gracefully and will return. The manager waits for the normal
+   * heartbeat timeout.
+   */
   readonly returning: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -532,7 +538,7 @@ export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
 
 export interface HeartbeatResponse {
   readonly periodMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -584,7 +590,7 @@ export function readHeartbeatResponse(reader: Reader): HeartbeatResponse {
 
 export interface AssignmentsRequest {
   readonly sessionId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -635,7 +641,10 @@ export function readAssignmentsRequest(reader: Reader): AssignmentsRequest {
 }
 
 export interface AssignmentsMessage {
-  /** True: forget what is not named here. May span several messages: `last` ends it. */
+  /**
+   * True for a complete set: the node drops all assignments not listed. It may span several
+   * messages, ending with `last`.
+   */
   readonly complete: boolean;
   /** This message applies only on top of this version (0 for a complete one). */
   readonly appliesTo: number;
@@ -647,7 +656,7 @@ export interface AssignmentsMessage {
   readonly files: readonly FileData[];
   /** Ids of secrets and configs that no live task of the node needs any more. */
   readonly dropFiles: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -759,7 +768,7 @@ export interface FileData {
   readonly data: Uint8Array;
   /** See SecretSpec.templating. */
   readonly templating: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -821,7 +830,7 @@ export function readFileData(reader: Reader): FileData {
   return value;
 }
 
-/** A task as its node needs it. */
+/** A task assigned to a node, with everything the node needs to run it. */
 export interface Assignment {
   readonly taskId: string;
   readonly serviceId: string;
@@ -839,7 +848,7 @@ export interface Assignment {
   readonly genericResources: readonly GenericResource[];
   /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
   readonly incomplete: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1012,11 +1021,14 @@ export interface NodeNetwork {
   readonly localDriver: string;
   readonly driverOptions: ReadonlyMap<string, string>;
   readonly labels: ReadonlyMap<string, string>;
-  /** `host` or `bridge`: every engine has the network under this very name. */
+  /** True for `host` and `bridge`, which exist under that name on every engine. */
   readonly predefined: boolean;
-  /** As `NetworkAllocation.guarded`. */
+  /**
+   * True when the node must refuse the subnet if it shadows a host network; see
+   * `NetworkAllocation.guarded`.
+   */
   readonly guarded: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1140,7 +1152,7 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
 
 export interface EndpointsRequest {
   readonly sessionId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1195,15 +1207,15 @@ export interface EndpointsMessage {
   readonly appliesTo: number;
   readonly version: number;
   readonly put: readonly EndpointSet[];
-  /** Service ids. */
+  /** Ids of the services whose endpoint sets are removed. */
   readonly remove: readonly string[];
   readonly last: boolean;
   /**
-   * Present when it has changed. The receiver joins the networks and peers of all messages of one version, and likewise the members of
-   * sets that have the same id.
+   * Present only when the topology has changed. The receiver concatenates the networks and peers of
+   * all messages of one version, and likewise the members of sets with the same id.
    */
   readonly topology: Topology | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1312,7 +1324,7 @@ export interface Topology {
   readonly dataPathPort: number;
   /** CIDR of all tunnel addresses. */
   readonly tunnelSubnet: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1396,16 +1408,16 @@ export function readTopology(reader: Reader): Topology {
 
 export interface Peer {
   readonly nodeId: string;
-  /** Both without prefix length. */
+  /** The peer's underlay address. Neither it nor `tunnel_address` has a prefix length. */
   readonly dataPathAddress: string;
   readonly tunnelAddress: string;
   /** Other nodes must not route to this node's ingress addresses. */
   readonly localIngressOnly: boolean;
-  /** As `NodeDescription.wireguard_key`. */
+  /** The peer's WireGuard public key; see `NodeDescription.wireguard_key`. */
   readonly wireguardKey: string;
   /** The node's other IPv4 addresses, without prefix length. Its tasks cannot reply to them through another node. */
   readonly otherAddresses: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1489,12 +1501,12 @@ export function readPeer(reader: Reader): Peer {
 export interface NetworkUpdate {
   /** True: replaces all sets and the topology. */
   readonly complete: boolean;
-  /** Present when it has changed. */
+  /** Present only when the topology has changed. */
   readonly topology: Topology | undefined;
   readonly put: readonly EndpointSet[];
-  /** Values of `EndpointSet.service_id`. */
+  /** The `service_id` of each endpoint set to remove. */
   readonly remove: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1577,8 +1589,9 @@ export function readNetworkUpdate(reader: Reader): NetworkUpdate {
 }
 
 /**
- * Where traffic to one service goes: to its published ports, its VIPs and its names.
- * An attached container is a set too: `service_id` is the attachment's id, `service_name` is empty, and it has one member and no VIP.
+ * The backends of one service's published ports, VIPs and DNS names.
+ * An attached container has a set too: `service_id` is the attachment's id, `service_name` is
+ * empty, and it has one member and no VIP.
  */
 export interface EndpointSet {
   readonly serviceId: string;
@@ -1593,7 +1606,7 @@ export interface EndpointSet {
   readonly members: readonly NetworkMember[];
   /** Absent when the service's `shoal.lb.*` labels ask for nothing but the defaults. */
   readonly balancing: Balancing | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1728,7 +1741,7 @@ export interface Balancing {
   readonly proxyProtocol: number;
   /** Connections from one client address go to one task, as long as the set of tasks stays the same. */
   readonly clientAffinity: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1792,11 +1805,14 @@ export function readBalancing(reader: Reader): Balancing {
 
 export interface ServiceNetwork {
   readonly networkId: string;
-  /** Without prefix length. Empty with `dnsrr`: the names then resolve to the serving members. */
+  /**
+   * The service's virtual IP, without prefix length. Empty with `dnsrr`: the names then resolve to
+   * the serving members.
+   */
   readonly vip: string;
   /** The service's name and its aliases on this network. */
   readonly names: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1864,13 +1880,13 @@ export interface NetworkMember {
   readonly nodeId: string;
   /** The container's name. */
   readonly name: string;
-  /** CIDRs. */
+  /** The member's overlay addresses, in CIDR notation. */
   readonly addresses: readonly TaskAddress[];
-  /** True while VIPs and names may lead to it. */
+  /** True while VIPs and DNS names may send traffic to this member. */
   readonly serving: boolean;
-  /** Where its queries for outside names are forwarded; empty = the host's resolvers. */
+  /** Upstream DNS servers for the member's external queries; empty = the host's resolvers. */
   readonly nameservers: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1960,9 +1976,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
 export interface Endpoint {
   readonly taskId: string;
   readonly nodeId: string;
-  /** Without prefix length. */
+  /** The task's ingress address, without prefix length. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2027,7 +2043,7 @@ export function readEndpoint(reader: Reader): Endpoint {
 export interface ReportStatusRequest {
   readonly sessionId: string;
   readonly reports: readonly TaskReport[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2093,7 +2109,7 @@ export function readReportStatusRequest(reader: Reader): ReportStatusRequest {
 export interface TaskReport {
   readonly taskId: string;
   readonly status: TaskStatus | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2157,9 +2173,9 @@ export function readTaskReport(reader: Reader): TaskReport {
 }
 
 export interface ReportStatusResponse {
-  /** Tasks that are not this node's or not known: the node forgets them. */
+  /** Ids of reported tasks that are unknown or not assigned to this node. The node drops them. */
   readonly unknownTasks: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2212,7 +2228,7 @@ export function readReportStatusResponse(reader: Reader): ReportStatusResponse {
 export interface AcknowledgeEndpointsRequest {
   readonly sessionId: string;
   readonly version: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2269,7 +2285,7 @@ export function readAcknowledgeEndpointsRequest(reader: Reader): AcknowledgeEndp
 }
 
 export interface AcknowledgeEndpointsResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2311,7 +2327,7 @@ export function readAcknowledgeEndpointsResponse(reader: Reader): AcknowledgeEnd
 export interface DescribeRequest {
   readonly sessionId: string;
   readonly description: NodeDescription | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2375,7 +2391,7 @@ export function readDescribeRequest(reader: Reader): DescribeRequest {
 }
 
 export interface DescribeResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -20,11 +20,14 @@ export function logSourceName(logSource: number): string {
 }
 
 export const LogVerdict = {
-  /** Send what comes next. */
+  /** The batch was accepted; send the next one. */
   accepted: 0,
-  /** Not taken, since the reader is slow: ask for room, then send it again. */
+  /**
+   * Backpressure: the batch was not accepted. Send an empty request to wait for space, then resend
+   * it.
+   */
   later: 1,
-  /** Nobody reads any more. */
+  /** The subscription was cancelled; stop sending. */
   cancelled: 2,
 } as const;
 export type LogVerdict = (typeof LogVerdict)[keyof typeof LogVerdict];
@@ -45,7 +48,7 @@ export function logVerdictName(logVerdict: number): string {
 
 export interface ListenLogsRequest {
   readonly sessionId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -102,7 +105,7 @@ export type LogOrderOrder =
 export interface LogOrder {
   readonly readId: string;
   readonly order: LogOrderOrder | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -182,24 +185,24 @@ export function readLogOrder(reader: Reader): LogOrder {
   return value;
 }
 
-/** One task's log, to be read. */
+/** A subscription to one task's log. */
 export interface LogRead {
   readonly taskId: string;
-  /** The container has a terminal: its engine gives its output as one stream. */
+  /** The container has a TTY, so the engine returns its output as a single stream. */
   readonly tty: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;
-  /** Go on until the container is over. */
+  /** Keep streaming until the container exits. */
   readonly follow: boolean;
-  /** Unix time from which on lines count, as `seconds.nanoseconds`; empty = all. */
+  /** Return only lines since this Unix time, given as `seconds.nanoseconds`; empty = all. */
   readonly since: string;
-  /** Lines from the end; -1 = all. */
+  /** Number of lines to return from the end of the log; -1 = all. */
   readonly tail: number;
-  /** Only lines after this time (RFC 3339): those up to it were taken already. Empty = none were. */
+  /** Resume point (RFC 3339): lines up to this time were already delivered. Empty = none were. */
   readonly after: string;
-  /** Number that the next batch has. */
+  /** Sequence number of the next batch. */
   readonly sequence: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -298,7 +301,7 @@ export function readLogRead(reader: Reader): LogRead {
 }
 
 export interface LogStop {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -340,14 +343,17 @@ export function readLogStop(reader: Reader): LogStop {
 export interface PublishLogsRequest {
   readonly sessionId: string;
   readonly readId: string;
-  /** 1, 2, ...: a batch that comes again counts once. */
+  /** Batch sequence number, starting at 1. Duplicates are ignored. */
   readonly sequence: number;
-  /** None, and no end: asks for room, is answered when there is some, and has no number of its own. */
+  /**
+   * The batch's log lines. A request without lines and without `end` waits until the reader has
+   * buffer space, and uses no sequence number.
+   */
   readonly lines: readonly LogLine[];
-  /** Nothing more comes. `error` says what is missing, or is empty. */
+  /** True for the last batch. `error` then says why the log is incomplete, or is empty. */
   readonly end: boolean;
   readonly error: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -436,13 +442,13 @@ export function readPublishLogsRequest(reader: Reader): PublishLogsRequest {
 
 export interface LogLine {
   readonly source: LogSource;
-  /** RFC 3339 with nine decimals, as the engine wrote it. */
+  /** The line's time in RFC 3339 with nine decimals, as the engine wrote it. */
   readonly timestamp: string;
-  /** `name=value,name=value`, URL-escaped, as the engine wrote it. */
+  /** The line's attributes as `name=value,name=value`, URL-escaped, as the engine wrote them. */
   readonly details: string;
-  /** With its end of line; a very long line comes in pieces. */
+  /** The line, including its line ending. A very long line is split into several. */
   readonly text: Uint8Array;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -512,7 +518,7 @@ export function readLogLine(reader: Reader): LogLine {
 
 export interface PublishLogsResponse {
   readonly verdict: LogVerdict;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -19,16 +19,16 @@ import {
 import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
 export const SubmitResult = {
-  /** It may take effect or not. */
+  /** The outcome is unknown: the set may or may not be applied. */
   submitUnknown: 0,
-  /** Decided: it took effect, or was refused, as every member sees once it has applied `index`. */
+  /** The set was applied or refused. Every manager knows which once it has applied `index`. */
   submitDecided: 1,
-  /** Certainly not, but by another leader, or later. */
+  /** The set was not proposed. The caller may retry later or with another leader. */
   submitNotLeader: 2,
   submitTooBusy: 3,
   submitDiskFull: 4,
   submitStopping: 5,
-  /** Certainly not: the leader is of an older version, and could not apply it. */
+  /** The set was not proposed, because the leader's version is too old to apply it. */
   submitUnfit: 6,
 } as const;
 export type SubmitResult = (typeof SubmitResult)[keyof typeof SubmitResult];
@@ -56,7 +56,7 @@ export function submitResultName(submitResult: number): string {
 }
 
 export interface RootRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -101,7 +101,7 @@ export interface RootResponse {
   readonly trust: Trust | undefined;
   /** The manager's wall clock. It is not authenticated, and only explains a failure. */
   readonly wallMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -176,7 +176,7 @@ export interface Trust {
   readonly rootsPem: string;
   /** Each root of a rotation, signed by the root before it; oldest first. */
   readonly crossSignedDer: readonly Uint8Array[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -233,18 +233,18 @@ export function readTrust(reader: Reader): Trust {
 }
 
 export interface JoinRequest {
-  /** `SWMTKN-1-...` */
+  /** The join token, `SWMTKN-1-...`. */
   readonly token: string;
-  /** SubjectPublicKeyInfo of the node's key. The certificate is of no use to whoever lacks the other half. */
+  /** SubjectPublicKeyInfo of the node's key. The certificate is useless without the private key. */
   readonly publicKey: Uint8Array;
   readonly availability: NodeAvailability;
-  /** Address without a port under which others reach the node; empty: where the connection comes from. */
+  /** The node's advertised address, without a port; empty = the connection's source address. */
   readonly address: string;
-  /** Port under which its manager listens, if the token is a manager's; 0 = 2377. */
+  /** The node's manager port, if it joins as a manager; 0 = 2377. */
   readonly port: number;
   /** The newest cluster level that the caller's manager can apply; 0 from the version that knows level 1 only. */
   readonly levelMax: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -326,13 +326,16 @@ export function readJoinRequest(reader: Reader): JoinRequest {
 
 export interface RenewRequest {
   readonly publicKey: Uint8Array;
-  /** As in `JoinRequest`; the manager lost its log, and comes back as a new member. */
+  /**
+   * `address` and `port` are as in `JoinRequest`. `log_lost` means that the manager lost its Raft
+   * log and rejoins under a new Raft id.
+   */
   readonly address: string;
   readonly port: number;
   readonly logLost: boolean;
-  /** As in `JoinRequest`. */
+  /** The newest cluster level that the caller supports; see `JoinRequest.level_max`. */
   readonly levelMax: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -411,7 +414,7 @@ export interface ReissueRequest {
   readonly certificateDer: Uint8Array;
   /** Signature of that certificate by its own key; see common/platform/tls/key-proof.ts. */
   readonly proof: Uint8Array;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -473,19 +476,22 @@ export interface JoinResponse {
   readonly role: NodeRole;
   readonly certificateDer: Uint8Array;
   readonly trustRootPem: string;
-  /** Of a manager: its number in consensus, and that of the one who began the log. A log is read with both. */
+  /**
+   * For a manager: its Raft id, and that of the manager that created the log. Both are needed to
+   * open the log.
+   */
   readonly raftId: number;
   readonly founderRaftId: number;
   readonly managers: readonly ManagerAddress[];
-  /** Without a port: what the cluster takes the node's address to be. */
+  /** The node's address as the cluster has recorded it, without a port. */
   readonly address: string;
-  /** Incarnation of the cluster: members of another one are not talked to. */
+  /** The cluster's incarnation. Managers do not talk to members of another incarnation. */
   readonly incarnation: number;
   /** Absent from a manager of the first release. During a rotation the last cross-signed root is the certificate's intermediate. */
   readonly trust: Trust | undefined;
   /** For a manager while autolock is on, so that it seals its keys before it receives the log. Never sent to a worker. */
   readonly unlockKey: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -616,10 +622,10 @@ export function readJoinResponse(reader: Reader): JoinResponse {
 }
 
 export interface MoveRequest {
-  /** As in `JoinRequest`. */
+  /** The node's new address; see `JoinRequest.address`. */
   readonly address: string;
   readonly port: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -676,7 +682,7 @@ export function readMoveRequest(reader: Reader): MoveRequest {
 }
 
 export interface MoveResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -718,9 +724,12 @@ export function readMoveResponse(reader: Reader): MoveResponse {
 export interface SubmitRequest {
   /** Encoded change sets, without a wall time. */
   readonly sets: readonly Uint8Array[];
-  /** Where some of them went out before: the revision up to which the caller knows that none of them took effect. 0 where none did. */
+  /**
+   * If some sets are retries: the revision up to which the caller knows that none was applied. 0 if
+   * all are first attempts.
+   */
   readonly knownRevision: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -778,7 +787,7 @@ export function readSubmitRequest(reader: Reader): SubmitRequest {
 
 export interface SubmittedSet {
   readonly result: SubmitResult;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -829,11 +838,11 @@ export function readSubmittedSet(reader: Reader): SubmittedSet {
 }
 
 export interface SubmitResponse {
-  /** One for each set, in order. */
+  /** One result per submitted set, in order. */
   readonly sets: readonly SubmittedSet[];
-  /** Index of the log that holds all that was decided. */
+  /** The log index at which all decided sets have been applied. */
   readonly index: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -897,7 +906,7 @@ export function readSubmitResponse(reader: Reader): SubmitResponse {
 }
 
 export interface ObserveRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -936,13 +945,16 @@ export function readObserveRequest(reader: Reader): ObserveRequest {
   return value;
 }
 
-/** What a manager has heard of nodes. */
+/** A manager's report on the nodes that are connected to it. */
 export interface Observation {
-  /** True: whoever is not named here has no session with this manager. May span several messages: `last` ends it. */
+  /**
+   * True for a complete report: nodes not listed have no session with this manager. It may span
+   * several messages, ending with `last`.
+   */
   readonly complete: boolean;
   readonly last: boolean;
   readonly nodes: readonly ObservedNode[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1015,13 +1027,19 @@ export interface ObservedNode {
   readonly nodeId: string;
   /** The node has a session with this manager. */
   readonly connected: boolean;
-  /** How soon the next sign of life is due after this one, milliseconds; 0 = this is none. Of a node without a session: the manager sent it away. */
+  /**
+   * Milliseconds until the node's next heartbeat is due; 0 if this report is not a heartbeat.
+   * Non-zero for a node without a session means that the manager ended the session.
+   */
   readonly periodMs: number;
-  /** Version of the endpoint sets that all which serves traffic on the node follows. */
+  /** The version of the endpoint sets that the node's whole data plane has applied. */
   readonly endpointsVersion: number;
-  /** Its daemon ends in order and comes back: the end of its session is no reason to suspect it. */
+  /**
+   * The node's daemon is shutting down gracefully and will return, so the end of its session does
+   * not indicate a failure.
+   */
   readonly returning: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1096,7 +1114,7 @@ export function readObservedNode(reader: Reader): ObservedNode {
 }
 
 export interface CompareRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1136,7 +1154,7 @@ export function readCompareRequest(reader: Reader): CompareRequest {
 }
 
 export interface ReadLogsRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1176,18 +1194,21 @@ export function readReadLogsRequest(reader: Reader): ReadLogsRequest {
 }
 
 export type LogBatchBatch =
-  /** The first of all: name of the reader. */
+  /** The first message of the stream: the reader's name. */
   | { readonly kind: 'opened'; readonly value: string }
-  /** As a node sent it, under the name that it was ordered by, without a session. */
+  /** A batch as the node sent it, with the subscription id from `OrderLogs` and no session id. */
   | { readonly kind: 'published'; readonly value: PublishLogsRequest }
-  /** A node that there is an order for hears it. Comes at its first order, or later. */
+  /**
+   * Id of a subscribed node that is now connected. Sent at its first subscription, or when it
+   * connects later.
+   */
   | { readonly kind: 'nodeCame'; readonly value: string }
-  /** It hears nothing now: as above. */
+  /** Id of a subscribed node that is not connected to this manager now. */
   | { readonly kind: 'nodeWent'; readonly value: string };
 
 export interface LogBatch {
   readonly batch: LogBatchBatch | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1270,7 +1291,7 @@ export function readLogBatch(reader: Reader): LogBatch {
 export interface OrderLogsRequest {
   readonly reader: string;
   readonly orders: readonly NodeLogOrder[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1333,11 +1354,14 @@ export function readOrderLogsRequest(reader: Reader): OrderLogsRequest {
   return value;
 }
 
-/** Every start has a name of its own within its stream. */
+/**
+ * A command to start or stop a log subscription on a node. Each start has an id that is unique
+ * within its stream.
+ */
 export interface NodeLogOrder {
   readonly nodeId: string;
   readonly order: LogOrder | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1401,7 +1425,7 @@ export function readNodeLogOrder(reader: Reader): NodeLogOrder {
 }
 
 export interface OrderLogsResponse {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

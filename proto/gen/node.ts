@@ -23,11 +23,11 @@ import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
 export type JournalRecordRecord =
   | { readonly kind: 'assign'; readonly value: Assignment }
-  /** Task id. */
+  /** Id of a task to drop from the journal. */
   | { readonly kind: 'forget'; readonly value: string }
   | { readonly kind: 'status'; readonly value: TaskReport }
   | { readonly kind: 'endpoints'; readonly value: EndpointSet }
-  /** Service id. */
+  /** Id of a service whose endpoint set is dropped. */
   | { readonly kind: 'forgetEndpoints'; readonly value: string }
   | { readonly kind: 'mark'; readonly value: JournalMark }
   | { readonly kind: 'topology'; readonly value: Topology }
@@ -36,7 +36,7 @@ export type JournalRecordRecord =
 /** A record of the worker's journal: what must survive a restart of the daemon. */
 export interface JournalRecord {
   readonly record: JournalRecordRecord | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -177,7 +177,7 @@ export interface PeerMemory {
   readonly silentNodes: readonly string[];
   /** Tasks that have died and that the managers still list as serving. */
   readonly deadTasks: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -247,9 +247,9 @@ export interface PeerReport {
   readonly sequence: number;
   readonly deadTasks: readonly string[];
   readonly stoppedAttachments: readonly string[];
-  /** Asks for the receiver's report. */
+  /** True when the receiver should reply with its own report. */
   readonly wantsReply: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -323,13 +323,13 @@ export function readPeerReport(reader: Reader): PeerReport {
   return value;
 }
 
-/** Versions up to which the records before it are complete. */
+/** A journal checkpoint: the versions up to which the preceding records are complete. */
 export interface JournalMark {
   readonly clusterIncarnation: number;
   readonly assignmentsVersion: number;
   readonly endpointsVersion: number;
   readonly managers: readonly ManagerAddress[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -409,14 +409,14 @@ export type ToProxyMessage =
   | { readonly kind: 'endpoints'; readonly value: ProxyEndpoints }
   | { readonly kind: 'stop'; readonly value: ProxyStop }
   | { readonly kind: 'stats'; readonly value: ProxyStatsRequest }
-  /** Asks to be told once by `drained`. A proxy that does not know it passes over it. */
+  /** Requests one `drained` frame when a task has no open connections. Older proxies ignore it. */
   | { readonly kind: 'drain'; readonly value: ProxyDrain }
   | { readonly kind: 'names'; readonly value: ProxyNames };
 
 /** Frames from the daemon to the proxy process. */
 export interface ToProxy {
   readonly message: ToProxyMessage | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -548,7 +548,7 @@ export type FromProxyMessage =
 /** Frames from the proxy process to the daemon. */
 export interface FromProxy {
   readonly message: FromProxyMessage | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -665,9 +665,9 @@ export interface ProxyHello {
   /** Version of the endpoint snapshot that the proxy serves now. */
   readonly endpointsVersion: number;
   readonly build: string;
-  /** The proxy answers `drain`. */
+  /** True when the proxy supports `drain` requests. */
   readonly tellsDrained: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -741,11 +741,14 @@ export function readProxyHello(reader: Reader): ProxyHello {
   return value;
 }
 
-/** The whole of what the proxy is to serve: small on one node, and never half applied. */
+/**
+ * All endpoint sets that the proxy must serve. They are small enough to send whole, and are applied
+ * atomically.
+ */
 export interface ProxyEndpoints {
   readonly version: number;
   readonly sets: readonly EndpointSet[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -808,12 +811,12 @@ export function readProxyEndpoints(reader: Reader): ProxyEndpoints {
   return value;
 }
 
-/** Listeners and picks follow this version now. */
+/** Confirms that the proxy's listeners and load balancing use this version. */
 export interface ProxyAcknowledge {
   readonly version: number;
   /** Published ports that could not be bound, and why. */
   readonly failures: readonly PortFailure[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -885,7 +888,7 @@ export interface ProxyNames {
   /** Every part repeats `complete`; only the first has the topology. */
   readonly update: NetworkUpdate | undefined;
   readonly last: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -960,10 +963,10 @@ export function readProxyNames(reader: Reader): ProxyNames {
   return value;
 }
 
-/** DNS answers follow the update with this sequence number now. */
+/** Confirms that DNS responses reflect the update with this sequence number. */
 export interface ProxyNamesApplied {
   readonly sequence: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1017,7 +1020,7 @@ export interface PortFailure {
   readonly port: number;
   readonly protocol: string;
   readonly error: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1079,10 +1082,10 @@ export function readPortFailure(reader: Reader): PortFailure {
   return value;
 }
 
-/** Drain and end. */
+/** Asks the proxy to drain its connections and exit. */
 export interface ProxyStop {
   readonly graceMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1132,10 +1135,10 @@ export function readProxyStop(reader: Reader): ProxyStop {
   return value;
 }
 
-/** Names a task to which no connection is to be open, or is open. */
+/** Names a task whose connections must drain (to the proxy) or have drained (from the proxy). */
 export interface ProxyDrain {
   readonly taskId: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1186,7 +1189,7 @@ export function readProxyDrain(reader: Reader): ProxyDrain {
 }
 
 export interface ProxyStatsRequest {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1233,7 +1236,7 @@ export interface ProxyStats {
   readonly bytesDown: number;
   readonly tasks: readonly TaskConnections[];
   readonly dns: DnsStats | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1343,7 +1346,7 @@ export interface DnsStats {
   readonly failed: number;
   /** Malformed, or not from a local container. */
   readonly dropped: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1414,7 +1417,7 @@ export function readDnsStats(reader: Reader): DnsStats {
 export interface TaskConnections {
   readonly taskId: string;
   readonly open: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

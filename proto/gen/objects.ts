@@ -74,7 +74,7 @@ export function tableName(table: number): string {
   }
 }
 
-/** Part of a row with one writer and a version of its own. */
+/** A part of a row that has a single writer and its own version. */
 export const Facet = {
   facetUnspecified: 0,
   /** Written by the API. */
@@ -222,7 +222,10 @@ export function updateStateName(updateState: number): string {
   }
 }
 
-/** Where a task is. Strictly monotonic: a lower value is never accepted. Numbers as swarm mode's. */
+/**
+ * A task's lifecycle state, with swarm mode's numbers. It is monotonic: a lower value is never
+ * accepted.
+ */
 export const TaskState = {
   new: 0,
   pending: 64,
@@ -236,7 +239,7 @@ export const TaskState = {
   shutdown: 640,
   failed: 704,
   rejected: 768,
-  /** Desired only: the row goes when the container is gone. */
+  /** Only used as a desired state: the task is deleted once its container is gone. */
   remove: 800,
   orphaned: 832,
 } as const;
@@ -283,7 +286,7 @@ export interface Cluster {
   readonly createdAtMs: number;
   readonly spec: ClusterSpec | undefined;
   readonly lifecycle: ClusterLifecycle | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -372,18 +375,18 @@ export interface ClusterLifecycle {
   readonly issuerSubject: Uint8Array;
   readonly issuerPublicKey: Uint8Array;
   readonly level: number;
-  /** Changes at restore and forced recovery; part of every resume token and session. */
+  /** Changes at every restore and forced recovery. It is part of every resume token and session. */
   readonly incarnation: number;
   /** CIDRs from which networks get their subnets. */
   readonly addressPools: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;
   readonly rootRotationInProgress: boolean;
-  /** Raft id of the member that began the log. */
+  /** Raft id of the manager that created the log. */
   readonly founderRaftId: number;
   /** PEM of the root that replaces `trust_root_pem`, while a rotation is in progress. */
   readonly nextRootPem: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -493,13 +496,16 @@ export function readClusterLifecycle(reader: Reader): ClusterLifecycle {
   return value;
 }
 
-/** What signs node certificates. A row of its own, so that nothing which reads the cluster reads the key. */
+/**
+ * The cluster's certificate authority. It is a separate row, so that reading the cluster does not
+ * expose the CA key.
+ */
 export interface Authority {
   /** The cluster's id. */
   readonly id: string;
   readonly createdAtMs: number;
   readonly keys: AuthorityKeys | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -568,7 +574,7 @@ export function readAuthority(reader: Reader): Authority {
   return value;
 }
 
-/** Its lifecycle facet. */
+/** The authority's lifecycle facet: the root CA, the join tokens and the unlock key. */
 export interface AuthorityKeys {
   readonly rootCertificateDer: Uint8Array;
   readonly rootKeyPkcs8: Uint8Array;
@@ -580,7 +586,7 @@ export interface AuthorityKeys {
   readonly crossSignedDer: readonly Uint8Array[];
   /** `SWMKEY-1-...` while autolock is on, otherwise empty. */
   readonly unlockKey: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -682,7 +688,7 @@ export interface RootRotation {
   /** The join tokens that take effect when the rotation completes. */
   readonly workerJoinToken: string;
   readonly managerJoinToken: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -763,7 +769,7 @@ export interface Node {
   readonly status: NodeStatus | undefined;
   readonly lifecycle: NodeLifecycle | undefined;
   readonly network: NodeTunnel | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -875,7 +881,7 @@ export function readNode(reader: Reader): Node {
 export interface NodeTunnel {
   /** CIDR; the prefix is that of the pool from which all nodes have their tunnel address. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -925,14 +931,14 @@ export function readNodeTunnel(reader: Reader): NodeTunnel {
   return value;
 }
 
-/** Liveness and description, as the dispatcher saw them last. */
+/** A node's liveness and description, as last recorded by the dispatcher. */
 export interface NodeStatus {
   readonly state: NodeState;
   readonly message: string;
   /** Address from which the node's session came. */
   readonly address: string;
   readonly description: NodeDescription | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1023,7 +1029,7 @@ export interface NodeDescription {
   /** Range of cluster levels that the node's manager can apply. */
   readonly levelMin: number;
   readonly levelMax: number;
-  /** What the node warns of, in words for people. */
+  /** The node's warnings, as human-readable text. */
   readonly warnings: readonly string[];
   /** Features that the node's worker implements; see common/pure/capabilities.ts. */
   readonly capabilities: readonly string[];
@@ -1043,7 +1049,7 @@ export interface NodeDescription {
   readonly certificate: NodeCertificate | undefined;
   /** What the engine advertises with `node-generic-resources`. */
   readonly genericResources: readonly GenericResource[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1266,7 +1272,7 @@ export interface NodeCertificate {
   readonly keySha256: Uint8Array;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1333,7 +1339,7 @@ export interface HostNetwork {
   readonly subnet: string;
   /** For messages: `route 10.0.0.0/24 dev eth0`, `address 10.0.0.11 of eth0`, `resolver 10.0.0.2`. */
   readonly description: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1392,7 +1398,7 @@ export function readHostNetwork(reader: Reader): HostNetwork {
 export interface EnginePlugin {
   readonly type: string;
   readonly name: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1448,16 +1454,19 @@ export function readEnginePlugin(reader: Reader): EnginePlugin {
   return value;
 }
 
-/** The node's part in consensus, and its observed role. */
+/** A node's Raft membership and its effective role. */
 export interface NodeLifecycle {
   readonly role: NodeRole;
   readonly raftId: number;
   /** host:port of the manager, empty for a worker. */
   readonly managerAddress: string;
-  /** What both were before the cluster was recovered without this manager, which may not know that yet. */
+  /**
+   * The node's Raft id and manager address before the cluster was recovered without it. The node
+   * may still be using them.
+   */
   readonly formerRaftId: number;
   readonly formerManagerAddress: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1536,7 +1545,7 @@ export interface Network {
   readonly createdAtMs: number;
   readonly spec: NetworkSpec | undefined;
   readonly network: NetworkAllocation | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1619,18 +1628,18 @@ export function readNetwork(reader: Reader): Network {
 }
 
 export interface NetworkAllocation {
-  /** CIDR. */
+  /** The network's subnet in CIDR notation. */
   readonly subnet: string;
   readonly gateway: string;
   readonly vni: number;
   /** Why nothing could be allocated, or empty. */
   readonly error: string;
   /**
-   * The subnet was allocated at cluster level 2 or later. A node refuses it where it would shadow one of the host's networks; of an older
-   * subnet the node only warns.
+   * True when the subnet was allocated at cluster level 2 or later. A node refuses such a subnet if
+   * it would shadow a host network; for an older subnet it only warns.
    */
   readonly guarded: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1711,7 +1720,7 @@ export interface Secret {
   readonly spec: SecretSpec | undefined;
   /** The lifecycle facet. It never changes, so an update of the labels does not copy it. */
   readonly content: SecretContent | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1795,7 +1804,7 @@ export function readSecret(reader: Reader): Secret {
 
 export interface SecretContent {
   readonly data: Uint8Array;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1851,7 +1860,7 @@ export interface Attachment {
   readonly createdAtMs: number;
   readonly spec: AttachmentSpec | undefined;
   readonly network: TaskAddress | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1941,7 +1950,7 @@ export interface Service {
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly placement: ServicePlacement | undefined;
   readonly job: ServiceJob | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2074,7 +2083,7 @@ export interface ServiceJob {
   /** Scheduled runs that were skipped because an earlier run was still active, and the time of the last. */
   readonly skippedRuns: number;
   readonly lastSkippedAtMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2159,7 +2168,7 @@ export interface JobRun {
   /** Cluster time. The store fills both in. */
   readonly startedAtMs: number;
   readonly endedAtMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2247,7 +2256,7 @@ export interface ServiceEndpoint {
   readonly specVersion: number;
   /** Why not everything could be allocated, or empty. */
   readonly error: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2337,9 +2346,9 @@ export function readServiceEndpoint(reader: Reader): ServiceEndpoint {
 
 export interface VirtualIp {
   readonly networkId: string;
-  /** CIDR. */
+  /** The virtual IP in CIDR notation. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2395,10 +2404,13 @@ export function readVirtualIp(reader: Reader): VirtualIp {
   return value;
 }
 
-/** Why tasks of the service have no node. All that run one spec have one reason: very many may wait, and a node that comes changes it. */
+/**
+ * Why a service's tasks cannot be scheduled. The reason is stored once per spec version, because
+ * many tasks may be pending and every new node changes it.
+ */
 export interface ServicePlacement {
   readonly unplaced: readonly UnplacedTasks[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2456,11 +2468,11 @@ export function readServicePlacement(reader: Reader): ServicePlacement {
 }
 
 export interface UnplacedTasks {
-  /** Version of the spec facet that they run. */
+  /** The spec version of the pending tasks. */
   readonly specVersion: number;
-  /** Shown as their error. */
+  /** The scheduler's reason, shown as the error of each pending task. */
   readonly explanation: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2519,20 +2531,32 @@ export function readUnplacedTasks(reader: Reader): UnplacedTasks {
 export interface ServiceLifecycle {
   readonly updateState: UpdateState;
   readonly startedAtMs: number;
-  /** Kept while an update that was complete goes on for nodes that are back, and through specs that ask for the same tasks. */
+  /**
+   * When the update completed. It is kept if the update resumes for a returning node, and across
+   * spec changes that do not affect tasks.
+   */
   readonly completedAtMs: number;
   readonly message: string;
   /** First version of the spec facet that this status is about. */
   readonly specVersion: number;
-  /** Slots that were to be replaced when it began: what failures are a share of. 0 = not counted yet. */
+  /**
+   * Number of slots to replace when the update began: the denominator of the failure ratio. 0 = not
+   * counted yet.
+   */
   readonly slots: number;
-  /** Slots (numbers, or node ids of a global service) in which a task of this update failed, in the order in which they did. */
+  /**
+   * The slots (numbers, or node ids for a global service) in which a task of this update failed, in
+   * order of failure.
+   */
   readonly failedSlots: readonly string[];
   /** Version of the spec facet that a failure rolls back to; 0 = none. */
   readonly rollbackVersion: number;
-  /** Version of the spec facet that an automatic rollback gave up; 0 = none. It is not rolled back to. */
+  /**
+   * The spec version that an automatic rollback abandoned; 0 = none. A later rollback does not
+   * restore it.
+   */
   readonly failedVersion: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2644,7 +2668,7 @@ export interface Task {
   readonly status: TaskStatus | undefined;
   /** The run of a job that the task belongs to. */
   readonly jobIteration: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2781,9 +2805,12 @@ export interface TaskDesired {
   /** While the state is READY: cluster time at which the delay began, and its length. 0 = no delay pending. */
   readonly delaySinceMs: number;
   readonly delayMs: number;
-  /** Made by an update, or while one ran in place of a task of an older spec: the update waits for it and counts its failures. */
+  /**
+   * True when an update created the task, or it replaced an outdated task during an update. The
+   * update waits for it and counts its failures.
+   */
   readonly byUpdate: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2852,15 +2879,18 @@ export function readTaskDesired(reader: Reader): TaskDesired {
 }
 
 export interface TaskPlacement {
-  /** Empty = not placed. */
+  /** The task's node; empty until one is chosen. */
   readonly nodeId: string;
-  /** 0 = not placed: a task that is made for one node names it from the beginning. */
+  /**
+   * Cluster time of the assignment; 0 = not placed. A preassigned task has a `node_id` before it is
+   * placed.
+   */
   readonly placedAtMs: number;
-  /** Why the node that it is made for does not take it, or empty. Shown as the task's error. */
+  /** Why the preassigned node cannot run the task, or empty. Shown as the task's error. */
   readonly explanation: string;
   /** The node's generic resources that the task holds until it ends. */
   readonly genericResources: readonly GenericResource[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2938,9 +2968,9 @@ export function readTaskPlacement(reader: Reader): TaskPlacement {
 export interface TaskNetwork {
   readonly addresses: readonly TaskAddress[];
   readonly allocatedAtMs: number;
-  /** Why it could not be allocated, or empty. Shown as the task's error. */
+  /** Why the task's addresses could not be allocated, or empty. Shown as the task's error. */
   readonly error: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -3011,9 +3041,9 @@ export function readTaskNetwork(reader: Reader): TaskNetwork {
 
 export interface TaskAddress {
   readonly networkId: string;
-  /** CIDR. */
+  /** The address in CIDR notation. */
   readonly address: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -3070,7 +3100,7 @@ export function readTaskAddress(reader: Reader): TaskAddress {
 }
 
 export interface TaskStatus {
-  /** ASSIGNED or later; NEW, PENDING and ASSIGNED follow from the other facets. */
+  /** The state that the node reported. NEW, PENDING and ASSIGNED are derived from the other facets. */
   readonly state: TaskState;
   /** Wall time on the node, milliseconds. */
   readonly timestampMs: number;
@@ -3087,7 +3117,7 @@ export interface TaskStatus {
   readonly localRestarts: number;
   /** Cluster time at which RUNNING was applied first; 0 = never. */
   readonly runningSinceMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -5,14 +5,14 @@ import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 export interface PeerHello {
   readonly raftId: number;
   readonly nodeId: string;
-  /** host:port under which the sender's own consensus listens. */
+  /** The host:port of the sender's Raft listener. */
   readonly address: string;
   /** Incarnation of the cluster that the sender belongs to. */
   readonly incarnation: number;
   /** Versions of this protocol that the sender speaks. */
   readonly protocolMin: number;
   readonly protocolMax: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -92,11 +92,11 @@ export function readPeerHello(reader: Reader): PeerHello {
   return value;
 }
 
-/** Messages that left in one turn, in order. */
+/** The Raft messages sent in one event-loop iteration, in order. */
 export interface PeerFrame {
   readonly hello: PeerHello | undefined;
   readonly messages: readonly PeerMessage[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -166,12 +166,15 @@ export function readPeerFrame(reader: Reader): PeerFrame {
   return value;
 }
 
-/** A snapshot: hello and message first, then pieces of its content. */
+/**
+ * One frame of a snapshot stream. The first has `hello` and `message`; later ones carry chunks of
+ * the data.
+ */
 export interface SnapshotFrame {
   readonly hello: PeerHello | undefined;
   readonly message: PeerMessage | undefined;
   readonly data: Uint8Array;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -248,7 +251,7 @@ export function readSnapshotFrame(reader: Reader): SnapshotFrame {
 }
 
 export interface PeerAnswer {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -287,9 +290,9 @@ export function readPeerAnswer(reader: Reader): PeerAnswer {
   return value;
 }
 
-/** Fields as in etcd's raft. */
+/** A Raft message, with the same fields as in etcd's raft. */
 export interface PeerMessage {
-  /** Position in the list of message types. */
+  /** The message type, as an index into the list of Raft message types. */
   readonly type: number;
   readonly to: number;
   readonly from: number;
@@ -304,9 +307,9 @@ export interface PeerMessage {
   readonly committed: PeerEntryId | undefined;
   readonly force: boolean;
   readonly context: number;
-  /** Not etcd's: only with heartbeats and in elections. */
+  /** Durable-index watermarks, a Shoal extension. Sent only with heartbeats and election messages. */
   readonly holdings: readonly PeerHolding[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -468,11 +471,14 @@ export function readPeerMessage(reader: Reader): PeerMessage {
   return value;
 }
 
-/** That member has had all entries up to the index on its disk, and they are committed. */
+/**
+ * A durable-index watermark: the member has persisted all entries up to `index`, and they are
+ * committed.
+ */
 export interface PeerHolding {
   readonly id: number;
   readonly index: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -529,12 +535,12 @@ export function readPeerHolding(reader: Reader): PeerHolding {
 }
 
 export interface PeerEntry {
-  /** 0 = a command, 1 and 2 = a change of the group in the first or second form. */
+  /** The entry type: 0 = normal command, 1 = configuration change, 2 = configuration change V2. */
   readonly type: number;
   readonly term: number;
   readonly index: number;
   readonly data: Uint8Array;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -605,7 +611,7 @@ export function readPeerEntry(reader: Reader): PeerEntry {
 export interface PeerEntryId {
   readonly term: number;
   readonly index: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -670,7 +676,7 @@ export interface PeerSnapshot {
   readonly votersOutgoing: readonly PeerId[];
   readonly learnersNext: readonly PeerId[];
   readonly autoLeave: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -792,7 +798,7 @@ export function readPeerSnapshot(reader: Reader): PeerSnapshot {
 
 export interface PeerId {
   readonly id: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -178,7 +178,7 @@ export function mountTypeName(mountType: number): string {
   }
 }
 
-/** Names and labels that every object carries. */
+/** The cluster-wide settings of `docker swarm init` and `docker swarm update`. */
 export interface ClusterSpec {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
@@ -189,9 +189,9 @@ export interface ClusterSpec {
   readonly logEntriesForSlowFollowers: number;
   readonly electionTick: number;
   readonly heartbeatTick: number;
-  /** Nanoseconds. */
+  /** Period of the nodes' heartbeats, in nanoseconds. */
   readonly heartbeatPeriodNs: number;
-  /** Nanoseconds. */
+  /** Lifetime of node certificates, in nanoseconds. */
   readonly nodeCertExpiryNs: number;
   readonly autoLockManagers: boolean;
   readonly taskLogDriver: LogDriver | undefined;
@@ -201,7 +201,7 @@ export interface ClusterSpec {
   readonly longNodeCertExpiryMs: number;
   /** The exact `force_rotate` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly forceRotateDigits: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -347,7 +347,7 @@ export interface NodeSpec {
   readonly labels: ReadonlyMap<string, string>;
   readonly role: NodeRole;
   readonly availability: NodeAvailability;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -429,7 +429,7 @@ export interface NetworkSpec {
   readonly gateway: string;
   /** CIDR within `subnet` from which addresses are assigned; empty = the whole subnet. */
   readonly ipRange: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -545,7 +545,7 @@ export interface SecretSpec {
   readonly labels: ReadonlyMap<string, string>;
   /** The template driver that expands the data for each task: "golang", or empty for none. */
   readonly templating: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -617,7 +617,7 @@ export interface FileReference {
   readonly uid: string;
   readonly gid: string;
   readonly mode: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -706,7 +706,7 @@ export interface AttachmentSpec {
   readonly aliases: readonly string[];
   /** The container's own `--dns` servers. */
   readonly nameservers: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -794,7 +794,7 @@ export interface ServiceSpec {
   readonly update: UpdateConfig | undefined;
   readonly rollback: UpdateConfig | undefined;
   readonly endpoint: EndpointSpec | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -923,7 +923,7 @@ export type ServiceModeMode =
 
 export interface ServiceMode {
   readonly mode: ServiceModeMode | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1023,7 +1023,7 @@ export function readServiceMode(reader: Reader): ServiceMode {
 
 export interface ReplicatedMode {
   readonly replicas: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1074,7 +1074,7 @@ export function readReplicatedMode(reader: Reader): ReplicatedMode {
 }
 
 export interface GlobalMode {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1116,7 +1116,7 @@ export function readGlobalMode(reader: Reader): GlobalMode {
 export interface ReplicatedJobMode {
   readonly maxConcurrent: number;
   readonly totalCompletions: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1173,7 +1173,7 @@ export function readReplicatedJobMode(reader: Reader): ReplicatedJobMode {
 }
 
 export interface GlobalJobMode {
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1220,7 +1220,7 @@ export interface UpdateConfig {
   readonly monitorNs: number;
   readonly maxFailureRatio: number;
   readonly order: UpdateOrder;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1304,10 +1304,10 @@ export interface PortConfig {
   readonly name: string;
   readonly protocol: PortProtocol;
   readonly targetPort: number;
-  /** 0 = one from the dynamic range. */
+  /** The published port; 0 = assign one from the dynamic range. */
   readonly publishedPort: number;
   readonly publishMode: PublishMode;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1384,7 +1384,7 @@ export function readPortConfig(reader: Reader): PortConfig {
 export interface EndpointSpec {
   readonly mode: EndpointMode;
   readonly ports: readonly PortConfig[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1455,7 +1455,7 @@ export interface TaskSpec {
   readonly placement: Placement | undefined;
   readonly networks: readonly NetworkAttachmentConfig[];
   readonly logDriver: LogDriver | undefined;
-  /** Counts forced updates: another number makes the spec differ. */
+  /** Counter that `service update --force` increments to make the task spec differ. */
   readonly forceUpdate: number;
   readonly runtime: string;
   /** Swap on top of the memory limit; -1 = unlimited, absent = the engine's default. */
@@ -1463,7 +1463,7 @@ export interface TaskSpec {
   readonly memorySwappiness: number | undefined;
   /** The exact `force_update` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly forceUpdateDigits: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1632,7 +1632,7 @@ export interface ResourceLimits {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   readonly pids: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1698,7 +1698,7 @@ export interface ResourceReservations {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   readonly genericResources: readonly GenericResource[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1774,7 +1774,7 @@ export interface GenericResource {
   readonly name: string;
   /** 1 for a named resource. */
   readonly count: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1838,13 +1838,13 @@ export function readGenericResource(reader: Reader): GenericResource {
 
 export interface RestartPolicy {
   readonly condition: RestartCondition;
-  /** Absent = 5 s. */
+  /** Delay before a restart, in nanoseconds; absent = 5 s. */
   readonly delayNs: number | undefined;
   readonly maxAttempts: number | undefined;
   readonly windowNs: number | undefined;
   /** The exact `max_attempts` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly maxAttemptsDigits: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -1924,7 +1924,7 @@ export interface Placement {
   readonly spreadPreferences: readonly string[];
   readonly maxReplicas: number;
   readonly platforms: readonly Platform[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2002,7 +2002,7 @@ export function readPlacement(reader: Reader): Placement {
 export interface Platform {
   readonly architecture: string;
   readonly os: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2063,7 +2063,7 @@ export interface NetworkAttachmentConfig {
   readonly target: string;
   readonly aliases: readonly string[];
   readonly driverOptions: ReadonlyMap<string, string>;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2128,7 +2128,7 @@ export function readNetworkAttachmentConfig(reader: Reader): NetworkAttachmentCo
 export interface LogDriver {
   readonly name: string;
   readonly options: ReadonlyMap<string, string>;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2200,7 +2200,7 @@ export interface ContainerSpec {
   readonly openStdin: boolean;
   readonly readOnly: boolean;
   readonly mounts: readonly Mount[];
-  /** Nanoseconds; absent = 10 s. */
+  /** Time between the stop signal and SIGKILL, in nanoseconds; absent = 10 s. */
   readonly stopGracePeriodNs: number | undefined;
   readonly healthcheck: HealthConfig | undefined;
   /** Lines of /etc/hosts in the form "address name [name ...]". */
@@ -2219,7 +2219,7 @@ export interface ContainerSpec {
   readonly privileges: Privileges | undefined;
   /** The `shoal.container.*` labels that are in effect. The manager derives them when it accepts the spec; workers never read the labels. */
   readonly hostOptions: ReadonlyMap<string, string>;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2505,7 +2505,7 @@ export interface Privileges {
   /** Empty, `default` or `disabled`. */
   readonly apparmorMode: string;
   readonly noNewPrivileges: boolean;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2619,7 +2619,7 @@ export interface Mount {
   readonly bindCreateMountpoint: boolean;
   readonly volumeSubpath: string;
   readonly consistency: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2761,7 +2761,7 @@ export interface HealthConfig {
   readonly startPeriodNs: number;
   readonly startIntervalNs: number;
   readonly retries: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2845,7 +2845,7 @@ export interface DnsConfig {
   readonly nameservers: readonly string[];
   readonly search: readonly string[];
   readonly options: readonly string[];
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
@@ -2915,7 +2915,7 @@ export interface Ulimit {
   readonly softDigits: string;
   /** The exact `hard` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly hardDigits: string;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

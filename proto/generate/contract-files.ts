@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** Text of each .proto file in `folder` by base name, in order of the names. */
+/** Reads each .proto file in `folder`, keyed and sorted by base name. */
 export function readContractSources(folder: string): ReadonlyMap<string, string> {
   const names = readdirSync(folder).filter((name) => name.endsWith('.proto'));
   return new Map(
@@ -11,7 +11,10 @@ export function readContractSources(folder: string): ReadonlyMap<string, string>
   );
 }
 
-/** Paths under `folder` of the generated files that are there, in order. `wire.ts` is written by hand. */
+/**
+ * Lists the existing generated files under `folder`, sorted. Skips `wire.ts`, which is not
+ * generated.
+ */
 export function listGeneratedFiles(folder: string): readonly string[] {
   return ['gen', 'rpc'].flatMap((part) =>
     readdirSync(join(folder, part))

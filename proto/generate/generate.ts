@@ -3,9 +3,10 @@ import { parseContract } from './parse.ts';
 import { emitServices } from './services.ts';
 
 /**
- * Makes the code of the contract.
+ * Generates the TypeScript code for all .proto files.
  *
  * @param sources text of each .proto file by base name (`objects` for `objects.proto`).
+ *
  * @returns text of each generated file by its path under `proto/`, as `gen/objects.ts`.
  */
 export function generateContract(

@@ -1,4 +1,6 @@
-/** Writes `proto/gen` and `proto/rpc` anew from the .proto files: `npm run generate`. */
+/**
+ * Entry point of `npm run generate`: regenerates `proto/gen` and `proto/rpc` from the .proto files.
+ */
 import { rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -10,7 +10,7 @@ import type {
   TypeReference,
 } from './schema.ts';
 
-/** `proto/gen/<file>.ts`: types, constructors and codecs of all that one .proto file declares. */
+/** Emits `proto/gen/<file>.ts`: the types, constructors and codecs for one .proto file. */
 export function emitMessages(file: SchemaFile): string {
   const lines = [fileHeader(file.name), ...emitImports(file)];
   for (const declared of file.enums) lines.push('', ...emitEnum(declared));
@@ -39,7 +39,7 @@ function emitImports(file: SchemaFile): readonly string[] {
   return lines;
 }
 
-/** What stands for all that is empty, as far as the file needs it. */
+/** Returns the names of the shared empty-value constants that the file must import. */
 function emptiesOf(file: SchemaFile): readonly string[] {
   const defaults = new Set(file.messages.flatMap(({ members }) => members.map(memberDefault)));
   return ['noBytes', 'noEntries', 'noItems'].filter((name) => defaults.has(name));
@@ -122,7 +122,7 @@ function emitInterface(message: SchemaMessage): readonly string[] {
     ...docComment(message.comment, ''),
     `export interface ${message.name} {`,
     ...message.members.flatMap((member) => emitMemberType(message, member)),
-    '  /** Fields that this version does not know, as they came. */',
+    '  /** Unknown fields, preserved as encoded bytes. */',
     '  readonly unknown?: Uint8Array;',
     '}',
   ];
@@ -157,7 +157,7 @@ function memberName(member: SchemaMember): string {
   return member.kind === 'field' ? member.field.name : member.name;
 }
 
-/** What a member is when nothing was said: the default of proto3. */
+/** Returns the expression for a member's proto3 default value. */
 function memberDefault(member: SchemaMember): string {
   if (member.kind === 'oneof') return 'undefined';
   const { field } = member;
@@ -282,7 +282,10 @@ function emitWriteValue(
   return [`writer.${method}(${tag}, ${access}${place});`];
 }
 
-/** True for the writer's methods that may refuse a value, and so want to know its field. */
+/**
+ * True for the writer methods that can reject a value and therefore take the field name for the
+ * error.
+ */
 function needsPlace(method: string): boolean {
   return !['string', 'bytes', 'bool', 'double'].includes(method);
 }
@@ -358,7 +361,7 @@ function emitReadField(message: SchemaMessage, field: SchemaField): readonly str
   return emitStore(message, field, `reader.${type.scalar}('${field.name}')`);
 }
 
-/** Statements that put what was read in its place. */
+/** Emits the statements that store a decoded value in its field. */
 function emitStore(
   message: SchemaMessage,
   field: SchemaField,

@@ -13,10 +13,10 @@ import type {
   TypeReference,
 } from './schema.ts';
 
-/** The only package; everything is declared at its top level. */
+/** The only protobuf package. All declarations are at its top level. */
 const packageName = 'shoal';
 
-/** Where the generator's own options are declared: nothing is generated for it. */
+/** The .proto file that declares the generator's own options. No code is generated for it. */
 const optionsFile = 'options';
 
 const scalarNames: readonly string[] = [
@@ -33,14 +33,15 @@ const scalarNames: readonly string[] = [
 
 const roleNames: readonly string[] = ['manager', 'worker', 'proxy', 'anyone'];
 
-/** Names that a field cannot have: the codec uses them itself. */
+/** Field names that the generated codec reserves for itself. */
 const reservedFieldNames: readonly string[] = ['unknown'];
 
 /**
- * Reads the contract.
+ * Parses the .proto files into the generator's schema.
  *
  * @param sources text of each .proto file by base name.
- * @throws Error for what the generator does not carry; the message names file and place.
+ *
+ * @throws Error for an unsupported protobuf feature; the message names its location.
  */
 export function parseContract(sources: ReadonlyMap<string, string>): readonly SchemaFile[] {
   const declaredIn = new Map<string, string>();
@@ -115,7 +116,10 @@ function readMessage(entry: protobuf.Type, context: Context): SchemaMessage {
   return { name: entry.name, comment: entry.comment ?? '', members };
 }
 
-/** The oneof that was declared; the parser also makes one for each `optional` field. */
+/**
+ * Returns the field's declared oneof, ignoring the synthetic one that the parser creates for an
+ * `optional` field.
+ */
 function realOneof(field: protobuf.Field): protobuf.OneOf | undefined {
   if (field.partOf === null || field.getOption('proto3_optional') === true) return undefined;
   return field.partOf;

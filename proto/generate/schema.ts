@@ -1,4 +1,4 @@
-/** What the generator knows of the contract: plain data, in the order of the .proto files. */
+/** The generator's model of the .proto files: plain data, in declaration order. */
 
 export interface SchemaFile {
   /** Base name: `objects` for `objects.proto`. */
@@ -24,7 +24,7 @@ export interface SchemaEnumValue {
 export interface SchemaMessage {
   readonly name: string;
   readonly comment: string;
-  /** In ascending order of their numbers; a oneof stands where its first member would. */
+  /** The members by ascending field number. A oneof is at the position of its first field. */
   readonly members: readonly SchemaMember[];
 }
 
@@ -73,7 +73,7 @@ export interface SchemaMethod {
   readonly name: string;
   readonly comment: string;
   readonly kind: 'unary' | 'serverStream';
-  /** Unary calls over one stream, each request of which has one response. */
+  /** True when unary calls are multiplexed over one stream, with one response per request. */
   readonly sharesStream: boolean;
   readonly roles: readonly string[];
   readonly request: TypeReference;

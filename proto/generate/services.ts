@@ -2,7 +2,10 @@ import { docComment, fileHeader } from './comments.ts';
 import { sortImports } from './names.ts';
 import type { SchemaFile, SchemaMethod, SchemaService, TypeReference } from './schema.ts';
 
-/** `proto/rpc/<file>.ts`: methods with their roles, server and client of each service; undefined without services. */
+/**
+ * Emits `proto/rpc/<file>.ts`: each service's methods, roles, server and client. Returns undefined
+ * if the file has no services.
+ */
 export function emitServices(file: SchemaFile): string | undefined {
   if (file.services.length === 0) return undefined;
   const lines = [fileHeader(file.name), ...emitImports(file)];
@@ -136,7 +139,7 @@ function emitClientFactory(service: SchemaService): readonly string[] {
 function emitHandlers(service: SchemaService): readonly string[] {
   const methods = methodsName(service);
   return [
-    `/** What a server registers to answer ${service.name} with \`server\`. */`,
+    `/** Returns the RPC handlers that serve ${service.name} with \`server\`. */`,
     `export function ${lowerFirst(service.name)}Handlers(`,
     `  server: ${service.name}Server,`,
     '): readonly RpcHandler[] {',

@@ -2,7 +2,10 @@ import { FieldTree } from './field-tree.ts';
 import type { JsonValue } from './json.ts';
 
 interface Gate {
-  /** The version that brought the fields: clients of lower ones did not mean them. */
+  /**
+   * The API minor version that introduced the fields. They are dropped from older clients'
+   * requests.
+   */
   readonly since: number;
   readonly paths: readonly string[];
 }
@@ -49,23 +52,24 @@ const gates: readonly Gate[] = [
   },
 ];
 
-/** From here on the legacy `Networks` of a service is ignored. */
+/** From this API minor version on, a service's legacy `Networks` field is ignored. */
 const legacyNetworksUntil = 44;
 
-/** What goes, from each minor version on at which that becomes another. */
+/** The fields to drop, precomputed for each API minor version at which the set changes. */
 const cuts = [0, ...gates.map(({ since }) => since), legacyNetworksUntil]
   .toSorted((one, other) => one - other)
   .map((from) => ({ from, fields: fieldsToDrop(from) }));
 
-/** A ServiceSpec without the fields that a client of API 1.`minor` cannot mean. */
+/** Removes from a ServiceSpec the fields that do not exist in API version 1.`minor`. */
 export function adjustForApiVersion(spec: JsonValue, minor: number): JsonValue {
   const cut = cuts.findLast(({ from }) => from <= minor);
   return cut === undefined ? spec : cut.fields.without(spec);
 }
 
 /**
- * The same for a request without a version, as `shoal` sends it. It keeps all newer fields whatever the engine offers: otherwise
- * scaling a service through a manager with an old engine would remove its seccomp profile.
+ * Like `adjustForApiVersion`, for a request without a version, as `shoal` sends it. It keeps all
+ * newer fields whatever the engine supports: otherwise scaling a service through a manager with an
+ * old engine would remove its seccomp profile.
  */
 export function adjustWithoutApiVersion(spec: JsonValue, offeredMinor: number): JsonValue {
   return offeredMinor < legacyNetworksUntil ? spec : adjustForApiVersion(spec, Infinity);

@@ -1,7 +1,7 @@
 // The response of `GET /shoal/doctor`, which `shoal doctor --json` prints. docs/doctor.md documents it: fields and checks may be
 // added, but none may change its meaning.
 
-/** `skipped`: the check could not run, on some nodes or on all. */
+/** The result of a check. `skipped` means that it could not run on some or all nodes. */
 export type DoctorStatus = 'ok' | 'skipped' | 'warn' | 'fail';
 
 export interface DoctorReport {
@@ -29,13 +29,13 @@ export interface DoctorFinding {
   /** For a path between nodes, the names of the senders. */
   readonly From: readonly string[];
   readonly Message: string;
-  /** Empty when there is nothing to do. */
+  /** The suggested remedy, or empty if there is nothing to do. */
   readonly Fix: string;
 }
 
 const namesShownMax = 5;
 
-/** `n1, n2, n3, n4, n5 and 95 more` */
+/** Formats a list of names, abbreviating a long one as `n1, n2, n3, n4, n5 and 95 more`. */
 export function shortList(names: readonly string[]): string {
   if (names.length <= namesShownMax + 1) return names.join(', ');
   return `${names.slice(0, namesShownMax).join(', ')} and ${names.length - namesShownMax} more`;

@@ -1,15 +1,16 @@
 import { isJsonObject, type JsonObject, type JsonValue } from './json.ts';
 
 interface Branch<Mark> {
-  /** By name in lower case; `*` is every element of a list. */
+  /** Child branches by lower-case field name; `*` matches every element of an array. */
   readonly children: Map<string, Branch<Mark>>;
   readonly marks: Mark[];
 }
 
 /**
- * Marked fields of a JSON text, looked for in one walk however many there are.
+ * A trie of JSON field paths, which finds any number of marked fields in one traversal.
  *
- * A path such as `Mounts.*.Type` begins at the root; names count in any case, as in `JsonFields`.
+ * A path such as `Mounts.*.Type` starts at the root. Names match case-insensitively, as in
+ * `JsonFields`.
  */
 export class FieldTree<Mark> {
   readonly #root: Branch<Mark> = newBranch();
@@ -26,12 +27,12 @@ export class FieldTree<Mark> {
     }
   }
 
-  /** Calls `found` with each marked field of `root` that is there. */
+  /** Calls `found` for each marked field that is present in `root`. */
   visit(root: JsonValue, found: (mark: Mark, value: JsonValue) => void): void {
     visit(this.#root, root, found);
   }
 
-  /** `root` without the marked fields; the very same when it has none of them. */
+  /** Returns `root` without the marked fields, or the same object if it has none. */
   without(root: JsonValue): JsonValue {
     return without(this.#root, root);
   }

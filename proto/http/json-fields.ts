@@ -9,21 +9,22 @@ import {
   type JsonValue,
 } from './json.ts';
 
-/** Longest piece of a refused value that an error repeats. */
+/** Maximum length of a rejected value quoted in an error. */
 const echoLengthMax = 64;
 const uint32Max = 0xffff_ffff;
 
 /**
- * The fields of one JSON object of a request, read as the Docker Engine reads them: names in any case, null as if the field were missing,
- * fields that nobody asks for ignored.
+ * Reads the fields of a JSON request object as the Docker Engine does: names are case-insensitive,
+ * null counts as missing, and unknown fields are ignored.
  *
- * Every reader throws ShoalError `invalidArgument {field, expected, found}` when the field is there and of another type. `field` is the
- * path from the body's root, `TaskTemplate.ContainerSpec.Image`.
+ * Every reader throws ShoalError `invalidArgument {field, expected, found}` if the field has the
+ * wrong type. `field` is the path from the root of the body, such as
+ * `TaskTemplate.ContainerSpec.Image`.
  */
 export class JsonFields {
   readonly path: string;
   readonly #object: JsonObject;
-  /** Fewer than the names that are asked for, as a rule: so they are gone through for each. */
+  /** The object's keys. Each lookup scans them, since there are usually fewer keys than lookups. */
   readonly #keys: readonly string[];
 
   constructor(value: JsonValue, path = '') {
@@ -37,14 +38,14 @@ export class JsonFields {
     return this.#value(name) !== undefined;
   }
 
-  /** Empty when missing. */
+  /** Reads a string field; empty when missing. */
   text(name: string): string {
     const value = this.#value(name);
     if (value === undefined) return '';
     return asText(value, this.#pathOf(name));
   }
 
-  /** False when missing. */
+  /** Reads a boolean field; false when missing. */
   flag(name: string): boolean {
     return this.optionalFlag(name) ?? false;
   }
@@ -55,7 +56,7 @@ export class JsonFields {
     throw wrongType(this.#pathOf(name), 'boolean', value);
   }
 
-  /** A whole number of either sign; 0 when missing. */
+  /** Reads a signed integer field; 0 when missing. */
   integer(name: string): number {
     return this.optionalInteger(name) ?? 0;
   }
@@ -80,7 +81,7 @@ export class JsonFields {
     return wide ?? { value: this.count(name), digits: '' };
   }
 
-  /** Undefined unless the field is a whole number beyond 2^53. */
+  /** Reads an integer beyond 2^53 exactly. Returns undefined for any other value. */
   #wide(name: string, expected: string, wrap: (exact: bigint) => bigint): WideInteger | undefined {
     const value = this.#value(name) ?? null;
     const digits = exactDigits(value);
@@ -95,7 +96,7 @@ export class JsonFields {
     return value === undefined ? undefined : asInteger(value, this.#pathOf(name), 'integer');
   }
 
-  /** A whole number, 0 or more; 0 when missing. */
+  /** Reads a non-negative integer field; 0 when missing. */
   count(name: string): number {
     return this.optionalCount(name) ?? 0;
   }
@@ -109,14 +110,14 @@ export class JsonFields {
     return number;
   }
 
-  /** A whole number in [0, 2^32); 0 when missing. */
+  /** Reads an integer field in [0, 2^32); 0 when missing. */
   count32(name: string): number {
     const number = this.count(name);
     if (number > uint32Max) throw wrongType(this.#pathOf(name), 'unsigned 32-bit integer', number);
     return number;
   }
 
-  /** Any finite number; 0 when missing. */
+  /** Reads a finite number field; 0 when missing. */
   number(name: string): number {
     const value = rounded(this.#value(name));
     if (value === undefined) return 0;
@@ -149,9 +150,12 @@ export class JsonFields {
   }
 
   /**
-   * One of the words of `table`, `fallback` when missing or empty; without a fallback that is no word either.
-   * @param noun what Docker calls it in its text, `RestartCondition`.
-   * @throws ShoalError `invalidArgument {field, noun, value}` for another word.
+   * Reads an enum field and maps it through `table`. A missing or empty field gives `fallback`, or
+   * an error if there is none.
+   *
+   * @param noun the enum's name in Docker's error text, such as `RestartCondition`.
+   *
+   * @throws ShoalError `invalidArgument {field, noun, value}` for an unknown value.
    */
   choice<T>(
     name: string,
@@ -163,7 +167,10 @@ export class JsonFields {
     return wordIn(table, word, fallback) ?? this.#refuse(name, noun, word);
   }
 
-  /** As `choice`, for words that Docker takes in upper and lower case alike. Those of `table` are in lower case. */
+  /**
+   * Like `choice`, for enums that Docker matches case-insensitively. The keys of `table` must be
+   * lower case.
+   */
   choiceInAnyCase<T>(
     name: string,
     noun: string,
@@ -185,7 +192,7 @@ export class JsonFields {
   }
 
   #value(name: string): Exclude<JsonValue, null> | undefined {
-    // Of keys that come twice, in whatever case, the last one counts.
+    // If a key is repeated, in any letter case, the last one wins.
     for (let at = this.#keys.length - 1; at >= 0; at -= 1) {
       const key = this.#keys[at] ?? '';
       if (isNamed(key, name)) return this.#object[key] ?? undefined;

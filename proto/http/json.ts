@@ -8,20 +8,23 @@ export interface JsonObject {
   readonly [key: string]: JsonValue;
 }
 
-/** An object on its way out; fields that are undefined are left out. */
+/** A JSON object for a response. Undefined fields are omitted. */
 export type JsonRecord = Readonly<Record<string, unknown>>;
 
-/** Keys with which an object could reach into the prototype of another. */
+/** Keys that would allow prototype pollution. */
 const forbiddenKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
-/** What a text has in which there is such a key, be it written with escapes. */
+/**
+ * Fast pre-check: matches any JSON text that could contain a forbidden key, including with Unicode
+ * escapes.
+ */
 const signOfForbiddenKey = /__proto__|constructor|prototype|\\u/;
 
 /**
- * Decodes JSON that a stranger wrote. Of keys that come twice the last one counts, as in the Docker Engine. Whole numbers beyond 2^53
- * stay exact, as with `parseExactJson`.
+ * Parses untrusted JSON. If a key is repeated, the last one wins, as in the Docker Engine. Integers
+ * beyond 2^53 stay exact, as with `parseExactJson`.
  *
- * @throws ShoalError `invalidArgument {syntax}` when `text` is no JSON, nests deeper than `limits.apiJsonDepth` or has a key that could
- *   reach a prototype.
+ * @throws ShoalError `invalidArgument {syntax}` if `text` is not JSON, nests deeper than
+ *   `limits.apiJsonDepth` or has a key that allows prototype pollution.
  */
 export function parseUntrustedJson(text: string): JsonValue {
   checkDepth(text);
@@ -30,26 +33,26 @@ export function parseUntrustedJson(text: string): JsonValue {
   return value;
 }
 
-/** True when `key` is the field `name`: names count in any case, as in the Docker Engine. */
+/** True when `key` matches the field `name` case-insensitively, as in the Docker Engine. */
 export function isNamed(key: string, name: string): boolean {
   if (key.length !== name.length) return false;
   return key === name || key.toLowerCase() === name.toLowerCase();
 }
 
-/** True for `{…}`; lists are none. */
+/** True for a JSON object, but not for an array or null. */
 export function isJsonObject(value: JsonValue | undefined): value is JsonObject {
   if (typeof value !== 'object' || value === null) return false;
   return !Array.isArray(value) && exactDigits(value) === undefined;
 }
 
-/** What kind of JSON `value` is, as people call it. */
+/** Returns the JSON type name of `value`, for error messages. */
 export function jsonKind(value: JsonValue): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'array';
   return exactDigits(value) === undefined ? typeof value : 'number';
 }
 
-/** The last step of `path` below `parent`. */
+/** Appends a field name or array index to a dotted JSON path. */
 export function jsonPath(parent: string, step: string | number): string {
   return parent === '' ? String(step) : `${parent}.${step}`;
 }
@@ -61,7 +64,10 @@ function refuse(syntax: string, cause?: unknown): never {
   });
 }
 
-/** Texts of the platform's errors hold a piece of what was parsed, which may be secret: only the position is passed on. */
+/**
+ * Parses JSON and reports only the position of an error, because V8's messages quote the input,
+ * which may contain secrets.
+ */
 function parse(text: string): JsonValue {
   try {
     return parseExactJson(text);
@@ -81,7 +87,10 @@ const [quote, backslash] = [0x22, 0x5c];
 const [openBrace, closeBrace] = [0x7b, 0x7d];
 const [openBracket, closeBracket] = [0x5b, 0x5d];
 
-/** Counts brackets outside strings, so that no deep text reaches anything recursive. */
+/**
+ * Checks the nesting depth by counting brackets outside strings, before any recursive code sees the
+ * text.
+ */
 function checkDepth(text: string): void {
   let depth = 0;
   let isInString = false;
@@ -113,12 +122,15 @@ function checkKeys(value: JsonValue, path: string): void {
   }
 }
 
-/** What ES2025 says of `JSON.parse` and the library's types do not yet. */
+/** The ES2025 reviver context of `JSON.parse`, which TypeScript's library types lack. */
 interface SourceText {
   readonly source?: string;
 }
 
-/** Numbers of fewer digits are always exact. Digits within a word, as in a digest, do not count. */
+/**
+ * Matches numbers long enough to lose precision. Digits inside a word, as in a digest, do not
+ * match.
+ */
 const longNumber = /\b\d{16}/;
 
 /**

@@ -1,7 +1,10 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { JsonRecord } from './json.ts';
 
-/** What every object of the cluster begins with. Times are milliseconds since the Unix epoch. */
+/**
+ * The metadata common to all cluster objects in API responses. Times are milliseconds since the
+ * Unix epoch.
+ */
 export interface ShownMeta {
   readonly id: string;
   readonly version: number;

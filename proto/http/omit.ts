@@ -1,6 +1,9 @@
 import type { JsonRecord } from './json.ts';
 
-/** Go's `omitempty`: what is empty is left out of the answer. */
+/**
+ * Helpers that imitate Go's `omitempty`: they turn empty values into undefined, so the response
+ * omits them.
+ */
 export const omit = {
   text(value: string): string | undefined {
     return value === '' ? undefined : value;
@@ -19,7 +22,7 @@ export const omit = {
   },
 } as const;
 
-/** A map as an object, keys in order as Go writes them. */
+/** Converts a map to an object with sorted keys, as Go encodes maps. */
 export function textRecord(values: ReadonlyMap<string, string>): JsonRecord {
   const entries = [...values].sort(([left], [right]) => (left < right ? -1 : 1));
   return Object.fromEntries(entries);

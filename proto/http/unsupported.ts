@@ -3,14 +3,17 @@ import { FieldTree } from './field-tree.ts';
 import { isJsonObject, type JsonValue } from './json.ts';
 
 interface Unsupported {
-  /** From the body's root; `*` is every element of a list. */
+  /** The field's path from the root of the body; `*` matches every element of an array. */
   readonly path: string;
   readonly when: (value: JsonValue) => boolean;
-  /** The value is one word of a known few, which the refusal may repeat. */
+  /** True when the value is a known enum string, which the error may quote. */
   readonly isWord?: boolean;
 }
 
-/** Says something: clients send empty objects and lists for what the user did not ask for. */
+/**
+ * True when a value is non-empty. Clients send empty objects and arrays for options that the user
+ * did not set.
+ */
 function isGiven(value: JsonValue): boolean {
   if (value === null || value === false || value === 0 || value === '') return false;
   if (Array.isArray(value)) return value.length > 0;
@@ -28,7 +31,10 @@ function wordAt(path: string, ...words: readonly string[]): Unsupported {
 
 const container = 'TaskTemplate.ContainerSpec';
 
-/** What the Docker API has in a ServiceSpec and Shoal cannot do yet: a row goes when its feature comes. */
+/**
+ * The ServiceSpec fields of the Docker API that Shoal does not support. Remove a row when its
+ * feature is added.
+ */
 const serviceRows: readonly Unsupported[] = [
   { path: 'Networks.*.DriverOpts', when: isGiven },
   { path: 'TaskTemplate.PluginSpec', when: isGiven },
@@ -45,23 +51,33 @@ const serviceRows: readonly Unsupported[] = [
   { path: `${container}.Mounts.*.ClusterOptions`, when: isGiven },
 ];
 
-/** The same for the cluster's Spec. */
+/** The unsupported fields of the cluster's Spec. */
 const clusterRows: readonly Unsupported[] = [{ path: 'CAConfig.ExternalCAs', when: isGiven }];
 
 const serviceTree = treeOf(serviceRows);
 const clusterTree = treeOf(clusterRows);
 
-/** @throws ShoalError `notImplemented {field}` for the first field of a ServiceSpec that would have to be dropped. */
+/**
+ * Rejects a ServiceSpec that uses an unsupported field.
+ *
+ * @throws ShoalError `notImplemented {field}`
+ */
 export function refuseUnsupportedService(spec: JsonValue): void {
   refuseFirst(serviceTree, spec);
 }
 
-/** @throws ShoalError `notImplemented {field}` for the first field of a cluster's Spec that would have to be dropped. */
+/**
+ * Rejects a cluster Spec that uses an unsupported field.
+ *
+ * @throws ShoalError `notImplemented {field}`
+ */
 export function refuseUnsupportedCluster(spec: JsonValue): void {
   refuseFirst(clusterTree, spec);
 }
 
-/** The error for what is not there yet: `field` is a path of the API or the name of a call. */
+/**
+ * Returns the error for an unsupported feature. `field` is an API field path or the name of a call.
+ */
 export function notSupportedYet(field: string, detail = ''): ShoalError {
   return new ShoalError('notImplemented', `${field}${detail} is not supported yet`, {
     fields: { field },
@@ -76,7 +92,9 @@ function treeOf(rows: readonly Unsupported[]): FieldTree<Ranked> {
   return new FieldTree(rows.map((row, rank) => [row.path, { ...row, rank }]));
 }
 
-/** Of several the one that comes first in the list above. */
+/**
+ * Throws for the unsupported field in `root` that is listed first in its table, if there is any.
+ */
 function refuseFirst(tree: FieldTree<Ranked>, root: JsonValue): void {
   let first: { readonly row: Ranked; readonly value: JsonValue } | undefined;
   tree.visit(root, (row, value) => {

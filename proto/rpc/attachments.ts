@@ -151,7 +151,7 @@ export function attachmentsClient(channel: RpcChannel): AttachmentsClient {
   };
 }
 
-/** What a server registers to answer Attachments with `server`. */
+/** Returns the RPC handlers that serve Attachments with `server`. */
 export function attachmentsHandlers(
   server: AttachmentsServer,
 ): readonly RpcHandler[] {

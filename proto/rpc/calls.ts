@@ -101,7 +101,7 @@ export function nodeCallsClient(channel: RpcChannel): NodeCallsClient {
   };
 }
 
-/** What a server registers to answer NodeCalls with `server`. */
+/** Returns the RPC handlers that serve NodeCalls with `server`. */
 export function nodeCallsHandlers(
   server: NodeCallsServer,
 ): readonly RpcHandler[] {

@@ -125,7 +125,7 @@ export function diagnosisClient(channel: RpcChannel): DiagnosisClient {
   };
 }
 
-/** What a server registers to answer Diagnosis with `server`. */
+/** Returns the RPC handlers that serve Diagnosis with `server`. */
 export function diagnosisHandlers(
   server: DiagnosisServer,
 ): readonly RpcHandler[] {

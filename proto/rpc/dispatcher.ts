@@ -143,56 +143,68 @@ export const dispatcherMethods: {
 };
 
 export interface DispatcherServer {
-  /** Answered by a manager that takes sessions now: one that has the others beside it, and all that was committed. */
+  /**
+   * Returns when this manager can accept sessions: it has a quorum and has applied all committed
+   * entries.
+   */
   ready(request: ReadyRequest, call: ServerCall): Promise<ReadyResponse>;
-  /** Opens a session: the hello up, then what concerns the node as a whole, for as long as the session lives. */
+  /** Opens a session. The response streams node-wide state for as long as the session lives. */
   session(request: SessionRequest, call: ServerCall): AsyncIterable<SessionMessage>;
-  /** Tells that the node lives. Fails with `notFound` when the session is not known: open a new one. */
+  /**
+   * Reports that the node is alive. Fails with `notFound` for an unknown session; the node must
+   * then open a new one.
+   */
   heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse>;
-  /** The node's tasks: first everything, then differences. */
+  /** Streams the node's task assignments: a complete set first, then incremental changes. */
   assignments(request: AssignmentsRequest, call: ServerCall): AsyncIterable<AssignmentsMessage>;
-  /** The endpoint sets that the node serves: first everything, then differences. */
+  /** Streams the endpoint sets that the node serves: a complete set first, then incremental changes. */
   endpoints(request: EndpointsRequest, call: ServerCall): AsyncIterable<EndpointsMessage>;
-  /** Answered only after the statuses are committed. */
+  /** Reports task statuses. Returns only after they are committed. */
   reportStatus(request: ReportStatusRequest, call: ServerCall): Promise<ReportStatusResponse>;
-  /** Tells that every part of the node that serves traffic has switched to this version. */
+  /** Reports that the node's whole data plane has switched to this version of the endpoint sets. */
   acknowledgeEndpoints(request: AcknowledgeEndpointsRequest, call: ServerCall): Promise<AcknowledgeEndpointsResponse>;
   /** Replaces the node's description (engine gone or back, resources, labels). */
   describe(request: DescribeRequest, call: ServerCall): Promise<DescribeResponse>;
 }
 
 export interface DispatcherClient {
-  /** Answered by a manager that takes sessions now: one that has the others beside it, and all that was committed. */
+  /**
+   * Returns when this manager can accept sessions: it has a quorum and has applied all committed
+   * entries.
+   */
   ready(
     request: ReadyRequest,
     options: CallOptions,
   ): Promise<ReadyResponse>;
-  /** Opens a session: the hello up, then what concerns the node as a whole, for as long as the session lives. */
+  /** Opens a session. The response streams node-wide state for as long as the session lives. */
   session(
     request: SessionRequest,
     options: CallOptions,
   ): AsyncIterable<SessionMessage>;
-  /** Tells that the node lives. Fails with `notFound` when the session is not known: open a new one. */
+  /**
+   * Reports that the node is alive. Fails with `notFound` for an unknown session; the node must
+   * then open a new one.
+   */
   heartbeat(
     request: HeartbeatRequest,
     options: CallOptions,
   ): Promise<HeartbeatResponse>;
-  /** The node's tasks: first everything, then differences. */
+  /** Streams the node's task assignments: a complete set first, then incremental changes. */
   assignments(
     request: AssignmentsRequest,
     options: CallOptions,
   ): AsyncIterable<AssignmentsMessage>;
-  /** The endpoint sets that the node serves: first everything, then differences. */
+  /** Streams the endpoint sets that the node serves: a complete set first, then incremental changes. */
   endpoints(
     request: EndpointsRequest,
     options: CallOptions,
   ): AsyncIterable<EndpointsMessage>;
-  /** Answered only after the statuses are committed. */
+  /** Reports task statuses. Returns only after they are committed. */
   reportStatus(
     request: ReportStatusRequest,
     options: CallOptions,
   ): Promise<ReportStatusResponse>;
-  /** Tells that every part of the node that serves traffic has switched to this version. */
+  /** Reports that the node's whole data plane has switched to this version of the endpoint sets. */
   acknowledgeEndpoints(
     request: AcknowledgeEndpointsRequest,
     options: CallOptions,
@@ -226,7 +238,7 @@ export function dispatcherClient(channel: RpcChannel): DispatcherClient {
   };
 }
 
-/** What a server registers to answer Dispatcher with `server`. */
+/** Returns the RPC handlers that serve Dispatcher with `server`. */
 export function dispatcherHandlers(
   server: DispatcherServer,
 ): readonly RpcHandler[] {

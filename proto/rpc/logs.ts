@@ -48,24 +48,32 @@ export const logBrokerMethods: {
 
 export interface LogBrokerServer {
   /**
-   * What the node is to read: first everything, then differences, for as long as the session lives. All reading stops with the stream.
-   * Fails with `notFound` when the session is not known.
+   * Streams the node's log subscriptions for as long as the session lives: all current ones first,
+   * then changes. Closing the stream cancels them all. Fails with `notFound` for an unknown
+   * session.
    */
   listenLogs(request: ListenLogsRequest, call: ServerCall): AsyncIterable<LogOrder>;
-  /** The next lines of one log, in order. The answer says whether they were taken. */
+  /**
+   * Sends the next batch of lines of one subscription, in order. The response says whether it was
+   * accepted.
+   */
   publishLogs(request: PublishLogsRequest, call: ServerCall): Promise<PublishLogsResponse>;
 }
 
 export interface LogBrokerClient {
   /**
-   * What the node is to read: first everything, then differences, for as long as the session lives. All reading stops with the stream.
-   * Fails with `notFound` when the session is not known.
+   * Streams the node's log subscriptions for as long as the session lives: all current ones first,
+   * then changes. Closing the stream cancels them all. Fails with `notFound` for an unknown
+   * session.
    */
   listenLogs(
     request: ListenLogsRequest,
     options: CallOptions,
   ): AsyncIterable<LogOrder>;
-  /** The next lines of one log, in order. The answer says whether they were taken. */
+  /**
+   * Sends the next batch of lines of one subscription, in order. The response says whether it was
+   * accepted.
+   */
   publishLogs(
     request: PublishLogsRequest,
     options: CallOptions,
@@ -82,7 +90,7 @@ export function logBrokerClient(channel: RpcChannel): LogBrokerClient {
   };
 }
 
-/** What a server registers to answer LogBroker with `server`. */
+/** Returns the RPC handlers that serve LogBroker with `server`. */
 export function logBrokerHandlers(
   server: LogBrokerServer,
 ): readonly RpcHandler[] {

@@ -100,40 +100,50 @@ export const joiningMethods: {
   },
 };
 
-/** Served to whoever connects: the only way in for a node that has no certificate yet. */
+/** Served without a client certificate: the only entry point for a node that has none yet. */
 export interface JoiningServer {
-  /** The root that the cluster trusts: the caller checks it against the digest in its join token before it says anything else. */
+  /**
+   * Returns the cluster's root CA. The caller must verify it against the digest in its join token
+   * before any other call.
+   */
   root(request: RootRequest, call: ServerCall): Promise<RootResponse>;
   /**
-   * Takes a node in, and signs its key. Again with the same key: the same node. Fails with `unauthenticated` when the token is wrong,
-   * `invalidArgument {field}` for a bad key or address, and as a change of the cluster does.
+   * Admits a node and signs its key. Idempotent: the same key yields the same node. Fails with
+   * `unauthenticated` for a wrong token, `invalidArgument {field}` for a bad key or address, or
+   * with the errors of any cluster write.
    */
   join(request: JoinRequest, call: ServerCall): Promise<JoinResponse>;
   /**
-   * Signs the key of a node again whose certificate has expired or is of an earlier root. Fails with `unauthenticated` for a bad proof,
-   * `notFound` when the node was removed, `failedPrecondition` when the cluster forbids it, and `lostQuorum`.
+   * Issues a new certificate to a node whose certificate has expired or is from an earlier root.
+   * Fails with `unauthenticated` for a bad proof, `notFound` when the node was removed,
+   * `failedPrecondition` when the cluster forbids it, and `lostQuorum`.
    */
   reissue(request: ReissueRequest, call: ServerCall): Promise<JoinResponse>;
 }
 
-/** Served to whoever connects: the only way in for a node that has no certificate yet. */
+/** Served without a client certificate: the only entry point for a node that has none yet. */
 export interface JoiningClient {
-  /** The root that the cluster trusts: the caller checks it against the digest in its join token before it says anything else. */
+  /**
+   * Returns the cluster's root CA. The caller must verify it against the digest in its join token
+   * before any other call.
+   */
   root(
     request: RootRequest,
     options: CallOptions,
   ): Promise<RootResponse>;
   /**
-   * Takes a node in, and signs its key. Again with the same key: the same node. Fails with `unauthenticated` when the token is wrong,
-   * `invalidArgument {field}` for a bad key or address, and as a change of the cluster does.
+   * Admits a node and signs its key. Idempotent: the same key yields the same node. Fails with
+   * `unauthenticated` for a wrong token, `invalidArgument {field}` for a bad key or address, or
+   * with the errors of any cluster write.
    */
   join(
     request: JoinRequest,
     options: CallOptions,
   ): Promise<JoinResponse>;
   /**
-   * Signs the key of a node again whose certificate has expired or is of an earlier root. Fails with `unauthenticated` for a bad proof,
-   * `notFound` when the node was removed, `failedPrecondition` when the cluster forbids it, and `lostQuorum`.
+   * Issues a new certificate to a node whose certificate has expired or is from an earlier root.
+   * Fails with `unauthenticated` for a bad proof, `notFound` when the node was removed,
+   * `failedPrecondition` when the cluster forbids it, and `lostQuorum`.
    */
   reissue(
     request: ReissueRequest,
@@ -153,7 +163,7 @@ export function joiningClient(channel: RpcChannel): JoiningClient {
   };
 }
 
-/** What a server registers to answer Joining with `server`. */
+/** Returns the RPC handlers that serve Joining with `server`. */
 export function joiningHandlers(
   server: JoiningServer,
 ): readonly RpcHandler[] {
@@ -235,49 +245,75 @@ export const managersMethods: {
   },
 };
 
-/** Managers among themselves. */
+/** RPCs that only managers may call on each other. */
 export interface ManagersServer {
-  /** Proposes sets on behalf of a manager that follows. One hop: who does not lead drops them. Each request has one response, in order. */
+  /**
+   * Proposes change sets on behalf of a follower. They are not forwarded again: a manager that is
+   * not the leader drops them. Each request gets one response, in order.
+   */
   submit(request: SubmitRequest, call: ServerCall): Promise<SubmitResponse>;
-  /** What the nodes that have sessions here say: first all of them, then what changes. */
+  /**
+   * Streams the liveness of the nodes that have a session with this manager: all of them first,
+   * then changes.
+   */
   observe(request: ObserveRequest, call: ServerCall): AsyncIterable<Observation>;
-  /** What the log has made of this manager: at each check in the log the sums that it had, beginning with the last few. */
+  /**
+   * Streams this manager's state checksums for each consistency check in the log, starting with the
+   * most recent few.
+   */
   compare(request: CompareRequest, call: ServerCall): AsyncIterable<StateCheck>;
   /**
-   * Logs of nodes that listen here, for one reader that the caller has: what is ordered under the name that comes first. All that was
-   * ordered stops with the stream. Fails with `tooBusy`.
+   * Streams logs from this manager's nodes to a reader on the calling manager. The first message
+   * names the reader, for use in `OrderLogs`. Closing the stream cancels all its subscriptions.
+   * Fails with `tooBusy`.
    */
   readLogs(request: ReadLogsRequest, call: ServerCall): AsyncIterable<LogBatch>;
-  /** What such a reader is to have, and no longer. Fails with `notFound` when its stream is over. One hop: only nodes that listen here hear it. */
+  /**
+   * Starts and stops log subscriptions of a `ReadLogs` reader. They reach only nodes connected to
+   * this manager. Fails with `notFound` when the reader's stream has ended.
+   */
   orderLogs(request: OrderLogsRequest, call: ServerCall): Promise<OrderLogsResponse>;
 }
 
-/** Managers among themselves. */
+/** RPCs that only managers may call on each other. */
 export interface ManagersClient {
-  /** Proposes sets on behalf of a manager that follows. One hop: who does not lead drops them. Each request has one response, in order. */
+  /**
+   * Proposes change sets on behalf of a follower. They are not forwarded again: a manager that is
+   * not the leader drops them. Each request gets one response, in order.
+   */
   submit(
     request: SubmitRequest,
     options: CallOptions,
   ): Promise<SubmitResponse>;
-  /** What the nodes that have sessions here say: first all of them, then what changes. */
+  /**
+   * Streams the liveness of the nodes that have a session with this manager: all of them first,
+   * then changes.
+   */
   observe(
     request: ObserveRequest,
     options: CallOptions,
   ): AsyncIterable<Observation>;
-  /** What the log has made of this manager: at each check in the log the sums that it had, beginning with the last few. */
+  /**
+   * Streams this manager's state checksums for each consistency check in the log, starting with the
+   * most recent few.
+   */
   compare(
     request: CompareRequest,
     options: CallOptions,
   ): AsyncIterable<StateCheck>;
   /**
-   * Logs of nodes that listen here, for one reader that the caller has: what is ordered under the name that comes first. All that was
-   * ordered stops with the stream. Fails with `tooBusy`.
+   * Streams logs from this manager's nodes to a reader on the calling manager. The first message
+   * names the reader, for use in `OrderLogs`. Closing the stream cancels all its subscriptions.
+   * Fails with `tooBusy`.
    */
   readLogs(
     request: ReadLogsRequest,
     options: CallOptions,
   ): AsyncIterable<LogBatch>;
-  /** What such a reader is to have, and no longer. Fails with `notFound` when its stream is over. One hop: only nodes that listen here hear it. */
+  /**
+   * Starts and stops log subscriptions of a `ReadLogs` reader. They reach only nodes connected to
+   * this manager. Fails with `notFound` when the reader's stream has ended.
+   */
   orderLogs(
     request: OrderLogsRequest,
     options: CallOptions,
@@ -300,7 +336,7 @@ export function managersClient(channel: RpcChannel): ManagersClient {
   };
 }
 
-/** What a server registers to answer Managers with `server`. */
+/** Returns the RPC handlers that serve Managers with `server`. */
 export function managersHandlers(
   server: ManagersServer,
 ): readonly RpcHandler[] {
@@ -353,13 +389,13 @@ export const certificatesMethods: {
   },
 };
 
-/** Renews what a node that belongs to the cluster proves itself with. */
+/** Renews the certificate of a node that belongs to the cluster. */
 export interface CertificatesServer {
   /** Signs the caller's key for the role that the cluster gives the caller now. Fails as `Joining.Join`. */
   renew(request: RenewRequest, call: ServerCall): Promise<JoinResponse>;
 }
 
-/** Renews what a node that belongs to the cluster proves itself with. */
+/** Renews the certificate of a node that belongs to the cluster. */
 export interface CertificatesClient {
   /** Signs the caller's key for the role that the cluster gives the caller now. Fails as `Joining.Join`. */
   renew(
@@ -376,7 +412,7 @@ export function certificatesClient(channel: RpcChannel): CertificatesClient {
   };
 }
 
-/** What a server registers to answer Certificates with `server`. */
+/** Returns the RPC handlers that serve Certificates with `server`. */
 export function certificatesHandlers(
   server: CertificatesServer,
 ): readonly RpcHandler[] {
@@ -405,20 +441,22 @@ export const nodesMethods: {
   },
 };
 
-/** What a node that belongs to the cluster says of itself beside its sessions. */
+/** RPCs with which a node updates its own record outside a dispatcher session. */
 export interface NodesServer {
   /**
-   * The caller is at another address than the cluster thinks. Answered once that is written; a manager that is called by another one finds it
-   * there from then on, also while nothing can be written. Fails as `Joining.Join`.
+   * Reports the caller's new address and returns once it is stored. If the caller is a manager, the
+   * receiver uses the address at once, even while the cluster cannot write. Fails as
+   * `Joining.Join`.
    */
   move(request: MoveRequest, call: ServerCall): Promise<MoveResponse>;
 }
 
-/** What a node that belongs to the cluster says of itself beside its sessions. */
+/** RPCs with which a node updates its own record outside a dispatcher session. */
 export interface NodesClient {
   /**
-   * The caller is at another address than the cluster thinks. Answered once that is written; a manager that is called by another one finds it
-   * there from then on, also while nothing can be written. Fails as `Joining.Join`.
+   * Reports the caller's new address and returns once it is stored. If the caller is a manager, the
+   * receiver uses the address at once, even while the cluster cannot write. Fails as
+   * `Joining.Join`.
    */
   move(
     request: MoveRequest,
@@ -434,7 +472,7 @@ export function nodesClient(channel: RpcChannel): NodesClient {
   };
 }
 
-/** What a server registers to answer Nodes with `server`. */
+/** Returns the RPC handlers that serve Nodes with `server`. */
 export function nodesHandlers(
   server: NodesServer,
 ): readonly RpcHandler[] {
