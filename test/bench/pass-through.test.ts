@@ -2,7 +2,7 @@
  * Requests a second and megabytes a second through a daemon against the engine's own socket, in one run, turn by turn, and the CPU that the
  * daemon takes for each. Beside it goes a bare loop on Node's sockets that understands no HTTP: the floor.
  *
- * The aims are 0.3 of the requests, 0.7 of the megabytes down and 0.5 up. `SHOAL_BENCH=full` measures longer. Results with machine and commit stand in
+ * The aims are 0.3 of the requests, 0.7 of the megabytes down and 0.5 up. `SHOAL_BENCH=full` measures longer. Results are in
  * docs/benchmarks.md.
  */
 import { type ChildProcess, spawn } from 'node:child_process';

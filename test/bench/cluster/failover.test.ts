@@ -3,7 +3,7 @@
  * cable pulled. Beside it goes Docker swarm mode on the same hosts, whose managers are the engines themselves.
  *
  * The aims are 0.5 s and 1 s. `SHOAL_BENCH=full` measures the median of ten; swarm mode, which takes some 21 s each time, of three. Results
- * with machine and commit stand in docs/benchmarks.md.
+ * are in docs/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 

@@ -8,7 +8,7 @@
  * services that are written, so the control's store grows too: the ratio tells what tasks add to that.
  *
  * `SHOAL_BENCH=full` goes up to a million tasks, or to what `SHOAL_BENCH_TASKS` lists (`10000,100000`). With `SHOAL_BENCH_MANAGERS=1` there is one
- * manager, whom a second one joins: on a machine with two processors each of them has one. Results with machine and commit stand in docs/benchmarks.md.
+ * manager, whom a second one joins: on a machine with two processors each of them has one. Results are in docs/benchmarks.md.
  */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,7 +1,7 @@
 /**
  * Durable writes through three managers on one machine, over 64 connections spread over them, beside etcd with a member on each of the same hosts: the
  * same HTTP client over unix sockets, and values of the same size. Both are there all the time and take turns, as the speed of a machine varies.
- * `SHOAL_BENCH=full` measures; results with machine and commit stand in docs/benchmarks.md.
+ * `SHOAL_BENCH=full` measures; results are in docs/benchmarks.md.
  */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -3,7 +3,7 @@
  * itself must do for it, made straight with the same client and as many at a time (`BareEngine`); and to Docker swarm mode on an engine of the
  * same version. All are measured in turns, and what is reported is the median of the rounds.
  *
- * `SHOAL_BENCH=full` measures more rounds and 60 replicas (or `SHOAL_BENCH_REPLICAS`), and swarm mode beside. Results with machine and commit stand in docs/benchmarks.md.
+ * `SHOAL_BENCH=full` measures more rounds and 60 replicas (or `SHOAL_BENCH_REPLICAS`), and swarm mode beside. Results are in docs/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 

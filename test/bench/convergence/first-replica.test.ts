@@ -1,7 +1,7 @@
 /**
  * When the first replica of a large service runs, as a share of the time until all of them do: users need one long before they need the last.
  *
- * `SHOAL_BENCH=full` measures 280 replicas. Results with machine and commit stand in docs/benchmarks.md.
+ * `SHOAL_BENCH=full` measures 280 replicas. Results are in docs/benchmarks.md.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

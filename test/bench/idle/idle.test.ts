@@ -1,6 +1,6 @@
 /**
  * What a node costs that has nothing to do: CPU and memory of daemon and proxy with 3 and with 60 tasks, and CPU of the daemon while clients
- * wait for services that do not converge. `SHOAL_BENCH=full` measures for longer and more. Results with machine and commit stand in
+ * wait for services that do not converge. `SHOAL_BENCH=full` measures for longer and more. Results are in
  * docs/benchmarks.md.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
