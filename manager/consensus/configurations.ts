@@ -7,35 +7,35 @@ interface Configuration {
   readonly confState: ConfState;
 }
 
-/** Who belonged to the group, from the newest snapshot on. */
+/** The history of Raft configurations (memberships) since the latest snapshot. */
 export class Configurations {
   readonly #initial: ConfState;
-  /** Ascending; never empty. */
+  /** Configurations in ascending order of log index; never empty. */
   #known: readonly [Configuration, ...Configuration[]];
 
-  /** @param voters who voted when the log was begun. */
+  /** @param voters the initial voters, from when the log was created. */
   constructor(voters: readonly MemberId[], mark: SnapshotMark | undefined) {
     this.#initial = { ...emptyConfState, voters };
     this.#known = [{ index: mark?.index ?? 0, confState: mark?.confState ?? this.#initial }];
   }
 
-  /** As it is now. */
+  /** The current Raft configuration. */
   get confState(): ConfState {
     return (this.#known.at(-1) ?? this.#known[0]).confState;
   }
 
-  /** What was in force once everything up to `index` was applied. */
+  /** The configuration in effect once the log is applied up to `index`. */
   at(index: number): ConfState {
     return (this.#known.findLast((known) => known.index <= index) ?? this.#known[0]).confState;
   }
 
-  /** As `at`, but undefined where it is still the one with which the log was begun. */
+  /** Like `at`, but undefined if the initial configuration is still in effect at `index`. */
   changedAt(index: number): ConfState | undefined {
     const confState = this.at(index);
     return confState === this.#initial ? undefined : confState;
   }
 
-  /** The log begins anew behind a snapshot. */
+  /** Resets the history to the configuration of a snapshot installed at `index`. */
   restart(index: number, confState: ConfState): void {
     this.#known = [{ index, confState }];
   }
@@ -44,14 +44,14 @@ export class Configurations {
     this.#known = [...this.#known, { index, confState }];
   }
 
-  /** Nobody will ask for an index before `index`. */
+  /** Discards configurations that were superseded at or before `index`. */
   forget(index: number): void {
     const first = this.#known.findLastIndex((known) => known.index <= index);
     const [head, ...rest] = this.#known.slice(Math.max(0, first));
     if (head !== undefined) this.#known = [head, ...rest];
   }
 
-  /** True when `id` votes and nobody else belongs to the group. */
+  /** True if `id` is a voter and the only member of the group. */
   isAlone(id: MemberId): boolean {
     const { voters, learners, votersOutgoing, learnersNext } = this.confState;
     const others = [...learners, ...votersOutgoing, ...learnersNext];

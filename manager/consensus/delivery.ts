@@ -1,15 +1,19 @@
 import { invariant } from '../../common/pure/invariant.ts';
 import type { CommittedEntry } from './port.ts';
 
-/** Bytes of entries in one message at most, unless a single entry is larger: main applies a message in one slice. */
+/**
+ * Maximum entry bytes per message to the main thread, which applies a message without yielding. A
+ * larger entry is sent alone.
+ */
 const messageBytes = 256 * 1024;
-/** Entries in one message at most. */
+/** Maximum number of entries per message to the main thread. */
 const messageEntries = 512;
 
 /**
- * Committed entries on their way to main: in order, each once, within the credit that main gave.
+ * Delivers committed entries to the main thread in order, exactly once, and within its flow-control
+ * credit.
  *
- * Entries that become committed in the same turn leave in one message.
+ * Entries committed in the same event-loop iteration share a message.
  */
 export class Delivery {
   readonly #send: (entries: readonly CommittedEntry[]) => void;
@@ -20,7 +24,7 @@ export class Delivery {
   #sentIndex = 0;
   #lastIndex = 0;
   #isFlushPlanned = false;
-  /** Main is being given the snapshot at this index: entries wait until it has it. */
+  /** Index of a snapshot being sent to the main thread. Entries are held until it has arrived. */
   #heldAt: number | undefined;
   #milestone: { readonly index: number; reached(): void } | undefined;
   #bytesSinceSnapshot = 0;
@@ -30,22 +34,22 @@ export class Delivery {
     this.#send = send;
   }
 
-  /** Index of the newest committed entry. */
+  /** Index of the latest committed entry. */
   get lastIndex(): number {
     return this.#lastIndex;
   }
 
-  /** Index of the newest entry that main was given, or has in its snapshot. */
+  /** Highest log index delivered to the main thread, as an entry or in a snapshot. */
   get sentIndex(): number {
     return this.#sentIndex;
   }
 
-  /** Bytes of entries that wait for credit. */
+  /** Bytes of committed entries that wait for flow-control credit. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
 
-  /** Bytes of entries since the last snapshot was asked for and came. */
+  /** Bytes of entries committed since the last completed snapshot was requested. */
   get bytesSinceSnapshot(): number {
     return this.#bytesSinceSnapshot;
   }
@@ -59,13 +63,13 @@ export class Delivery {
     this.#bytesAtWanted = 0;
   }
 
-  /** Entries begin behind `index`; main has the rest from a snapshot. Called once. */
+  /** Starts delivery after `index`, up to which the startup snapshot reaches. Called once. */
   begin(index: number): void {
     this.#sentIndex = index;
     this.#lastIndex = index;
   }
 
-  /** Main gets a snapshot of the state after `index` instead of what waits; entries go on behind it, after `release`. */
+  /** Discards queued entries in favour of a snapshot at `index`, and pauses until `release`. */
   restart(index: number): void {
     this.#heldAt = index;
     this.#waiting.length = 0;
@@ -76,14 +80,14 @@ export class Delivery {
     this.#lastIndex = index;
   }
 
-  /** Main has the snapshot at `index`, which may have been overtaken by another one. */
+  /** Resumes delivery after the snapshot at `index` was sent, unless a newer one superseded it. */
   release(index: number): void {
     if (this.#heldAt !== index) return;
     this.#heldAt = undefined;
     this.#planFlush();
   }
 
-  /** Calls `reached` once main was given everything up to `index`, before it is given more. */
+  /** Calls `reached` once all entries up to `index` are delivered, before any later entry is. */
   whenReached(index: number, reached: () => void): void {
     this.#milestone = { index, reached };
     this.#planFlush();
@@ -95,7 +99,7 @@ export class Delivery {
     this.#planFlush();
   }
 
-  /** Takes the next committed entry. */
+  /** Queues the next committed entry for delivery. */
   add(entry: CommittedEntry): void {
     invariant(entry.index === this.#lastIndex + 1, 'entries are committed in order');
     this.#lastIndex = entry.index;
@@ -137,7 +141,9 @@ export class Delivery {
     milestone.reached();
   }
 
-  /** How many of the waiting entries fit into credit and one message, none beyond the milestone. */
+  /**
+   * Counts the queued entries that fit in the credit and one message, up to the milestone index.
+   */
   #countSendable(): number {
     const last = this.#milestone?.index ?? Number.POSITIVE_INFINITY;
     const countMax = Math.min(this.#creditEntries, messageEntries, last - this.#sentIndex);

@@ -25,7 +25,7 @@ import type { LogCipher } from './wal/cipher.ts';
 import type { WriteAheadLog } from './wal/log.ts';
 import type { SnapshotMark } from './wal/record.ts';
 
-/** What the driver touches the world with. */
+/** The consensus driver's dependencies for I/O, time and randomness. */
 export interface DriverPorts {
   readonly disk: Disk;
   readonly entropy: Entropy;
@@ -43,16 +43,19 @@ type Job =
   | { readonly kind: 'stop' };
 
 /**
- * Consensus of one member: drives the Raft library, its log and its snapshots, and tells main.
+ * Runs consensus for one member. It drives the Raft library, the write-ahead log and the snapshots,
+ * and reports to the main thread.
  *
- * The contract of the driver:
- * 1. An outcome `committed` and a `committed` entry are sent only after a quorum has the entry durably, and this member too.
- * 2. Entries go out in index order, each once, never beyond the credit.
- * 3. A completion belongs to this run of the process; none is stored.
- * 4. A snapshot file is durable before the log names it, and the log names it before anything older goes.
- * 5. Any storage error ends the run: everyone who waits hears `unknown`, then main hears `failed`.
- * 6. `post` never calls back into main: `emit` is called from jobs of the driver's own only, or by `post` after its work.
- * 7. The library hears that entries are applied only after main has said so.
+ * Guarantees:
+ * 1. An entry or its outcome is reported as `committed` only after it is durable on a quorum and on
+ *   this member.
+ * 2. Entries are delivered in index order, exactly once, within the flow-control credit.
+ * 3. Pending completions live only in this process; none is persisted.
+ * 4. A snapshot file is durable before the log references it, and the log references it before
+ *   anything older is deleted.
+ * 5. Any storage error is fatal: pending proposals get `unknown`, then `failed` is sent.
+ * 6. `emit` is called only from the driver's own jobs, or by `post` after its work is done.
+ * 7. The Raft library learns that entries are applied only after the main thread reports it.
  */
 export class ConsensusDriver {
   readonly #options: DriverOptions;
@@ -62,27 +65,27 @@ export class ConsensusDriver {
   readonly #delivery: Delivery;
   readonly #proposals = new Proposals();
   readonly #reads: Reads;
-  /** What `run` works off, one after the other. */
+  /** Queue of jobs that `run` processes one at a time. */
   readonly #inbox: Job[] = [];
   #storage: Storage | undefined;
   #member: RaftMember | undefined;
   #watch: GroupWatch | undefined;
   #snapshots: SnapshotTaker | undefined;
-  /** Who leads as main knows. It hears of it once it was given all that was in the log. */
+  /** The leadership last reported to the main thread. Reports start once the log is replayed. */
   #told: Leadership = { term: 0, leader: undefined, self: false };
-  /** Of snapshots: sent to main, and not taken in yet. */
+  /** Number of snapshot chunks sent to the main thread and not yet acknowledged. */
   #chunksOut = 0;
   #isReplayed = false;
   #isTicking = false;
   #isReceiving = false;
   #isRemoved = false;
-  /** The cluster was recovered without this member. */
+  /** True if the cluster was force-recovered without this member. */
   #isLeftBehind = false;
   #isEnding = false;
   #isOver = false;
   #wake: (() => void) | undefined;
 
-  /** @param emit takes each message to main; it must not throw and not call `post` before it returns. */
+  /** @param emit sends a message to the main thread. It must not throw or call `post`. */
   constructor(options: DriverOptions, ports: DriverPorts, emit: (message: FromConsensus) => void) {
     this.#options = options;
     this.#ports = ports;
@@ -100,7 +103,7 @@ export class ConsensusDriver {
     });
   }
 
-  /** Works until `stop` or a failure; the last message is then `stopped` or `failed`. Never rejects. */
+  /** Runs until `stop` or a failure. The last message is `stopped` or `failed`. Never rejects. */
   async run(): Promise<void> {
     try {
       await this.#start();
@@ -115,7 +118,7 @@ export class ConsensusDriver {
     }
   }
 
-  /** Takes one message of main. Buffers in it belong to the driver from now on. */
+  /** Handles a message from the main thread and takes ownership of its buffers. */
   post(message: ToConsensus): void {
     if (this.#isOver) return;
     switch (message.kind) {
@@ -161,31 +164,32 @@ export class ConsensusDriver {
     }
   }
 
-  /** Takes a message of another member. Before this one has begun, and after it has ended, it is lost. */
+  /** Handles a peer's Raft message. Messages before startup or after shutdown are dropped. */
   receive(message: Envelope): void {
     if (this.#isEnding || this.#isOver || this.#isLeftBehind) return;
     this.#watch?.heard(message.from);
     this.#member?.receive(message);
   }
 
-  /** What was sent to member `id` may be lost. */
+  /** Reports that messages sent to member `id` may have been lost. */
   unreachable(id: number): void {
     if (!this.#isEnding && !this.#isOver) this.#member?.unreachable(id);
   }
 
-  /** The process of member `id` is gone: it neither sends nor hears. */
+  /** Reports that the process of member `id` has exited. */
   gone(id: number): void {
     if (!this.#isEnding && !this.#isOver) this.#watch?.gone(id);
   }
 
-  /** Others were not listened to, or did not listen to this member. */
+  /** Reports to the main thread that this member refused peers, or was refused by them. */
   refused(refused: Omit<Extract<FromConsensus, { kind: 'refused' }>, 'kind'>): void {
     this.#send({ kind: 'refused', ...refused });
   }
 
   /**
-   * Another member says that this one was removed from the group. With an `incarnation` above 0 it says that the cluster was recovered without this one, which
-   * then hears nobody: it can neither vote, nor commit, nor serve a read.
+   * Handles a peer's notice that this member was removed from the Raft group. An `incarnation`
+   * above 0 means that the cluster was force-recovered without it. The member then ignores all
+   * peers, so it cannot vote, commit or serve reads.
    */
   removed(incarnation: number): void {
     const isNews = incarnation > 0 ? !this.#isLeftBehind : !this.#isRemoved;
@@ -196,20 +200,23 @@ export class ConsensusDriver {
   }
 
   /**
-   * Takes a snapshot of another member. Resolves when it is stored, or holds nothing new; it may still be of no use. Until `content` ends or
-   * throws, which must not take for ever, no other one is taken.
-   * @throws `unavailable` before this member has begun and after it has ended, `tooBusy` while another one comes, `invalidArgument` when message or
-   *   content is none, and what the disk throws; then nothing is left of it.
+   * Receives a snapshot from the leader. Resolves when it is stored or found to be stale; Raft may
+   * still discard it. No other snapshot is accepted until `content` ends or throws.
+   * @throws `unavailable` before startup and after shutdown, `tooBusy` during another transfer,
+   *   `invalidArgument` for a malformed snapshot, and disk errors. No partial file remains.
    */
   async receiveSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void> {
     const [storage, member] = [this.#storage, this.#member];
     const isOut = this.#isEnding || this.#isOver || this.#isLeftBehind;
     if (storage === undefined || member === undefined || isOut)
-      throw new ShoalError('unavailable', 'this member is not there');
+      throw new ShoalError('unavailable', 'this Raft member is not running');
     const { term, leader } = member.leadership;
     if (message.term === term && leader !== undefined && leader !== message.from)
-      throw new ShoalError('invalidArgument', 'a snapshot comes from who leads its term');
-    if (this.#isReceiving) throw new ShoalError('tooBusy', 'another snapshot is on its way');
+      throw new ShoalError(
+        'invalidArgument',
+        'the sender of the snapshot is not the leader of its term',
+      );
+    if (this.#isReceiving) throw new ShoalError('tooBusy', 'another snapshot is being received');
     this.#isReceiving = true;
     try {
       await this.#receive(storage, member, { message, content });
@@ -231,7 +238,7 @@ export class ConsensusDriver {
     const received = await receiveFile(storage, message, content);
     try {
       if (this.#isEnding || this.#isOver)
-        throw new ShoalError('unavailable', 'this member has ended');
+        throw new ShoalError('unavailable', 'this Raft member has stopped');
       member.install(message, received.mark);
       await member.flush();
     } finally {
@@ -239,7 +246,7 @@ export class ConsensusDriver {
     }
   }
 
-  /** Replays the log. The only voter leads at once; where there are others, time decides. */
+  /** Replays the log. A sole voter campaigns at once; others wait for the election timeout. */
   async #start(): Promise<void> {
     const storage = await Storage.open(this.#options, this.#ports);
     this.#storage = storage;
@@ -338,7 +345,10 @@ export class ConsensusDriver {
     });
   }
 
-  /** Gives main the state that the log begins with, all at once: the others may need this member's vote before main is through it. */
+  /**
+   * Sends the startup snapshot to the main thread without flow control, because peers may need this
+   * member's vote before the main thread has loaded it.
+   */
   async #replaySnapshot(storage: Storage, mark: SnapshotMark | undefined): Promise<void> {
     if (mark === undefined) return;
     for await (const chunk of storage.snapshots.read(mark)) this.#sendChunk(mark, chunk);
@@ -349,11 +359,11 @@ export class ConsensusDriver {
     this.#send({ kind: 'snapshotChunk', index, term, ...chunk });
   }
 
-  /** What is left of a snapshot of this member's own is of no use any more. */
+  /** Streams the leader's snapshot to the main thread, discarding a local snapshot in progress. */
   async #install(storage: Storage, mark: SnapshotMark): Promise<void> {
     await this.#snapshots?.installed();
     await storage.removeOlder();
-    // Another one overtook it: main gets that.
+    // A newer snapshot has superseded this one, and the main thread will get that instead.
     if (storage.log.mark?.index !== mark.index) return;
     for await (const chunk of storage.snapshots.read(mark)) {
       while (this.#chunksOut > 0 && !this.#isToEnd) await this.#nextMessage();
@@ -367,7 +377,9 @@ export class ConsensusDriver {
     return this.#isOver || this.#inbox.some(({ kind }) => kind === 'stop' || kind === 'outdated');
   }
 
-  /** Under its raft id this member never votes again, whoever leads when it starts the next time. @throws `corrupt` */
+  /**
+   * Moves an outdated log aside, so that it never votes under this Raft id again. @throws `corrupt`
+   */
   async #setAside(acknowledged: number): Promise<void> {
     const lastIndex = this.#storage?.log.lastIndex ?? 0;
     await this.#storage?.setLogAside();
@@ -379,19 +391,19 @@ export class ConsensusDriver {
     const storage = this.#storage;
     if (storage === undefined) return;
     this.#spawn('send a snapshot', async (signal) => {
-      // The library asks at this moment, and is told nothing meanwhile.
+      // The Raft library is on the call stack and must not be re-entered, so yield first.
       await Promise.resolve();
       const { hasArrived, error } = await sendFile(storage, this.#ports.peers, message, signal);
       if (this.#isOver || signal.aborted) return;
       this.#member?.reportSnapshot(to, hasArrived);
       if (error === undefined) return;
       this.#send({ kind: 'unsent', to, message: describeFailure(error).message });
-      // What cannot be read now cannot be read the next time either.
+      // A corrupt snapshot file would fail again, so take a new snapshot.
       if (isShoalError(error, 'corrupt')) this.#snapshots?.miss();
     });
   }
 
-  /** A job that fails ends the member. */
+  /** Runs a background job. A failure of the job is fatal to this member. */
   #spawn(name: string, job: (signal: AbortSignal) => Promise<void>): void {
     this.#group.spawn(name, async (signal) => {
       try {
@@ -408,7 +420,7 @@ export class ConsensusDriver {
     this.#tellLeadership();
   }
 
-  /** Time matters only where there are others. */
+  /** Reports the new Raft membership, and starts the tick timer if there are now other members. */
   #reconfigured(index: number): void {
     const member = this.#member;
     if (member === undefined) return;
@@ -450,7 +462,7 @@ export class ConsensusDriver {
     this.#reads.led(now.leader !== undefined);
   }
 
-  /** They may still be committed: whoever leads next decides. */
+  /** Reports pending proposals as `unknown`: the next leader may still commit them. */
   #abandonProposals(): void {
     for (const requestId of this.#proposals.abandon()) {
       this.#send({ kind: 'outcome', requestId, outcome: 'unknown', index: 0 });
@@ -479,7 +491,7 @@ export class ConsensusDriver {
       this.#send({ kind: 'outcome', requestId, outcome: 'dropped', index: 0 });
   }
 
-  /** Why a proposal of so many bytes is not even tried. */
+  /** Returns why a proposal of size `bytes` is rejected before it reaches Raft, if it is. */
   #refusal(term: number, bytes: number): 'dropped' | 'noRoom' | undefined {
     const member = this.#member;
     const isOut = this.#isEnding || this.#isLeftBehind;
@@ -534,7 +546,7 @@ export class ConsensusDriver {
     this.#wake = undefined;
   }
 
-  /** What the only voter was asked before still gets its outcome; nothing new is taken. */
+  /** Shuts down and refuses new proposals. A sole voter first settles its pending ones. */
   async #stop(): Promise<void> {
     this.#isEnding = true;
     this.#group.abort();
@@ -552,17 +564,17 @@ export class ConsensusDriver {
     await this.#group[Symbol.asyncDispose]();
   }
 
-  /** As long as that helps: what main does not apply any more may hold up the rest. */
+  /** Flushes the log while proposals keep settling. Unapplied entries may block the rest. */
   async #settleProposals(member: RaftMember): Promise<void> {
     for (let before = Infinity; this.#proposals.size < before;) {
       before = this.#proposals.size;
-      // What becomes durable is committed by what follows from it.
+      // The first flush makes the entries durable, and the second processes their commit.
       await member.flush();
       await member.flush();
     }
   }
 
-  /** Main has heard of the failure; a second one while files are closed says nothing new. */
+  /** Closes storage and ignores errors: the main thread already knows of the first failure. */
   async #closeAfterFailure(): Promise<void> {
     try {
       await this.#storage?.close();

@@ -4,16 +4,18 @@ import type { ConfState } from '../raft/snapshot.ts';
 import type { Envelope, DurableIndex } from './peers.ts';
 
 /**
- * Up to which committed entry each member has had the log on its disk. No leader ever takes such an entry back: a member whose log ends before
- * it has lost entries, and perhaps a vote, as when its disk was put back from a copy.
+ * Tracks the highest committed index that each member has had on disk. Committed entries are never
+ * truncated, so a member whose log ends earlier has lost entries and perhaps a vote, for example
+ * because its disk was restored from a backup.
  *
- * Raft's own record of this dies with each leadership. So leaders tell it with their heartbeats, and everybody with each word of an election:
- * such a member is found out by whoever it meets first, before it votes or is elected. It is kept in memory only.
+ * Raft forgets match indexes at each leader change. So these watermarks travel with heartbeats and
+ * all election messages, and such a member is detected on first contact, before it votes or is
+ * elected. They are kept in memory only.
  */
 export class DurableIndexes {
   readonly #indexes = new Map<MemberId, number>();
 
-  /** 0 where nothing is known. */
+  /** Returns the durable index of member `id`; 0 if unknown. */
   of(id: MemberId): number {
     return this.#indexes.get(id) ?? 0;
   }
@@ -22,20 +24,26 @@ export class DurableIndexes {
     if (index > this.of(id)) this.#indexes.set(id, index);
   }
 
-  /** Takes what a message shows, sent or received: a heartbeat names no commit index that its addressee has not acknowledged. */
+  /**
+   * Updates the watermarks from a sent or received message. A heartbeat's commit index never
+   * exceeds what its recipient has acknowledged.
+   */
   learn({ type, to, commit, holdings }: Envelope): void {
     if (type === 'MsgHeartbeat') this.note({ id: to, index: commit });
     if (holdings !== undefined) for (const holding of holdings) this.note(holding);
   }
 
-  /** `message` as it leaves. Entries and their answers are too many to carry more, and a heartbeat is never far. */
+  /**
+   * Attaches the watermarks to an outgoing heartbeat or election message. Appends and their
+   * responses are too frequent to carry them.
+   */
   enclose(message: Message): Envelope {
     if (message.type !== 'MsgHeartbeat' && !isElectionMessage(message.type)) return message;
     this.learn(message);
     return { ...message, holdings: [...this.#indexes].map(([id, index]) => ({ id, index })) };
   }
 
-  /** Forgets those that do not belong to the group. */
+  /** Discards the watermarks of members that are not in the given configuration. */
   keep({ voters, learners, votersOutgoing }: ConfState): void {
     const members = new Set([...voters, ...learners, ...votersOutgoing]);
     for (const id of this.#indexes.keys()) if (!members.has(id)) this.#indexes.delete(id);

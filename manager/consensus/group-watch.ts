@@ -2,15 +2,27 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { FromConsensus } from './port.ts';
 import type { RaftMember } from './raft-member.ts';
 
-/** The others have noticed too by then that the leader's process is gone, milliseconds: before, they would refuse their votes. */
+/**
+ * Delay before campaigning after the leader's process exits. The other voters need it to notice
+ * too, or they would refuse their votes.
+ */
 const noticeMs = 20;
-/** One voter after the other stands for election then, so long apart that the one before has won if it can: two at a time may split the votes. */
+/**
+ * Voters campaign this far apart after the leader exits. Each can win before the next starts, which
+ * avoids split votes.
+ */
 const standStepMs = 50;
 
-/** Every leadership takes some of the room that a full log keeps for itself: where all disks are full it must not go round and round. */
+/**
+ * Minimum interval between leadership transfers due to a full disk. Each new term uses some of the
+ * log's reserve, so leadership must not circle when all disks are full.
+ */
 const passOnEveryMs = 5 * 60_000;
 
-/** For so many election timeouts a disk may hang before that counts as for a main that makes no progress: one write behind a pull of images takes a second. */
+/**
+ * Election timeouts for which a leader's disk may stall before it counts as stuck. One write can
+ * take a second during an image pull.
+ */
 const diskPatience = 2;
 
 export interface GroupWatchParts {
@@ -18,28 +30,29 @@ export interface GroupWatchParts {
   readonly memberId: number;
   readonly clock: Clock;
   readonly electionMs: number;
-  /** Index up to which main was given entries. */
+  /** Returns the highest log index delivered to the main thread. */
   readonly handedOver: () => number;
   readonly emit: (message: FromConsensus) => void;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
 }
 
 /**
- * What a member does about the others, its own main thread and its disk beside what the library does: it tells main how far they are, stands for
- * election at once when the leader's process is gone, and lets another lead while its main makes no progress or says nothing, or its disk hangs.
+ * Health checks on top of the Raft library. It reports the followers' progress to the main thread
+ * and campaigns early when the leader's process exits. It gives up leadership while the local main
+ * thread is stuck or unresponsive, or the disk is stalled.
  */
 export class GroupWatch {
   readonly #parts: GroupWatchParts;
   readonly #heardMs = new Map<number, number>();
   #toldMs: number;
   #appliedIndex = 0;
-  /** Since when main has something to apply and does not. */
+  /** Time since which the main thread has had entries to apply and made no progress. */
   #stuckMs: number | undefined;
-  /** Since when main owes an answer. */
+  /** Time since which the main thread has left a `progress` message unanswered. */
   #owedMs: number | undefined;
-  /** What was durable here at the last tick. */
+  /** The log's durable index at the previous tick. */
   #durableIndex = 0;
-  /** Since when the disk hangs, or, where this member does not lead, the last tick at which it did. */
+  /** When the disk stalled. On a follower, the time of the last tick at which it was stalled. */
   #hangingMs: number | undefined;
   #hasAskedTransfer = false;
   #passedOnMs = Number.NEGATIVE_INFINITY;
@@ -53,7 +66,7 @@ export class GroupWatch {
     this.#heardMs.set(id, this.#parts.clock.nowMs());
   }
 
-  /** Main has applied everything up to `index`. */
+  /** Records that the main thread has applied the log up to `index`. */
   applied(index: number): void {
     if (index <= this.#appliedIndex) return;
     this.#appliedIndex = index;
@@ -61,13 +74,13 @@ export class GroupWatch {
     this.#mayLead();
   }
 
-  /** Main has answered what it was told. */
+  /** Records that the main thread has answered a `progress` message. */
   heardMain(): void {
     this.#owedMs = undefined;
     if (this.#isAllApplied) this.#mayLead();
   }
 
-  /** A tick of the clock has gone by. */
+  /** Runs the disk and main-thread health checks. Called on every Raft tick. */
   tick(): void {
     const { clock, electionMs, member } = this.#parts;
     const nowMs = clock.nowMs();
@@ -78,7 +91,10 @@ export class GroupWatch {
     this.#tell();
   }
 
-  /** Hands leadership to whoever is most up to date and answers, if there is one. Of several the next in order, so that each has its turn. */
+  /**
+   * Transfers leadership to the most up-to-date active voter, if any. Ties go round-robin by Raft
+   * id.
+   */
   transferToBest(): void {
     const { member, memberId } = this.#parts;
     const active = member.voterProgress
@@ -92,7 +108,10 @@ export class GroupWatch {
     if (best !== undefined) member.transfer(best.id);
   }
 
-  /** This member leads and has no room for what is proposed. @returns whether another one is about to lead, which may have */
+  /**
+   * Tries to transfer leadership because the leader's disk is full.
+   * @returns whether a transfer to another member, which may have space, is in progress.
+   */
   passOn(): boolean {
     const { clock, electionMs } = this.#parts;
     const nowMs = clock.nowMs();
@@ -103,7 +122,7 @@ export class GroupWatch {
     return nowMs - this.#passedOnMs < electionMs;
   }
 
-  /** The process of a member is gone, not just silent. */
+  /** Handles the exit of a member's process. If it was the leader, schedules an early election. */
   gone(id: number): void {
     const { member, memberId, clock, spawn } = this.#parts;
     const { leader, self, term } = member.leadership;
@@ -118,7 +137,10 @@ export class GroupWatch {
     });
   }
 
-  /** True when the others are a majority by themselves, and take in what comes: one without room falls behind. */
+  /**
+   * True if the active, caught-up followers form a majority without this member. A follower with a
+   * full disk falls behind and so does not count.
+   */
   get #canDoWithoutThis(): boolean {
     const { member } = this.#parts;
     const { voters } = member.configurations.confState;
@@ -153,8 +175,9 @@ export class GroupWatch {
   }
 
   /**
-   * A disk hangs that takes in nothing of what the others have decided without it: main hears of none of that. Where they are as slow, or cannot
-   * decide without it, another leader would be no better.
+   * Detects a stalled disk: the durable index does not advance although the others have committed
+   * beyond it. If they are as slow, or have no quorum without this member, a new leader would not
+   * help.
    */
   #watchDisk(nowMs: number): void {
     const { commitIndex, durableIndex } = this.#parts.member;
@@ -168,11 +191,12 @@ export class GroupWatch {
   }
 
   /**
-   * A leader whose main does not apply what it is given, or says nothing, or whose disk hangs, serves nobody: another one leads, or is let lead.
+   * Gives up leadership if the main thread is stuck or unresponsive, or the disk is stalled. It
+   * first tries a transfer, then steps down.
    */
   #watchLead(nowMs: number): void {
     const { electionMs, member } = this.#parts;
-    // Where nobody else votes, nobody else can lead.
+    // A sole voter has no other member to give leadership to.
     if (!member.leadership.self || member.voterProgress.length === 0) {
       this.#stuckMs = undefined;
       this.#owedMs = undefined;

@@ -6,14 +6,17 @@ import { ownMessage } from './message.ts';
 import type { Envelope } from './peers.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from './port.ts';
 
-/** Runs `action` on the side that it goes to, later, never within the call. Calls in one direction keep their order. */
+/**
+ * Schedules `action` asynchronously on the receiving side. Calls in one direction must keep their
+ * order.
+ */
 export type HandOver = (action: () => void, to: 'driver' | 'main') => void;
 
 /**
- * Consensus in this thread behind the very port of the real thread: for the simulator and tests.
+ * A `ConsensusPort` that runs consensus in the calling thread, for the simulator and tests.
  *
- * Each message is copied and arrives later, in order, in its direction; by default in a microtask, or after whatever
- * virtual delay `handOver` adds.
+ * Messages are copied and delivered asynchronously and in order: in a microtask by default, or
+ * after the virtual delay that `handOver` adds.
  */
 export class LocalConsensusPort implements ConsensusPort {
   readonly #driver: ConsensusDriver;
@@ -21,7 +24,7 @@ export class LocalConsensusPort implements ConsensusPort {
   readonly #toDriver: ToConsensus[] = [];
   readonly #toMain: FromConsensus[] = [];
   #handler: ((message: FromConsensus) => void) | undefined;
-  /** Ends when consensus has ended. */
+  /** Resolves when consensus has shut down. */
   readonly done: Promise<void>;
 
   constructor(options: DriverOptions, ports: DriverPorts, handOver: HandOver = queueMicrotask) {
@@ -40,27 +43,27 @@ export class LocalConsensusPort implements ConsensusPort {
     }, 'driver');
   }
 
-  /** Takes a message of another member. */
+  /** Passes a peer's Raft message to the driver. */
   deliver(message: Envelope): void {
     this.#driver.receive(message);
   }
 
-  /** Takes a snapshot of another member. @throws what the driver does. */
+  /** Passes a peer's snapshot to the driver. @throws as `ConsensusDriver.receiveSnapshot` does. */
   async deliverSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void> {
     await this.#driver.receiveSnapshot(message, content);
   }
 
-  /** What was sent to member `id` may be lost. */
+  /** Reports that messages sent to member `id` may have been lost. */
   unreachable(id: number): void {
     this.#driver.unreachable(id);
   }
 
-  /** The process of member `id` is gone. */
+  /** Reports that the process of member `id` has exited. */
   gone(id: number): void {
     this.#driver.gone(id);
   }
 
-  /** Another member says that this one was removed, or left behind by the recovery that began `incarnation`. */
+  /** Reports that this member was removed, or excluded by the recovery that began `incarnation`. */
   removed(incarnation = 0): void {
     this.#driver.removed(incarnation);
   }
@@ -84,7 +87,7 @@ export class LocalConsensusPort implements ConsensusPort {
     if (message !== undefined) this.#handler(message);
   }
 
-  /** Hands over, later, what came before there was a receiver. */
+  /** Schedules delivery of the messages that arrived before a handler was set. */
   #drain(): void {
     for (let count = this.#toMain.length; count > 0; count -= 1) {
       this.#handOver(() => {

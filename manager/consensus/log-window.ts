@@ -2,23 +2,26 @@ import { MemoryStorage } from '../raft/log/memory-storage.ts';
 import type { Entry } from '../raft/entry.ts';
 import type { Snapshot } from '../raft/snapshot.ts';
 
-/** A lone voter forgets what main has applied in pieces of so many entries. */
+/** A sole voter drops applied entries from memory in batches of this size. */
 const forgetEntries = 256;
 
-/** What the Raft library reads of the log that was written: entries that others may still need, in memory, and the newest snapshot. */
+/**
+ * The Raft library's in-memory view of the persisted log: the entries that followers may still
+ * need, and the latest snapshot's metadata.
+ */
 export class LogWindow extends MemoryStorage {
-  /** Who belongs to the group was changed last by the entry at this index. */
+  /** Log index of the latest configuration change. */
   configIndex = 0;
   #isSnapshotMissed = false;
   #waitingBytes = 0;
   #appliedIndex = 0;
 
-  /** Payload of the entries that main has not applied. */
+  /** Payload bytes of the entries that the main thread has not applied. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
 
-  /** Main has applied everything up to `index`. */
+  /** Records that the main thread has applied the log up to `index`. */
   noteApplied(index: number): void {
     if (index <= this.#appliedIndex) return;
     this.#waitingBytes -= this.#bytesOf(this.#appliedIndex + 1, index + 1);
@@ -42,7 +45,10 @@ export class LogWindow extends MemoryStorage {
     return isNewer;
   }
 
-  /** None where the entries here do not follow on it, or where it does not know of all members: then a newer one is missed. */
+  /**
+   * Returns the latest snapshot. If there is a gap between it and the entries in memory, or it
+   * predates the last configuration change, returns undefined and notes that a new one is needed.
+   */
   override snapshot(): Snapshot | undefined {
     const snapshot = super.snapshot();
     const isOld =
@@ -53,14 +59,14 @@ export class LogWindow extends MemoryStorage {
     return isOld ? undefined : snapshot;
   }
 
-  /** True once after a snapshot was asked for that is not here. */
+  /** Returns and clears the flag that Raft needed a newer snapshot than the latest. */
   takeMissed(): boolean {
     const isMissed = this.#isSnapshotMissed;
     this.#isSnapshotMissed = false;
     return isMissed;
   }
 
-  /** Payload of the entries from `from` on and before `to` that main has not applied. */
+  /** Payload bytes of the unapplied entries with an index in [`from`, `to`). */
   #bytesOf(from: number, to: number): number {
     const start = Math.max(from, this.#appliedIndex + 1, this.firstIndex());
     if (start >= to) return 0;
@@ -70,12 +76,12 @@ export class LogWindow extends MemoryStorage {
       : entries.reduce((sum, { data }) => sum + data.length, 0);
   }
 
-  /** Forgets all up to `index`. */
+  /** Drops the entries up to `index` from memory. */
   forget(index: number): void {
     if (index >= this.firstIndex()) this.compact(index);
   }
 
-  /** As `forget`, once that is worth it. */
+  /** Like `forget`, but only once at least `forgetEntries` entries can be dropped. */
   forgetInPieces(index: number): void {
     if (index - this.firstIndex() >= forgetEntries) this.compact(index);
   }

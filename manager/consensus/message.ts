@@ -2,19 +2,22 @@ import type { FromConsensus, ToConsensus } from './port.ts';
 
 type Message = ToConsensus | FromConsensus;
 
-/** The message with bytes of its own: no buffer is shared with the sender. */
+/** Copies a message's byte payloads, so that it shares no buffer with the sender. */
 export function ownMessage<Kind extends Message>(message: Kind): Kind {
   return withData(message, (data) => new Uint8Array(data));
 }
 
-/** The message without windows into larger buffers, which a thread boundary would copy as a whole. */
+/**
+ * Copies payloads that are views into larger buffers, since `postMessage` would clone the whole
+ * buffer.
+ */
 export function tightMessage<Kind extends Message>(message: Kind): Kind {
   return withData(message, (data) => (isWindow(data) ? new Uint8Array(data) : data));
 }
 
 /**
- * The buffers of a tight message that have `bytesMin` or more and may be handed over. Those of committed entries may not: the log still sends them to
- * other members.
+ * Returns the buffers of at least `bytesMin` in a `tightMessage` result that may be transferred to
+ * another thread. Those of committed entries may not: Raft still sends them to followers.
  */
 export function largeBuffers(message: Message, bytesMin: number): ArrayBufferLike[] {
   const buffers: ArrayBufferLike[] = [];

@@ -3,19 +3,25 @@ import { limits } from '../../common/pure/limits.ts';
 import type { RaftOptions } from '../raft/config.ts';
 import type { StorageOptions } from './storage.ts';
 
-/** How the consensus of one member runs. Frozen at start. */
+/** Settings of one member's consensus driver. They cannot change after startup. */
 export interface DriverOptions extends StorageOptions {
-  /** Entries applied since the last snapshot after which the next one is asked for, if they cost as much as that one. */
+  /**
+   * Applied entries that trigger the next snapshot, provided that replaying them costs as much as
+   * loading the last snapshot.
+   */
   readonly snapshotEntries: number;
-  /** The same in bytes of entries. */
+  /** Bytes of log entries that trigger the next snapshot, as `snapshotEntries` does by count. */
   readonly snapshotBytes: number;
-  /** Bytes of entries proposed and not yet handed over; beyond it proposals are dropped. */
+  /**
+   * Limit on bytes proposed but not yet delivered to the main thread. Proposals beyond it are
+   * dropped.
+   */
   readonly backlogBytes: number;
-  /** Bytes of entries that main has not applied beyond which those of a leader are not taken. */
+  /** Limit on unapplied entry bytes. Beyond it a follower drops the leader's appends. */
   readonly waitingBytes: number;
-  /** Begin as the only voter, whoever else belonged to the group: its quorum is lost. Give it for one start only. */
+  /** Forces this member to be the only voter, after quorum loss. Set it for one start only. */
   readonly recover: boolean;
-  /** Milliseconds of one tick of the Raft library. */
+  /** Length of one Raft tick in milliseconds. */
   readonly tickMs: number;
   readonly raft: Omit<
     RaftOptions,
@@ -28,29 +34,29 @@ const raftOptions: DriverOptions['raft'] = {
   heartbeatTicks: limits.raftHeartbeatTicks,
   messageBytesMax: limits.raftMessageBytes,
   applyingBytesMax: limits.consensusCreditBytes,
-  // The driver counts what waits itself, and tells main in time.
+  // The driver enforces its own limit on uncommitted bytes, `backlogBytes`.
   uncommittedBytesMax: Number.POSITIVE_INFINITY,
   inflightMessagesMax: limits.raftInflightMessages,
   inflightBytesMax: limits.raftInflightBytes,
   checkQuorum: true,
   preVote: true,
   readOnly: 'safe',
-  // A follower's main sends its sets to the leader itself.
+  // A follower's main thread forwards change sets to the leader itself.
   disableProposalForwarding: true,
   disableConfChangeValidation: false,
   stepDownOnRemoval: true,
 };
 
-/** What is particular to one member. */
+/** The consensus settings that differ from member to member. */
 export interface MemberOptions {
-  /** The member's `raft` directory, absolute; made when missing. */
+  /** Absolute path of the member's `raft` directory; created if missing. */
   readonly directory: string;
   readonly clusterId: string;
-  /** Raft id: whole, above 0, at most 48 bits. */
+  /** The member's Raft id: a positive integer of at most 48 bits. */
   readonly memberId: number;
 }
 
-/** The product's limits for `member`, with `changes` to them. */
+/** Returns the default driver options for `member`, overridden by `changes`. */
 export function driverOptions(
   member: MemberOptions,
   changes: Partial<DriverOptions> = {},

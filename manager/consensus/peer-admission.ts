@@ -1,44 +1,45 @@
-/** Why a member is not listened to, though it proves to be one. */
+/** Why an authenticated peer is refused. */
 export type AdmissionRefusal =
-  /** It belongs to the group no more. */
+  /** The peer was removed from the Raft group. */
   | 'removed'
-  /** The cluster was recovered without it. */
+  /** The cluster was force-recovered without the peer. */
   | 'recovered'
-  /** The cluster was recovered without the member that it speaks to. */
+  /** The cluster was force-recovered without the member that the peer connected to. */
   | 'behind';
 
-/** Why somebody who comes as another member is not listened to, or not any more. */
+/** Why a Raft connection or stream from a peer is refused or closed. */
 export type PeerRefusal =
   | AdmissionRefusal
-  /** No manager of this cluster. */
+  /** The peer is not a manager of this cluster. */
   | 'stranger'
-  /** Its certificate is of another member than it says, or of the one that it speaks to. */
+  /** The peer's certificate does not match the Raft id it claims, or is the receiver's own. */
   | 'otherMember'
-  /** A message that is not from it, or not to whom it was sent. */
+  /** A message's sender or recipient does not match the stream that it came on. */
   | 'foreignMessage'
-  /** It speaks only versions of the protocol that are too old, or too new. */
+  /** The peer supports only protocol versions that are too old, or too new. */
   | 'older'
   | 'newer'
-  /** It did not say who it is in time. */
+  /** The peer did not send its hello message in time. */
   | 'silent'
-  /** Its certificate has run out since it connected. */
+  /** The peer's certificate has expired since it connected. */
   | 'expired'
-  /** It has opened another stream. */
+  /** The peer has opened a newer stream, which replaces this one. */
   | 'replaced'
-  /** There are too many connections, altogether or from one address. */
+  /** The connection limit is reached, in total or for one address. */
   | 'total'
   | 'address';
 
-/** What a member is told that is not listened to. */
+/** The details that a refused member receives from the peer that refused it. */
 export interface RefusalNotice {
   readonly reason: string;
-  /** Of the cluster, as who refuses knows it. */
+  /** The cluster incarnation known to the refusing peer. */
   readonly incarnation: number;
 }
 
 /**
- * Whether this member and another one belong to the same group. Each forced recovery begins another incarnation of the cluster, with one
- * member of the one before: where two meet, the later one counts, whoever has more members.
+ * Decides whether a peer belongs to the same Raft group as this member. Each forced recovery starts
+ * a new incarnation of the cluster from one surviving member. When two incarnations meet, the later
+ * one wins, whichever has more members.
  */
 export class PeerAdmission {
   readonly #removed: (incarnation: number) => void;
@@ -46,28 +47,34 @@ export class PeerAdmission {
   #removedIds: ReadonlySet<number> = new Set();
   #isLeftBehind = false;
 
-  /** @param removed hears that this member was removed, and with an `incarnation` above 0, once, that the cluster was recovered without it. */
+  /**
+   * @param removed called with 0 when this member was removed, or once with the new incarnation
+   *   when the cluster was force-recovered without it.
+   */
   constructor(incarnation: number, removed: (incarnation: number) => void) {
     this.#incarnation = incarnation;
     this.#removed = removed;
   }
 
-  /** Of the cluster that this member belongs to. */
+  /** The cluster incarnation that this member belongs to. */
   get incarnation(): number {
     return this.#incarnation;
   }
 
-  /** The cluster was recovered without this member: it has nothing to say to anybody, and nobody to listen to. */
+  /**
+   * True if the cluster was force-recovered without this member, which must then stop all Raft
+   * traffic.
+   */
   get isLeftBehind(): boolean {
     return this.#isLeftBehind;
   }
 
-  /** This member's own log says so, as far as it was taken in: an earlier one than is known means nothing. */
+  /** Records the incarnation found in this member's applied log. An older one is ignored. */
   belong(incarnation: number): void {
     this.#incarnation = Math.max(this.#incarnation, incarnation);
   }
 
-  /** These, and no others, were removed from the group. */
+  /** Replaces the set of Raft ids that were removed from the group. */
   remove(raftIds: readonly number[]): void {
     this.#removedIds = new Set(raftIds);
   }
@@ -76,7 +83,10 @@ export class PeerAdmission {
     return this.#removedIds.has(raftId);
   }
 
-  /** Why the member that says so is not listened to, if it is not. A removed one has no say in what became of the cluster. */
+  /**
+   * Returns why the peer that sent `hello` is refused, or undefined to admit it. The incarnation
+   * claimed by a removed peer is ignored.
+   */
   judge(hello: {
     readonly raftId: number;
     readonly incarnation: number;
@@ -87,7 +97,7 @@ export class PeerAdmission {
     return this.#isLeftBehind ? 'behind' : undefined;
   }
 
-  /** Another member does not listen to this one. What one of an earlier incarnation says means nothing. */
+  /** Handles a peer's refusal of this member. A refusal from an earlier incarnation is ignored. */
   refused({ reason, incarnation }: RefusalNotice): void {
     if (incarnation > this.#incarnation) this.#leaveBehind(incarnation);
     else if (reason === 'removed' && incarnation === this.#incarnation) this.#removed(0);

@@ -12,7 +12,10 @@ import { message, type MessageType } from '../raft/message.ts';
 import type { Snapshot } from '../raft/snapshot.ts';
 import type { Envelope } from './peers.ts';
 
-/** By their number on the wire, which is final. What never leaves a member is not among them. */
+/**
+ * Raft message types, indexed by their wire number, which must never change. Local messages are not
+ * listed.
+ */
 const messageTypes: readonly MessageType[] = [
   'MsgProp',
   'MsgApp',
@@ -35,7 +38,10 @@ const typeNumbers: ReadonlyMap<MessageType, number> = new Map(
 
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 
-/** As it goes to another member; undefined for what never leaves one. Entries keep their buffers. */
+/**
+ * Converts a Raft message to protobuf without copying entry data. Returns undefined for a local
+ * message.
+ */
 export function toWire(sent: Envelope): PeerMessage | undefined {
   const type = typeNumbers.get(sent.type);
   if (type === undefined) return undefined;
@@ -61,7 +67,10 @@ export function toWire(sent: Envelope): PeerMessage | undefined {
   });
 }
 
-/** Undefined when it is none that this version knows. What its numbers claim is for the library to judge. */
+/**
+ * Converts a protobuf message to a Raft message, or undefined if it has an unknown type. The Raft
+ * library validates the field values.
+ */
 export function fromWire(received: PeerMessage): Envelope | undefined {
   const type = messageTypes[received.type];
   if (type === undefined) return undefined;

@@ -2,37 +2,40 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import type { Message } from '../raft/message.ts';
 import type { PeerAddress, ToConsensus } from './port.ts';
 
-/** Which cluster this member belongs to. */
+/** This member's cluster incarnation, and the managers of earlier incarnations. */
 export type Belonging = Omit<Extract<ToConsensus, { kind: 'incarnation' }>, 'kind'>;
 
-/** What a member proves itself with. */
+/** The TLS credentials with which a member authenticates to its peers. */
 type PeerCredentials = Omit<Extract<ToConsensus, { kind: 'credentials' }>, 'kind'>;
 
-/** Member `id` has had all entries up to `index` on its disk, and they are committed. */
+/** A watermark: member `id` has had all entries up to `index` on disk, and they are committed. */
 export interface DurableIndex {
   readonly id: number;
   readonly index: number;
 }
 
-/** What goes from one member to another: a message of the library, some with what the sender knows of all members' logs. */
+/** A Raft message between members, optionally with the durable indexes that the sender knows. */
 export interface Envelope extends Message {
   readonly holdings?: readonly DurableIndex[];
 }
 
-/** The way to the other members. What is sent may be lost, late or come twice; it is never changed. */
+/**
+ * The transport to the other members. It may lose, delay or duplicate messages, but never alters
+ * them.
+ */
 export interface Peers {
-  /** Sends to the member that the message names, in order with what was sent to it before. Never waits. */
+  /** Sends a message to its recipient, in order with earlier ones. Never blocks. */
   send(message: Envelope): void;
-  /** Where the others are now, and who is none any more; see `port.ts`. */
+  /** Sets the peers' addresses and the removed members; see `peers` in `port.ts`. */
   update(peers: readonly PeerAddress[], removed: readonly number[], self?: string): void;
-  /** Which incarnation of the cluster this member belongs to, and who may not know of it; see `port.ts`. */
+  /** Sets the cluster incarnation and the former managers; see `incarnation` in `port.ts`. */
   belong(belonging: Belonging): void;
-  /** This member has another certificate. */
+  /** Replaces this member's TLS credentials after a certificate renewal. */
   renew(credentials: PeerCredentials): void;
   /**
-   * Sends a `MsgSnap` with the content of its snapshot, apart from other messages.
-   * @throws when it has not arrived whole, and been stored, over there; also when that takes too long or nothing is heard any more, and
-   *   the reason of `signal` once that aborts: the end of this member waits for it.
+   * Sends a `MsgSnap` and the snapshot's content, separately from other messages.
+   * @throws unless the peer received and stored all of it, including on a timeout or stall. It must
+   *   throw the reason of `signal` on abort, because shutdown waits for it.
    */
   sendSnapshot(
     message: Message,
@@ -41,7 +44,7 @@ export interface Peers {
   ): Promise<void>;
 }
 
-/** For a member that has nobody to talk to. */
+/** A transport for a member that has no peers. */
 export const noPeers: Peers = {
   send: () => undefined,
   update: () => undefined,

@@ -3,48 +3,50 @@ import type { ConfState } from '../raft/snapshot.ts';
 import type { PeerRefusal } from './peer-admission.ts';
 
 /**
- * The consensus actor's port: plain messages whose payload is bytes, so that it crosses a thread as well as a call.
+ * The interface between the main thread and consensus. It consists of plain messages with byte
+ * payloads, so it works both across threads and within one.
  *
- * No shared object, no callback, no synchronous question. Messages in one direction keep their order.
+ * There are no shared objects, callbacks or synchronous calls. Messages in each direction keep
+ * their order.
  */
 
-/** One committed entry; `data` is empty for an entry that consensus itself made (a new leader's first one). */
+/** A committed log entry. `data` is empty for Raft's own entries, such as a new leader's no-op. */
 export interface CommittedEntry {
   readonly index: number;
   readonly term: number;
   readonly data: Uint8Array;
 }
 
-/** Who leads, as this member knows. */
+/** The current term and leader, as this member knows them. */
 export interface Leadership {
   readonly term: number;
-  /** Raft id of the leader. */
+  /** Raft id of the leader; undefined if none is known. */
   readonly leader: number | undefined;
-  /** True when this member leads. */
+  /** True if this member is the leader. */
   readonly self: boolean;
 }
 
-/** Where another member is. */
+/** The identity and address of another Raft member. */
 export interface PeerAddress {
-  /** Raft id. */
+  /** The member's Raft id. */
   readonly id: number;
   readonly nodeId: string;
-  /** host:port of its consensus. */
+  /** The host:port of the member's Raft listener. */
   readonly address: string;
 }
 
-/** How far another member is, as the leader sees it. */
+/** A follower's replication progress, as the leader sees it. */
 export interface PeerProgress {
   readonly id: number;
-  /** Highest index that it is known to have; 0 while unknown. */
+  /** Highest log index that the follower is known to have; 0 while unknown. */
   readonly matchIndex: number;
-  /** It was heard within the last election timeout. */
+  /** True if the follower sent a message within the last election timeout. */
   readonly isActive: boolean;
 }
 
-/** What main tells consensus. */
+/** Messages from the main thread to consensus. */
 export type ToConsensus =
-  /** Append `data` if this member leads in `term` (0: in whatever term it leads). Answered by one `outcome`. */
+  /** Appends `data` if this member is the leader in `term` (0: any term). Gets one `outcome`. */
   | {
       readonly kind: 'propose';
       readonly requestId: number;
@@ -52,8 +54,8 @@ export type ToConsensus =
       readonly data: Uint8Array;
     }
   /**
-   * Change who belongs to the group, as `propose`. Dropped, too, while the change before is not applied. `committed` says that it stands in
-   * the log; who belongs to the group then is told by `members`.
+   * Proposes a membership change, like `propose`. It is also dropped while the previous change is
+   * unapplied. `committed` only means that it is in the log; `members` reports the new membership.
    */
   | {
       readonly kind: 'changeMembers';
@@ -61,26 +63,33 @@ export type ToConsensus =
       readonly term: number;
       readonly change: ConfChange;
     }
-  /** Where all members are, and who was one and is none any more: all that main knows. Before the first of them nobody is dialled. */
+  /**
+   * The full list of member addresses and removed members. No peer is dialled before the first of
+   * these messages.
+   */
   | {
       readonly kind: 'peers';
-      /** host:port under which the others reach the consensus of this member; where it was when absent. */
+      /** The host:port at which peers reach this member's Raft listener; unchanged if absent. */
       readonly self?: string;
       readonly peers: readonly PeerAddress[];
-      /** Raft ids. They are told so, and not listened to. */
+      /** Raft ids of removed members. Their connections are refused with the reason `removed`. */
       readonly removed: readonly number[];
     }
   /**
-   * The incarnation of the cluster, which a forced recovery changes, as this member's own log has it. Members of an earlier one are not listened
-   * to, and are told; whoever hears of a later one is `removed`.
+   * The cluster's incarnation according to this member's log. Each forced recovery starts a new
+   * one. Members of an earlier incarnation are refused, and a member that learns of a later one
+   * reports `removed`.
    */
   | {
       readonly kind: 'incarnation';
       readonly incarnation: number;
-      /** Managers of before a recovery, where they were then: they are told, now and then, in case they come back. */
+      /**
+       * Last known addresses of the managers from before a recovery. They are contacted
+       * periodically, so that one that comes back learns of the recovery.
+       */
       readonly former: readonly PeerAddress[];
     }
-  /** This member proves itself to others with another certificate from now on. */
+  /** Replaces the TLS credentials with which this member authenticates to its peers. */
   | {
       readonly kind: 'credentials';
       readonly certificatePem: string;
@@ -88,21 +97,21 @@ export type ToConsensus =
       readonly trustRootPem: string;
     }
   /**
-   * Hand leadership over to member `to`, or with 0 to whoever is most up to date, if that can follow at once. Whether it came to that is told
-   * by `leadership`.
+   * Transfers leadership to member `to`, or with 0 to the most up-to-date active voter. A
+   * `leadership` message shows whether it succeeded.
    */
   | { readonly kind: 'transfer'; readonly to: number }
-  /** Ask for an index that covers everything acknowledged so far. Answered by one `barrierDone`. */
+  /** Requests a read index that covers all acknowledged writes. Gets one `barrierDone`. */
   | { readonly kind: 'readBarrier'; readonly requestId: number }
-  /** The answer to `progress`: a main that owes it for long does not lead. */
+  /** The response to `progress`. A leader whose main thread does not respond steps down. */
   | { readonly kind: 'alive' }
-  /** Main has applied everything up to `index`. */
+  /** The main thread has applied the log up to `index`. */
   | { readonly kind: 'applied'; readonly index: number }
-  /** Main can take so many more entries and bytes. */
+  /** Flow control: the main thread can accept this many more entries and bytes. */
   | { readonly kind: 'credit'; readonly entries: number; readonly bytes: number }
-  /** Main has taken in one `snapshotChunk`. Of another member's snapshot the next one comes only then. */
+  /** Acknowledges a `snapshotChunk`. The next chunk of a leader's snapshot waits for this. */
   | { readonly kind: 'chunkTaken' }
-  /** A piece of the snapshot that `snapshotWanted` asked for; `last` ends it. */
+  /** A chunk of the snapshot that `snapshotWanted` requested; `last` marks the final one. */
   | {
       readonly kind: 'snapshotChunk';
       readonly index: number;
@@ -110,14 +119,17 @@ export type ToConsensus =
       readonly data: Uint8Array;
       readonly last: boolean;
     }
-  /** Close the log and end. Answered by `stopped`. */
+  /** Closes the log and shuts consensus down. The response is `stopped`. */
   | { readonly kind: 'stop' };
 
-/** What consensus tells main. */
+/** Messages from consensus to the main thread. */
 export type FromConsensus =
   /**
-   * committed: durable and in the log at `index`. dropped: certainly not, and never will be. noRoom: the same, for the disk is full.
-   * unknown: it may be or not.
+   * The outcome of a proposal.
+   * - `committed`: durable in the log at `index`.
+   * - `dropped`: not in the log, and never will be.
+   * - `noRoom`: dropped because the disk is full.
+   * - `unknown`: it may or may not commit.
    */
   | {
       readonly kind: 'outcome';
@@ -125,13 +137,19 @@ export type FromConsensus =
       readonly outcome: 'committed' | 'dropped' | 'noRoom' | 'unknown';
       readonly index: number;
     }
-  /** Entries in index order, each exactly once, never beyond the credit given. */
+  /** Committed entries in index order, each exactly once, within the flow-control credit. */
   | { readonly kind: 'committed'; readonly entries: readonly CommittedEntry[] }
-  /** `index` is the one to wait for before reading. It comes when there is a leader to ask; undefined: this member ends. */
+  /**
+   * The response to `readBarrier`: apply up to `index` before reading. It waits until there is a
+   * leader. `index` is undefined if this member is shutting down.
+   */
   | { readonly kind: 'barrierDone'; readonly requestId: number; readonly index: number | undefined }
-  /** Who belongs to the group once the entry at `index` is applied. Sent at the start and with every change. */
+  /** The Raft membership as of the entry at `index`. Sent at startup and on every change. */
   | { readonly kind: 'members'; readonly index: number; readonly confState: ConfState }
-  /** Sent by a leader that has others, every election timeout: this member is none of `peers`. Answered by `alive`. */
+  /**
+   * The followers' replication progress. A leader with followers sends it every election timeout,
+   * and the main thread responds with `alive`.
+   */
   | {
       readonly kind: 'progress';
       readonly term: number;
@@ -139,24 +157,31 @@ export type FromConsensus =
       readonly peers: readonly PeerProgress[];
     }
   /**
-   * Others say that this member was removed: it can only be joined anew, under another raft id. An `incarnation` above 0 is that of the cluster which was
-   * recovered without this member: it neither votes nor leads any more.
+   * Peers report that this member was removed; it can rejoin only under a new Raft id. An
+   * `incarnation` above 0 means that the cluster was force-recovered without this member, which
+   * then neither votes nor leads.
    */
   | { readonly kind: 'removed'; readonly incarnation: number }
-  /** Others were not listened to, or did not listen to this member (`by: 'other'`). The first time at once, then summed up. */
+  /**
+   * This member refused peers, or was refused by them (`by: 'other'`). The first refusal is
+   * reported at once, later ones as periodic counts.
+   */
   | {
       readonly kind: 'refused';
       readonly by: 'self' | 'other';
       readonly reason: PeerRefusal;
       readonly count: number;
     }
-  /** A snapshot that member `to` needs did not get there. It is sent again. @param message why */
+  /** Sending a snapshot to member `to` failed, for the reason in `message`. It is retried. */
   | { readonly kind: 'unsent'; readonly to: number; readonly message: string }
-  /** Sent at every change. */
+  /** The term and leader, sent whenever leadership changes. */
   | ({ readonly kind: 'leadership' } & Leadership)
-  /** The log is long enough: main cuts a snapshot at its applied index and sends it in chunks. */
+  /** Asks the main thread to snapshot the store at its applied index and send it in chunks. */
   | { readonly kind: 'snapshotWanted' }
-  /** State to start from, before any entry: a snapshot in chunks. `last` ends it; entries begin at `index` + 1. */
+  /**
+   * A chunk of a snapshot that replaces the store's state; `last` marks the final one. Entries then
+   * continue at `index` + 1.
+   */
   | {
       readonly kind: 'snapshotChunk';
       readonly index: number;
@@ -164,9 +189,9 @@ export type FromConsensus =
       readonly data: Uint8Array;
       readonly last: boolean;
     }
-  /** Everything that was in the log at start has been handed over. */
+  /** All entries that were in the log at startup have been delivered. */
   | { readonly kind: 'replayed'; readonly index: number }
-  /** Storage failed or an invariant broke: nothing more comes, the process must end. Never retried. */
+  /** Storage failed or an invariant was violated. This is final: the process must exit. */
   | {
       readonly kind: 'failed';
       readonly code: 'storageFailed' | 'corrupt' | 'unavailable' | 'internal';
@@ -174,9 +199,9 @@ export type FromConsensus =
     }
   | { readonly kind: 'stopped' };
 
-/** Main's end of the actor. */
+/** The main thread's handle for exchanging messages with consensus. */
 export interface ConsensusPort {
   post(message: ToConsensus): void;
-  /** Sets the one receiver; called once, before the first `post`. */
+  /** Sets the handler for messages from consensus. Call it once, before the first `post`. */
   receive(handler: (message: FromConsensus) => void): void;
 }

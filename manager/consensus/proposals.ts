@@ -1,7 +1,7 @@
 import { TransientMap } from '../../common/pure/transient-map.ts';
 import type { Entry, EntryId, EntryType } from '../raft/entry.ts';
 
-/** What is asked for under `requestId`, as an entry of `type` with so many bytes. */
+/** A pending proposal: its request id, and the type and size of its log entry. */
 export interface Proposal {
   readonly requestId: number;
   readonly type: EntryType;
@@ -12,17 +12,17 @@ interface PlacedProposal extends Proposal {
   readonly term: number;
 }
 
-/** What became of a proposal once its place in the log is committed. */
+/** The outcome of a proposal whose log index has been committed. */
 export interface SettledProposal {
   readonly requestId: number;
-  /** False: another entry has the place, and the proposal never will. */
+  /** False if a different entry was committed at that index, so the proposal is lost for good. */
   readonly isCommitted: boolean;
 }
 
-/** What this member proposed as leader and does not know the outcome of. */
+/** Tracks the proposals that this member made as leader until their outcome is known. */
 export class Proposals {
   readonly #byIndex = new TransientMap<number, PlacedProposal>();
-  /** By request: those that have no place yet. */
+  /** Proposals that have no log index yet, by request id. */
   readonly #asked = new TransientMap<number, Proposal>();
   #bytes = 0;
 
@@ -39,7 +39,10 @@ export class Proposals {
     this.#bytes += proposal.bytes;
   }
 
-  /** The log has it at `place`, or, where that is undefined, will never have it. False: it was given up before. */
+  /**
+   * Records a proposal's log position; an undefined `place` means that Raft dropped it. Returns
+   * false if the proposal was already abandoned.
+   */
   place(requestId: number, place: EntryId | undefined): boolean {
     const proposal = this.#asked.get(requestId);
     if (proposal === undefined) return false;
@@ -53,8 +56,8 @@ export class Proposals {
   }
 
   /**
-   * `entry` is committed: what was proposed for its place, if something was. A change of the configuration that could not begin has left
-   * an empty entry there.
+   * Settles the proposal, if any, at the index of a committed entry. A rejected configuration
+   * change shows as an empty entry at its index.
    */
   settle({ index, term, type }: Entry): SettledProposal | undefined {
     const proposal = this.#byIndex.get(index);
@@ -65,7 +68,7 @@ export class Proposals {
     return { requestId: proposal.requestId, isCommitted };
   }
 
-  /** Gives up all; they may be committed or not. */
+  /** Stops tracking all proposals and returns their request ids. They may still commit. */
   abandon(): readonly number[] {
     const placed = this.#byIndex.values().map(({ requestId }) => requestId);
     const requestIds = [...placed, ...this.#asked.keys()];

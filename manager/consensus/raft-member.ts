@@ -19,30 +19,30 @@ import type { WriteAheadLog } from './wal/log.ts';
 import { encodeHandle } from './snapshot-handle.ts';
 import type { LogRecord, SnapshotMark } from './wal/record.ts';
 
-/** So many times longer than others waits one that yields before it stands for election. */
+/** A member that yields leadership multiplies its election timeout by this factor. */
 const yieldFactor = 4;
 
-/** What a member tells its driver. */
+/** Callbacks from a `RaftMember` to the consensus driver. */
 export interface MemberEvents {
-  /** The place that a proposal was given in the log, or undefined: certainly none. */
+  /** Reports a proposal's term and index in the log, or undefined if it was dropped. */
   placed(requestId: number, place: EntryId | undefined): void;
-  /** The next committed entry. */
+  /** Delivers the next committed entry. */
   committed(entry: Entry): void;
-  /** Who leads may have changed. */
+  /** The leader or the term may have changed. */
   led(): void;
-  /** A read that was asked for may be served. */
+  /** A ReadIndex request has its read index. */
   readable(state: ReadState): void;
-  /** Who belongs to the group may have changed, with the entry at `index`. */
+  /** The Raft membership may have changed, as of the entry at `index`. */
   reconfigured(index: number): void;
-  /** Send this message, a snapshot, with its content, and report. */
+  /** Asks the driver to send this `MsgSnap` with its content, then call `reportSnapshot`. */
   sendSnapshot(message: Message): void;
-  /** Somebody needs a newer snapshot than there is. */
+  /** A follower needs a newer snapshot than this member has. */
   snapshotMissed(): void;
-  /** Another member's snapshot is this one's state now: main begins anew with it, before any entry that comes behind. */
+  /** The leader's snapshot is installed. The main thread must load it before any later entry. */
   installed(mark: SnapshotMark): void;
-  /** This member has acknowledged entries up to `index` that its log lacks. It does nothing any more. */
+  /** The log lacks entries up to `index` that this member once acknowledged. The member halts. */
   outdated(index: number): void;
-  /** The log failed, or an invariant broke. */
+  /** The write-ahead log failed, or an invariant was violated. */
   failed(error: unknown): void;
 }
 
@@ -54,17 +54,17 @@ export interface MemberParts {
   readonly events: MemberEvents;
 }
 
-/** Committed entries that the driver has, and what tells the library once main has applied them. */
+/** Committed entries not yet applied, and the responses to step into Raft once they are. */
 interface Applying {
   readonly lastIndex: number;
   readonly responses: readonly Message[];
 }
 
 /**
- * One member of the group at work: the Raft library, its log on disk, and the way to the others.
+ * One Raft member: connects the Raft library to the write-ahead log and the peer transport.
  *
- * All that was asked of the library in one turn is dealt with together, so that its entries share a write. Messages that
- * promise something leave once that is durable.
+ * Calls made in one event-loop iteration are processed together, so their entries share a disk
+ * write. Votes and acknowledgements are sent only after the state they cover is durable.
  */
 export class RaftMember {
   readonly #parts: MemberParts;
@@ -74,30 +74,30 @@ export class RaftMember {
   readonly #configurations: Configurations;
   readonly #applying: Applying[] = [];
   #hardState: HardState;
-  /** The file of a snapshot that came from another member last. */
+  /** The file of the snapshot most recently received from a leader. */
   #received: SnapshotMark | undefined;
-  /** Ends when all that was given to the log is durable. */
+  /** Resolves when everything appended to the write-ahead log so far is durable. */
   #lastWrite: Promise<void> = Promise.resolve();
-  /** Asked for in this turn. */
+  /** Proposals of this event-loop iteration, not yet passed to the Raft library. */
   #proposed: { readonly requestId: number; readonly data: Uint8Array }[] = [];
-  /** What was sent to them may be lost, and the library does not know yet. */
+  /** Peers that may have lost messages, not yet reported to the Raft library. */
   readonly #unreachable = new Set<MemberId>();
-  /** Proposed, and not given to the log yet. */
+  /** Bytes proposed and not yet appended to the write-ahead log. */
   #unwrittenBytes = 0;
-  /** How many were given to the log and are not durable. */
+  /** Number of appends to the write-ahead log that are not yet durable. */
   #writes = 0;
   #isPlanned = false;
-  /** Another one is to lead. */
+  /** True while this member is unhealthy and lets another one lead. */
   #isYielding = false;
   #yieldedTicks = 0;
-  /** Ticks that do not count. */
+  /** Number of upcoming ticks that do not count towards the election timeout. */
   #patienceTicks = 0;
-  /** So many more at most until a leader is heard again: a thread that is always late would wait for a dead one for ever. */
+  /** Cap on ticks skipped between leader messages, so a slow thread still detects a dead leader. */
   #patienceLeft: number;
   #isClosed = false;
-  /** The library, or what it told, is being worked off. */
+  /** True during a call into the Raft library or the handling of its output. Detects re-entry. */
   #isInside = false;
-  /** The log had changes of the configuration at the start. */
+  /** True if the log contained configuration changes at startup. */
   readonly #hasChanges: boolean;
 
   constructor(parts: MemberParts) {
@@ -127,17 +127,17 @@ export class RaftMember {
     this.#plan();
   }
 
-  /** Who belongs to the group, and has, by index. */
+  /** The current and past Raft configurations, by log index. */
   get configurations(): Configurations {
     return this.#configurations;
   }
 
-  /** True when this member votes and there is no other. */
+  /** True if this member is a voter and the only member of the group. */
   get isAlone(): boolean {
     return this.#configurations.isAlone(this.#parts.options.memberId);
   }
 
-  /** True when nothing can happen to this member by mere waiting: it leads, and there is no other. */
+  /** True if this member needs no ticks, because it is the leader and the only member. */
   get isAtRest(): boolean {
     return this.isAlone && this.leadership.self;
   }
@@ -152,22 +152,22 @@ export class RaftMember {
     };
   }
 
-  /** True when all that this member had at the start is committed as soon as it leads: nobody else is heard of in its log. */
+  /** True if the log mentions no other member, so all of it commits once this member is leader. */
   get startsAlone(): boolean {
     return this.isAlone && !this.#hasChanges;
   }
 
-  /** Everything up to here is committed, as far as this member knows. */
+  /** The highest log index that this member knows to be committed. */
   get commitIndex(): number {
     return this.#node.status().hardState.commit;
   }
 
-  /** Up to here this member's own log survives a power cut. */
+  /** The highest index of this member's log that is synced to disk. */
   get durableIndex(): number {
     return this.#parts.log.durable.lastIndex;
   }
 
-  /** Stands for election now. */
+  /** Starts an election now, unless this member is yielding leadership. */
   campaign(): void {
     if (this.#isYielding) return;
     this.#do(() => {
@@ -175,7 +175,9 @@ export class RaftMember {
     });
   }
 
-  /** Time goes by. Not for a lone voter that waits for its own disk: it would stand again and again. */
+  /**
+   * Advances Raft's clock. A sole voter skips ticks during a write, or it would keep campaigning.
+   */
   tick(): void {
     if (this.isAlone && this.#writes > 0) return;
     if (!this.leadership.self && !this.#isTimeForElections()) return;
@@ -185,14 +187,14 @@ export class RaftMember {
   }
 
   /**
-   * This thread was late by so many ticks: what others sent meanwhile may only now be read, so a follower waits as many more before it stands for
-   * election.
+   * Extends a follower's election timeout by the ticks that this thread was stalled, because the
+   * leader's messages may be waiting unread.
    */
   bePatient(lateTicks: number): void {
     this.#patienceTicks = Math.min(lateTicks, this.#patienceLeft);
   }
 
-  /** Takes a message of another member, but no snapshot. One with entries for which disk or memory has no room counts as lost. */
+  /** Handles a peer's message other than `MsgSnap`. Drops entries if disk or memory is full. */
   receive(message: Envelope): void {
     if (this.#isClosed || message.type === 'MsgSnap' || this.#isFoundOut(message)) return;
     const bytes = message.entries.reduce((sum, entry) => sum + entry.data.length, 0);
@@ -205,7 +207,7 @@ export class RaftMember {
     });
   }
 
-  /** True when others know that this member had more of the log than it has. It does nothing any more then. */
+  /** Halts this member and returns true if peers know that its log was once longer than it is. */
   #isFoundOut(message: Envelope): boolean {
     this.#durableIndexes.learn(message);
     const held = this.#durableIndexes.of(this.#parts.options.memberId);
@@ -215,7 +217,9 @@ export class RaftMember {
     return true;
   }
 
-  /** Takes a `MsgSnap` whose content is in the file that `mark` tells of; undefined: it holds nothing new, and is only answered. */
+  /**
+   * Handles a `MsgSnap` stored in the file `mark`. Without `mark` it is stale and only answered.
+   */
   install(message: Message, mark: SnapshotMark | undefined): void {
     this.#received = mark;
     this.#do(() => {
@@ -223,26 +227,28 @@ export class RaftMember {
     });
   }
 
-  /** What `sendSnapshot` asked to send to `id` has arrived, or will not. */
+  /** Reports to Raft whether the snapshot sent to member `id` arrived. */
   reportSnapshot(id: MemberId, hasArrived: boolean): void {
     this.#do(() => {
       this.#node.reportSnapshot(id, hasArrived);
     });
   }
 
-  /** False when the disk is full. */
+  /** False if the disk has no space for `bytes` more of log entries. */
   hasRoomFor(bytes: number): boolean {
     return this.#parts.log.hasRoomFor(this.#unwrittenBytes + bytes);
   }
 
-  /** Proposes `data` together with all that is proposed in this turn; then `placed` tells. */
+  /** Proposes `data`, batched per event-loop iteration. The `placed` event reports the result. */
   propose(requestId: number, data: Uint8Array): void {
     this.#proposed.push({ requestId, data });
     this.#unwrittenBytes += data.length;
     this.#plan();
   }
 
-  /** As `propose`, for a change of the configuration. One that cannot be begun now has the place as an entry without effect. */
+  /**
+   * Proposes a configuration change. If it cannot start now, Raft appends an empty entry instead.
+   */
   proposeChange(requestId: number, change: ConfChange): void {
     this.#do(() => {
       this.#proposeAll();
@@ -251,14 +257,14 @@ export class RaftMember {
     });
   }
 
-  /** The others, as the leader knows them; nobody unless this member leads. */
+  /** The followers' replication progress; empty unless this member is the leader. */
   get progress(): readonly Omit<PeerProgress, 'isActive'>[] {
     const { memberId } = this.#parts.options;
     const others = [...this.#node.status().progress].filter(([id]) => id !== memberId);
     return others.map(([id, { match }]) => ({ id, matchIndex: match }));
   }
 
-  /** Those of `progress` that vote. */
+  /** The replication progress of the followers that are voters. */
   get voterProgress(): readonly Omit<PeerProgress, 'isActive'>[] {
     const { voters } = this.#configurations.confState;
     return this.progress.filter(({ id }) => voters.includes(id));
@@ -268,13 +274,13 @@ export class RaftMember {
     return this.#node.status().lastIndex;
   }
 
-  /** What was sent to `id` may be lost. May be said while it is sent. */
+  /** Reports that messages to member `id` may have been lost. Safe to call during a send. */
   unreachable(id: MemberId): void {
     this.#unreachable.add(id);
     this.#plan();
   }
 
-  /** Behaves as if there were no leader until one is heard: who leads is known to be gone. */
+  /** Forgets a leader that is known to be dead, so that this member grants votes at once. */
   forgetLeader(): void {
     this.#do(() => {
       this.#node.forgetLeader();
@@ -282,35 +288,37 @@ export class RaftMember {
   }
 
   /**
-   * Leads no more, and until this is taken back stands for election only where no other one does, who may lack what was decided; it
-   * follows, and votes for others.
+   * Starts or stops yielding leadership. A yielding member steps down, follows and votes. It
+   * campaigns only after a longer timeout, in case no other member's log is recent enough to win.
    */
   yield(isYielding: boolean): void {
     this.#isYielding = isYielding;
-    // It may lead all the same, where no other one could.
+    // A yielding member can be the leader again if no other member could win the election.
     if (!isYielding || !this.leadership.self) return;
     this.#do(() => {
       this.#node.stepDown();
     });
   }
 
-  /** Asks to hand leadership over to `id`. Whether it comes to that shows in who leads. */
+  /** Starts a leadership transfer to member `id`. Success shows only as a change of leader. */
   transfer(id: MemberId): void {
-    // A follower would ask in the name of another.
+    // A follower would forward the request under another member's id.
     if (!this.leadership.self) return;
     this.#do(() => {
       this.#node.transferLeader(id);
     });
   }
 
-  /** Answered by `readable` with the same `context`, or never. No context may be used twice. */
+  /**
+   * Sends a ReadIndex request with a unique `context`. `readable` answers it, unless it is lost.
+   */
   readIndex(context: number): void {
     this.#do(() => {
       this.#node.readIndex(context);
     });
   }
 
-  /** Main has applied everything up to `index`. */
+  /** Reports to Raft that the main thread has applied the log up to `index`. */
   applied(index: number): void {
     if ((this.#applying[0]?.lastIndex ?? Number.POSITIVE_INFINITY) > index) return;
     this.#do(() => {
@@ -322,7 +330,7 @@ export class RaftMember {
     });
   }
 
-  /** `mark` names a snapshot of this member's own; of the entries in it so many stay for those who are a little behind. */
+  /** Compacts the in-memory log after a local snapshot, keeping `trailingEntries` for laggards. */
   snapshotSaved(mark: SnapshotMark, trailingEntries: number): void {
     const { index, term } = mark;
     const confState = this.#configurations.at(index);
@@ -332,7 +340,7 @@ export class RaftMember {
     this.#configurations.forget(index);
   }
 
-  /** Waits until all that was asked for before is durable. @throws `storageFailed` */
+  /** Waits until the writes for all earlier calls are durable. @throws `storageFailed` */
   async flush(): Promise<void> {
     this.#guard(() => {
       this.#pump();
@@ -340,12 +348,12 @@ export class RaftMember {
     await this.#lastWrite;
   }
 
-  /** Asks nothing more of the log, and does nothing any more but to tell what becomes durable. */
+  /** Stops this member. It starts no more writes, but still reports those that become durable. */
   close(): void {
     this.#isClosed = true;
   }
 
-  /** One message to the library for all, so that there is one to each other member, too. */
+  /** Passes all pending proposals to Raft in one call, so each follower gets one `MsgApp`. */
   #proposeAll(): void {
     if (this.#proposed.length === 0) return;
     const proposed = this.#proposed;
@@ -358,7 +366,7 @@ export class RaftMember {
     );
   }
 
-  /** The entries that were just taken stand at the end of the log. */
+  /** Reports the log position of proposals just made. If accepted, they are the last entries. */
   #placed(requestIds: readonly number[], isTaken: boolean): void {
     const { hardState, lastIndex } = this.#node.status();
     const first = lastIndex - requestIds.length + 1;
@@ -383,7 +391,7 @@ export class RaftMember {
     if (this.#isClosed) return;
     this.#proposeAll();
     for (const id of this.#unreachable) this.#node.reportUnreachable(id);
-    // To clear an empty one makes a new table all the same.
+    // V8 allocates a new hash table even when an empty set is cleared.
     if (this.#unreachable.size > 0) this.#unreachable.clear();
     while (this.#node.hasReady) this.#handle(this.#node.ready());
   }
@@ -406,8 +414,8 @@ export class RaftMember {
   }
 
   /**
-   * What this member acknowledges and grants, to itself as well, must outlive a power cut. What it said in an earlier term binds it no more: its log may
-   * have been replaced since.
+   * Asserts that a vote or an append acknowledgement, even to this member itself, is durable before
+   * it is sent. Earlier terms are exempt: the log may have been overwritten since.
    */
   #checkPromise({ type, to, term, index, reject }: Message): void {
     const isPromise = (type === 'MsgAppResp' && index > 0) || type === 'MsgVoteResp';
@@ -419,7 +427,7 @@ export class RaftMember {
     else invariant(index <= lastIndex, 'what is acknowledged is durable');
   }
 
-  /** A snapshot before entries, and these before the hard state, which may name the last of them as committed. */
+  /** Writes the snapshot, then the entries, then the hard state, which may commit those entries. */
   #write(work: Message): void {
     const { options } = this.#parts;
     const { term, vote, commit } = work;
@@ -441,10 +449,10 @@ export class RaftMember {
     });
   }
 
-  /** Calls `written` when these records are durable, and all that were given to the log before. */
+  /** Appends records to the log and calls `written` once they and all earlier ones are durable. */
   #append(appends: readonly (readonly LogRecord[])[], written: () => void): void {
     const writes = appends.map((records) => this.#parts.log.append(records));
-    // They become durable in order, and where one fails so do those behind it.
+    // Appends become durable in order, and if one fails, all later ones fail too.
     if (writes.length > 0) this.#lastWrite = Promise.all(writes).then(() => undefined);
     this.#writes += 1;
     this.#lastWrite.then(
@@ -458,7 +466,7 @@ export class RaftMember {
     );
   }
 
-  /** A change that was made must be known to be committed at the next start: the one before may ask for members that are gone. */
+  /** Persists the commit index of a configuration change: the old quorum may be gone at restart. */
   #noteCommit(): void {
     const { hardState } = this.#parts.log;
     if (hardState.commit >= this.#hardState.commit) return;
@@ -466,8 +474,8 @@ export class RaftMember {
   }
 
   /**
-   * The commit index goes with entries: others know it too, and where there are none, all that is written is committed as soon as this
-   * member leads. But see `#noteCommit`.
+   * Term and vote are always persisted, the commit index only along with entries. It can be
+   * relearned from peers, and a sole voter commits its whole log. `#noteCommit` is the exception.
    */
   #mustWriteHardState(isWriting: boolean): boolean {
     const { term, vote, commit } = this.#parts.log.hardState;
@@ -476,7 +484,7 @@ export class RaftMember {
     return isPromise || (isWriting && isProgress);
   }
 
-  /** The mark of a snapshot that the library has taken, and with it the configuration in force. */
+  /** Adopts the configuration of a snapshot that Raft accepted, and returns its log record. */
   #beginInstall({ index, term, confState }: Snapshot): SnapshotMark {
     const mark = this.#received;
     invariant(
@@ -510,7 +518,7 @@ export class RaftMember {
     if (entries.some(({ type }) => type !== 'EntryNormal')) this.#noteCommit();
   }
 
-  /** A change that cannot be made is none, at every member alike. */
+  /** Applies a committed configuration change. Every member ignores an invalid one alike. */
   #changeConfiguration(entry: Entry): void {
     const change = decodeConfChange(entry);
     if (change === undefined) return;
@@ -520,7 +528,7 @@ export class RaftMember {
     this.#parts.events.reconfigured(entry.index);
   }
 
-  /** Whether a tick counts for one that does not lead. */
+  /** Decides whether this tick counts towards a non-leader's election timeout. */
   #isTimeForElections(): boolean {
     this.#yieldedTicks = this.#isYielding ? (this.#yieldedTicks + 1) % yieldFactor : 0;
     if (this.#yieldedTicks !== 0) return false;
@@ -530,14 +538,14 @@ export class RaftMember {
     return false;
   }
 
-  /** Asks something of the library, unless it is too late for that; what follows from it comes later. */
+  /** Calls the Raft library unless this member is closed, and schedules handling of its output. */
   #do(action: () => void): void {
     if (this.#isClosed) return;
     this.#guard(action);
     this.#plan();
   }
 
-  /** After an invariant broke nothing is right any more. */
+  /** Runs `action` and halts this member if it throws, since its state can no longer be trusted. */
   #guard(action: () => void): void {
     try {
       invariant(!this.#isInside, 'nobody calls the library while it tells something');
@@ -552,7 +560,7 @@ export class RaftMember {
   }
 }
 
-/** Pieces of at most `bytesMax`, each with at least one entry. */
+/** Splits entries into groups of at most `bytesMax`, each with at least one entry. */
 function inGroups(entries: readonly Entry[], bytesMax: number): readonly (readonly Entry[])[] {
   const groups: Entry[][] = [];
   let bytes = 0;

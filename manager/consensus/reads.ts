@@ -1,20 +1,21 @@
 import type { Entropy } from '../../common/ports/entropy.ts';
 import { TransientMap } from '../../common/pure/transient-map.ts';
 
-/** Contexts of one run of the process; the next one begins elsewhere. */
+/** Size of the range of ReadIndex contexts that each process start picks at random. */
 const contextsOfRun = 2 ** 20;
 
 export interface ReadEvents {
-  /** Ask for an index, under a context that was never used before. */
+  /** Sends a ReadIndex request with a context that has never been used before. */
   ask(context: number): void;
   answer(requestId: number, index: number | undefined): void;
 }
 
 /**
- * Read barriers on their way to the leader and back.
+ * Tracks read barriers while their ReadIndex request is with the leader.
  *
- * All that come in one turn are one question. A question may be lost, so it is asked again under another context: an answer to
- * the first one must never be taken for one to the second (etcd #20418).
+ * Barriers from one event-loop iteration share a request. A request can be lost, so it is retried
+ * under a new context: a response to the first attempt must never be mistaken for one to the retry
+ * (etcd #20418).
  */
 export class Reads {
   readonly #events: ReadEvents;
@@ -24,7 +25,10 @@ export class Reads {
   #hasLeader = false;
   #isPlanned = false;
 
-  /** @param entropy tells the contexts of this run from those of the one before, whose answers may still come. */
+  /**
+   * @param entropy picks contexts that differ from those of the previous process, whose responses
+   *   may still arrive.
+   */
   constructor(entropy: Entropy, events: ReadEvents) {
     this.#events = events;
     const run = entropy.bytes(4).reduce((number, byte) => number * 256 + byte, 0);
@@ -36,13 +40,13 @@ export class Reads {
     this.#plan();
   }
 
-  /** There is a leader, perhaps another one, or there is none: then all wait. */
+  /** Handles a leader change by retrying all ReadIndex requests. Without a leader they wait. */
   led(hasLeader: boolean): void {
     this.#hasLeader = hasLeader;
     this.askAgain();
   }
 
-  /** Asks for everything that has no answer, anew. */
+  /** Retries all unanswered ReadIndex requests under a new context. */
   askAgain(): void {
     const asked = this.#asked.values().flat();
     this.#asked.clear();
@@ -56,7 +60,7 @@ export class Reads {
     for (const requestId of requestIds) this.#events.answer(requestId, index);
   }
 
-  /** There will be no answer to any. */
+  /** Fails all pending read barriers, at shutdown. */
   abandon(): void {
     const requestIds = [...this.#asked.values().flat(), ...this.#waiting];
     this.#asked.clear();

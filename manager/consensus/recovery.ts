@@ -5,11 +5,13 @@ import type { ConfState } from '../raft/snapshot.ts';
 import type { WriteAheadLog } from './wal/log.ts';
 
 /**
- * Makes `memberId` the only voter by its own word, for good: for a group whose quorum is lost. Durable once it resolves.
+ * Forced recovery after quorum loss: rewrites the log so that `memberId` is the only voter. The
+ * change is durable once this resolves.
  *
- * All that this member's log holds counts as committed: of what was acknowledged it may have been told last. Then come changes that leave
- * it alone, each of which is none where it does not apply. Nobody else ever gets these entries: whoever is still there is to be fenced by
- * another incarnation of the cluster.
+ * The whole local log is marked committed, because this member may not have learned the commit of
+ * acknowledged writes. Configuration changes that remove all other members follow; each is a no-op
+ * if it does not apply. No other member ever gets these entries, so the caller must fence survivors
+ * with a new cluster incarnation.
  *
  * @throws `storageFailed`
  */

@@ -2,7 +2,10 @@ import { digestBytes } from './wal/cipher.ts';
 import { readU64, viewOf, writeU64 } from './wal/numbers.ts';
 import type { SnapshotContent } from './wal/record.ts';
 
-/** The handle as the Raft library carries it in place of the content. */
+/**
+ * Encodes a snapshot's size and SHA-256. The Raft library carries this handle instead of the
+ * content.
+ */
 export function encodeHandle({ bytes, sha256 }: SnapshotContent): Uint8Array {
   const data = new Uint8Array(8 + digestBytes);
   writeU64(viewOf(data), 0, bytes);
@@ -10,7 +13,7 @@ export function encodeHandle({ bytes, sha256 }: SnapshotContent): Uint8Array {
   return data;
 }
 
-/** Undefined: the bytes are no handle. */
+/** Decodes a snapshot's size and SHA-256; undefined if the bytes are malformed. */
 export function decodeHandle(data: Uint8Array): SnapshotContent | undefined {
   if (data.length !== 8 + digestBytes) return undefined;
   const bytes = readU64(viewOf(data), 0);

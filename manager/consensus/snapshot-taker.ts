@@ -7,13 +7,16 @@ import type { DriverOptions } from './options.ts';
 import type { SnapshotPiece, Storage } from './storage.ts';
 import type { SnapshotMark } from './wal/record.ts';
 
-/** A snapshot that found the disk full is tried again so often in the time that one covers. */
+/**
+ * After a snapshot fails on a full disk, it is retried this many times per `snapshotEntries`
+ * entries.
+ */
 const retries = 10;
 
-/** What an entry costs at a start, and in memory until then, beside its own bytes. */
+/** Estimated overhead of one log entry beyond its payload, in memory and in replay at startup. */
 const entryCostBytes = 2048;
 
-/** One that another member needs is tried again after so long, milliseconds, also where there is nothing new to apply. */
+/** Delay before retrying a snapshot that a follower needs, even if no new entries were applied. */
 const missedRetryMs = 2000;
 
 export interface SnapshotParts {
@@ -21,26 +24,31 @@ export interface SnapshotParts {
   readonly storage: Storage;
   readonly delivery: Delivery;
   readonly clock: Clock;
-  /** Who belonged to the group at `index`; undefined: those who voted when the log was begun. */
+  /** Returns the Raft configuration at `index`; undefined if it is still the initial one. */
   readonly confStateAt: (index: number) => ConfState | undefined;
-  /** Asks main for a snapshot of what it has applied. */
+  /** Asks the main thread for a snapshot at its applied index. */
   readonly want: () => void;
-  /** The log names a new snapshot. */
+  /** Called once the write-ahead log references a new snapshot. */
   readonly saved: (mark: SnapshotMark) => void;
 }
 
-/** Asks main for a snapshot when the log is long enough, and stores what it sends. */
+/**
+ * Requests a snapshot from the main thread when the log has grown enough, and writes it to disk.
+ */
 export class SnapshotTaker {
   readonly #parts: SnapshotParts;
   #appliedIndex: number;
   #isWanted = false;
-  /** Somebody needs a newer one than there is. */
+  /** True if a follower needs a newer snapshot than the latest. */
   #isMissed = false;
-  /** The disk was full in the middle of a snapshot, or another member's overtook it: what is left of it is thrown away. */
+  /**
+   * True if the snapshot in progress hit a full disk or was superseded by the leader's. Its
+   * remaining chunks are discarded.
+   */
   #isGivenUp = false;
-  /** After a snapshot that came to nothing the next is not asked for before main has applied so much. */
+  /** After a failed snapshot, the next one waits until the applied index reaches this value. */
   #fromIndex = 0;
-  /** The same for one that another member needs: not before this moment. */
+  /** After a failed snapshot, the earliest time to retry one that a follower needs. */
   #fromMs = 0;
 
   constructor(parts: SnapshotParts) {
@@ -48,24 +56,27 @@ export class SnapshotTaker {
     this.#appliedIndex = this.#markIndex;
   }
 
-  /** Main has applied everything up to `index`. */
+  /** Records the main thread's applied index, and requests a snapshot if one is due. */
   applied(index: number): void {
     this.#appliedIndex = Math.max(this.#appliedIndex, index);
     this.#want();
   }
 
-  /** Another member needs a snapshot of what main has applied by now. */
+  /** Requests a snapshot because a follower needs a newer one. */
   miss(): void {
     this.#isMissed = true;
     this.#want();
   }
 
-  /** The log names another member's snapshot now, which is newer than any of this one's. @throws what the disk throws. */
+  /**
+   * Abandons the local snapshot in progress after a newer one from the leader was installed.
+   * @throws disk errors.
+   */
   async installed(): Promise<void> {
     if (this.#isWanted) await this.#giveUp();
   }
 
-  /** @throws `storageFailed`, or what the disk throws. */
+  /** Writes a chunk of the requested snapshot. @throws `storageFailed`, or disk errors. */
   async save(piece: SnapshotPiece): Promise<void> {
     invariant(this.#isWanted, 'a snapshot is sent only when it is wanted');
     invariant(piece.index <= this.#appliedIndex, 'a snapshot holds only what was applied');
@@ -100,7 +111,10 @@ export class SnapshotTaker {
     this.#parts.want();
   }
 
-  /** The snapshot of a large store is dear, for every member at the same time: it waits until the log that it spares costs as much. */
+  /**
+   * A snapshot of a large store is expensive and hits all members at once. So it waits until the
+   * log that it would replace costs as much.
+   */
   #isWorthIt(entries: number): boolean {
     const { options, delivery, storage } = this.#parts;
     const bytes = delivery.bytesSinceSnapshot;
@@ -108,7 +122,10 @@ export class SnapshotTaker {
     return costBytes >= (storage.log.mark?.bytes ?? 0) || bytes >= options.waitingBytes / 2;
   }
 
-  /** A full disk costs the snapshot only: the log still holds everything. */
+  /**
+   * Writes a snapshot chunk. A full disk only abandons the snapshot, since the log still has every
+   * entry.
+   */
   async #store(piece: SnapshotPiece): Promise<void> {
     const { storage, confStateAt } = this.#parts;
     try {

@@ -6,20 +6,23 @@ import type { Storage } from './storage.ts';
 import type { SnapshotMark } from './wal/record.ts';
 import type { SnapshotWriter } from './wal/snapshot-file.ts';
 
-/** A snapshot that has come whole and is durable. `release` leaves its file to be removed unless the log names it. */
+/**
+ * A fully received, durable snapshot. After `release`, its file may be deleted unless the log
+ * references it.
+ */
 export interface ReceivedSnapshot {
   readonly mark: SnapshotMark;
   release(): void;
 }
 
-/** What became of a snapshot that was sent. Whatever went wrong, the library sends another one. */
+/** The result of sending a snapshot. After any failure the Raft library sends another. */
 export interface SentSnapshot {
   readonly hasArrived: boolean;
-  /** Why not, unless another snapshot has taken its place meanwhile. */
+  /** The cause of the failure; absent if a newer snapshot replaced this one before it was sent. */
   readonly error?: unknown;
 }
 
-/** Sends the snapshot that `message` tells of, as long as the log names it. */
+/** Sends the snapshot file for a `MsgSnap`, unless a newer snapshot has replaced it. */
 export async function sendFile(
   storage: Storage,
   peers: Peers,
@@ -36,7 +39,7 @@ export async function sendFile(
   }
 }
 
-/** The bytes of a snapshot, without its file's frames. */
+/** Yields a snapshot's content without the file's framing. */
 async function* contentOf(
   chunks: AsyncIterable<{ readonly data: Uint8Array }>,
 ): AsyncGenerator<Uint8Array> {
@@ -44,8 +47,9 @@ async function* contentOf(
 }
 
 /**
- * Stores `content` as the snapshot that `message` tells of.
- * @throws `invalidArgument` when it is another one, and what the disk or `content` throws; nothing is left of it then.
+ * Writes `content` to a snapshot file and verifies it against the `MsgSnap` in `message`.
+ * @throws `invalidArgument` on a mismatch, and errors of the disk or `content`. No partial file
+ *   remains.
  */
 export async function receiveFile(
   storage: Storage,
@@ -55,7 +59,7 @@ export async function receiveFile(
   const { snapshot } = message;
   const handle = snapshot && decodeHandle(snapshot.data);
   if (snapshot === undefined || handle === undefined)
-    throw new ShoalError('invalidArgument', 'a snapshot does not tell what it holds');
+    throw new ShoalError('invalidArgument', 'the snapshot message has no valid size and digest');
   const writer = await storage.snapshots.begin(snapshot.index, snapshot.term);
   try {
     await fill(writer, handle.bytes, content);
@@ -81,7 +85,7 @@ async function fill(
   for await (const data of content) {
     bytes += data.length;
     if (bytes > bytesMax)
-      throw new ShoalError('invalidArgument', 'a snapshot is longer than it says');
+      throw new ShoalError('invalidArgument', 'the snapshot is longer than its declared size');
     await writer.add(data);
   }
 }

@@ -9,18 +9,21 @@ import { WriteAheadLog } from './wal/log.ts';
 import { SnapshotFiles, type SnapshotWriter } from './wal/snapshot-file.ts';
 
 export interface StorageOptions {
-  /** The member's `raft` directory; made when missing. */
+  /** The member's `raft` directory; created if missing. */
   readonly directory: string;
   readonly clusterId: string;
-  /** Raft id of this member: whole, above 0, 48 bits. */
+  /** This member's Raft id: a positive integer of at most 48 bits. */
   readonly memberId: number;
-  /** Raft ids of those who voted when the group's log was begun; a member that joins is told. This log knows them from its own beginning on. */
+  /**
+   * Raft ids of the group's initial voters. A joining member gets them from the cluster. The log
+   * records them when it is created.
+   */
   readonly voters: readonly number[];
   readonly segmentBytes: number;
   readonly groupBytes: number;
-  /** Bytes of one entry at most. */
+  /** Maximum size of one log entry in bytes. */
   readonly entryBytes: number;
-  /** Entries before a snapshot that stay in the log, for members that are a little behind. */
+  /** Number of entries kept in the log before a snapshot, for followers that lag slightly. */
   readonly trailingEntries: number;
 }
 
@@ -30,7 +33,7 @@ interface StoragePorts {
   readonly cipher: LogCipher;
 }
 
-/** A piece of a snapshot as main sends it. */
+/** A chunk of a snapshot, as the main thread sends it. */
 export interface SnapshotPiece {
   readonly index: number;
   readonly term: number;
@@ -38,7 +41,7 @@ export interface SnapshotPiece {
   readonly last: boolean;
 }
 
-/** All that one member keeps on disk: `wal/`, `snap/` and `identity.json` in its `raft` directory. */
+/** A member's persistent state: `wal/`, `snap/` and `identity.json` in its `raft` directory. */
 export class Storage {
   readonly log: WriteAheadLog;
   readonly snapshots: SnapshotFiles;
@@ -60,8 +63,9 @@ export class Storage {
   }
 
   /**
-   * Opens what is there or begins anew. Leaves nothing behind that a crash left half done.
-   * @throws `corrupt` (also when this member had a log and it is gone), `dataRootTooNew`, or what the disk throws.
+   * Opens the member's storage, or creates it. Cleans up what a crash left incomplete.
+   * @throws `corrupt` (also if this member had a log that is now missing), `dataRootTooNew`, or
+   *   disk errors.
    */
   static async open(options: StorageOptions, ports: StoragePorts): Promise<Storage> {
     const { directory, clusterId, memberId } = options;
@@ -90,9 +94,10 @@ export class Storage {
   }
 
   /**
-   * Takes the next piece of a snapshot. With the last one: file durable, then named by the log, then older files go.
-   * @param confState who belongs to the group at its index; absent: those who voted when the log was begun.
-   * @returns false when the last piece came too late: the log names a newer snapshot by now.
+   * Writes the next chunk of a snapshot. After the last chunk it syncs the file, records it in the
+   * log, and then deletes older files.
+   * @param confState the Raft configuration at the snapshot's index; absent for the initial one.
+   * @returns false if the log already references a newer snapshot when the last chunk arrives.
    */
   async saveChunk(piece: SnapshotPiece, confState?: ConfState): Promise<boolean> {
     this.#writer ??= await this.snapshots.begin(piece.index, piece.term);
@@ -111,7 +116,10 @@ export class Storage {
     return !isOvertaken;
   }
 
-  /** Removes what the snapshot that the log names makes needless. @throws what the disk throws. */
+  /**
+   * Deletes the log segments and snapshots that the latest snapshot makes obsolete.
+   * @throws disk errors.
+   */
   async removeOlder(): Promise<void> {
     const { durableMark } = this.log;
     if (durableMark !== undefined)
@@ -119,12 +127,12 @@ export class Storage {
     await this.removeUnnamed();
   }
 
-  /** Removes files of snapshots that nobody writes or reads and the log does not name. */
+  /** Deletes snapshot files that are not in use and that the log does not reference. */
   async removeUnnamed(): Promise<void> {
     await this.snapshots.removeOthers(() => this.log.marks);
   }
 
-  /** Gives up the snapshot whose pieces came last, and the space that it took. Harmless when there is none. */
+  /** Abandons the snapshot being written, if any, and frees its disk space. */
   async giveUpSnapshot(): Promise<void> {
     await this.#writer?.abandon();
     this.#writer = undefined;
@@ -132,8 +140,9 @@ export class Storage {
   }
 
   /**
-   * Closes the log for good and takes it out of the way: who opens it the next time finds that this member's log is gone. Nothing of it is deleted.
-   * @throws what the disk throws
+   * Closes the log and renames it to `wal.outdated`, so that the next start finds it missing. Its
+   * data is not deleted.
+   * @throws disk errors.
    */
   async setLogAside(): Promise<void> {
     await this.log.close();
@@ -142,7 +151,7 @@ export class Storage {
     await this.#disk.syncDirectory(this.#directory);
   }
 
-  /** Waits for what was appended and closes all files. */
+  /** Waits for pending appends and closes all files. */
   async close(): Promise<void> {
     await this.#writer?.abandon();
     await this.log.close();

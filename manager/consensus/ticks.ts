@@ -1,11 +1,14 @@
 import type { Clock } from '../../common/ports/clock.ts';
 
-/** After a stall so many ticks are made up for at most: what was not heard meanwhile may have come all the same. */
+/**
+ * Maximum ticks made up after the thread stalls. More could start an election while the leader's
+ * messages wait unread.
+ */
 const ticksAtOnce = 2;
 
 /**
- * Calls `tick` every `tickMs` until it says that no more are needed.
- * @param late hears by how many ticks this thread was late itself.
+ * Calls `tick` every `tickMs` until it returns false.
+ * @param late called with the number of ticks that this thread missed while stalled.
  * @throws the signal's reason once `signal` aborts.
  */
 export async function runTicks(

@@ -7,7 +7,7 @@ import type { StateCheck } from '../../proto/gen/changeset.ts';
 import { agrees } from '../store/state-checks.ts';
 
 const remedy =
-  'on another manager demote this node and promote it again, and it gets their state (if they have no quorum without it, run init with --force-new-cluster on one of them instead)';
+  'on another manager demote this node and promote it again to copy their state (if they have no quorum without it, run init with --force-new-cluster on one of them instead)';
 
 export interface ConsistencyCheckParts {
   readonly selfNodeId: string;

@@ -2,9 +2,10 @@ import { limits } from '../../common/pure/limits.ts';
 import type { ConsensusPort } from '../consensus/port.ts';
 
 /**
- * Tells consensus what is applied here, and that as much again may come.
+ * Acknowledges the applied index to the consensus thread and returns flow-control credit for the
+ * applied entries.
  *
- * Each message wakes its thread, so one that has just heard of something is told of what follows together.
+ * Each message wakes that thread, so acknowledgements that follow each other closely are coalesced.
  */
 export class ApplyAcks {
   readonly #consensus: Pick<ConsensusPort, 'post'>;
@@ -16,7 +17,10 @@ export class ApplyAcks {
     this.#consensus = consensus;
   }
 
-  /** True when so much of the credit is used up that consensus might have to wait for it. */
+  /**
+   * True when a quarter of the flow-control credit is unreturned, so further delay could stall the
+   * consensus thread.
+   */
   get isDue(): boolean {
     return (
       this.#entries >= limits.consensusCreditEntries / 4 ||
@@ -24,14 +28,17 @@ export class ApplyAcks {
     );
   }
 
-  /** Everything up to `index` is applied, with so much that took credit. */
+  /**
+   * Records that the log is applied up to `index`, and the flow-control credit that those entries
+   * used.
+   */
   add(index: number, taken: { readonly entries: number; readonly bytes: number }): void {
     this.#index = index;
     this.#entries += taken.entries;
     this.#bytes += taken.bytes;
   }
 
-  /** Says what was not said yet. False when that is nothing. */
+  /** Sends the pending acknowledgement and credit. Returns false if there was none. */
   send(): boolean {
     const [index, entries, bytes] = [this.#index, this.#entries, this.#bytes];
     this.#index = undefined;

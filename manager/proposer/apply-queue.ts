@@ -12,19 +12,25 @@ type Work =
   | { readonly kind: 'entry'; readonly entry: CommittedEntry }
   | { readonly kind: 'chunk'; readonly chunk: SnapshotChunk };
 
-/** Hears what this member had at an entry of which the leader has said what it had. */
+/** Called with the local and the leader's state checksum for the same log index. */
 export type StateComparer = (compared: NonNullable<ApplyResult['compared']>) => void;
 
-/** What one round of work did. */
+/** The result of one round of applying queued entries and snapshot chunks. */
 export interface ApplyRound {
   readonly entries: number;
   readonly bytes: number;
   readonly results: readonly SetResult[];
-  /** The state was replaced by that of a snapshot: what it decided on the way to it is not among the results. */
+  /**
+   * True if a snapshot replaced the store's state. Outcomes of the change sets that the snapshot
+   * covers are not in `results`.
+   */
   readonly isReplaced: boolean;
 }
 
-/** What consensus hands over, taken into the store in order and in rounds that are short enough for one turn. */
+/**
+ * Queue of committed entries and snapshot chunks. It applies them to the store in order, in rounds
+ * short enough not to block the event loop.
+ */
 export class ApplyQueue {
   readonly #store: Store;
   readonly #compared: StateComparer;
@@ -52,7 +58,8 @@ export class ApplyQueue {
   }
 
   /**
-   * Takes in about `bytes`, or less when `isOver` says so, but at least one piece.
+   * Applies about `bytes` of queued work, stopping early when `isOver` returns true. Always applies
+   * at least one item if any is queued.
    * @throws ShoalError `corrupt`, `levelTooLow`
    */
   round(bytes: number, isOver: () => boolean): ApplyRound {
@@ -90,7 +97,10 @@ export class ApplyQueue {
     return work;
   }
 
-  /** Takes in one slice of a chunk; what is left of it is the next work. True when that was all. */
+  /**
+   * Installs one slice of a snapshot chunk and requeues the rest at the front. Returns true when
+   * the whole snapshot is installed.
+   */
   #install(chunk: SnapshotChunk, isOver: () => boolean): boolean {
     const installer = this.#installer ?? new SnapshotInstaller();
     this.#installer = installer;

@@ -8,23 +8,26 @@ interface Barrier {
   reject(error: Error): void;
 }
 
-/** Barriers that were asked for with one question to consensus. */
+/** The read barriers that share one ReadIndex request. */
 interface Round {
   readonly requestId: number;
   readonly barriers: readonly Barrier[];
 }
 
-/** Read barriers: one question to consensus at a time serves all that came before it was asked. */
+/**
+ * Read barriers for linearizable reads. One ReadIndex request is in flight at a time, and it serves
+ * all barriers created before it was sent.
+ */
 export class Barriers {
   readonly #ask: () => number;
-  /** Not yet asked for. */
+  /** Barriers waiting for the next ReadIndex request. */
   #waiting: Barrier[] = [];
   #asked: Round | undefined;
-  /** Answered, and waiting until the store is there. */
+  /** Barriers that have their read index and wait for the store to apply up to it. */
   #answered: (Barrier & { readonly index: number })[] = [];
   #isPlanned = false;
 
-  /** @param ask puts the question to consensus and gives its request id. */
+  /** @param ask sends a ReadIndex request to the consensus thread and returns its request id. */
   constructor(ask: () => number) {
     this.#ask = ask;
   }
@@ -33,17 +36,17 @@ export class Barriers {
     return this.#waiting.length + (this.#asked?.barriers.length ?? 0) + this.#answered.length;
   }
 
-  /** Asks for a barrier; the promise rejects with a ShoalError when there will be none. */
+  /** Creates a read barrier. The promise rejects with a `ShoalError` if the barrier fails. */
   add(nowMs: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // Whoever asked may have gone; its rejection then is nobody's.
+    // The caller may have stopped waiting, so avoid an unhandled rejection.
     promise.catch(() => undefined);
     this.#waiting.push({ sinceMs: nowMs, promise, resolve, reject });
     this.#plan();
     return promise;
   }
 
-  /** Consensus has answered; `index` undefined = there is no leader. */
+  /** Handles a ReadIndex response. An undefined `index` means that there is no leader. */
   answer(requestId: number, index: number | undefined, appliedIndex: number): void {
     const round = this.#asked;
     if (round?.requestId !== requestId) return;
@@ -56,18 +59,19 @@ export class Barriers {
     this.#plan();
   }
 
-  /** The store has applied everything up to `appliedIndex`. */
+  /** Resolves the barriers whose read index is at most the store's `appliedIndex`. */
   advance(appliedIndex: number): void {
     if (this.#answered.length === 0) return;
     for (const barrier of this.#answered) if (barrier.index <= appliedIndex) barrier.resolve();
     this.#answered = this.#answered.filter((barrier) => barrier.index > appliedIndex);
   }
 
-  /** Gives up what has waited since before `sinceMs`. */
+  /** Rejects barriers created before `sinceMs` with a timeout. */
   expire(sinceMs: number): void {
     const isOld = (barrier: Barrier): boolean => barrier.sinceMs < sinceMs;
     for (const barrier of this.#all()) {
-      if (isOld(barrier)) fail(barrier, 'timeout', 'no answer from the cluster in time');
+      if (isOld(barrier))
+        fail(barrier, 'timeout', 'timed out waiting for the cluster to confirm a read');
     }
     this.#waiting = this.#waiting.filter((barrier) => !isOld(barrier));
     this.#answered = this.#answered.filter((barrier) => !isOld(barrier));
@@ -75,7 +79,7 @@ export class Barriers {
     this.#plan();
   }
 
-  /** Gives up all. */
+  /** Rejects all pending barriers. */
   failAll(code: ErrorCodeName, message: string): void {
     for (const barrier of this.#all()) fail(barrier, code, message);
     this.#waiting = [];
@@ -87,7 +91,7 @@ export class Barriers {
     return [...this.#waiting, ...(this.#asked?.barriers ?? []), ...this.#answered];
   }
 
-  /** Asks after the current job, so that all of this turn share one question. */
+  /** Sends the ReadIndex request in a microtask, so that barriers created together share it. */
   #plan(): void {
     if (this.#isPlanned || this.#asked !== undefined || this.#waiting.length === 0) return;
     this.#isPlanned = true;

@@ -4,23 +4,25 @@ import { limits } from '../../common/pure/limits.ts';
 export interface BatchDelayParts {
   readonly clock: Clock;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
-  /** The next ones wait until they are so many times as many as the last ones. */
+  /** The delay ends early once this multiple of the last batch's size is queued. */
   readonly factor: number;
-  /** The wait has come to its end: what is queued may go. */
+  /** Called when the delay expires and the queued change sets may be sent. */
   readonly over: () => void;
 }
 
-/** Fewer sets than these do not show that more are to come. */
+/** A batch with fewer change sets than this does not indicate load and starts no delay. */
 const busySets = 4;
 
 /**
- * Has sets wait for others to go out with: an entry costs the managers together as much as several sets (measured), so that fewer of them answer sooner.
+ * Delays change sets under load so that they are sent in larger batches. A log entry costs the
+ * managers as much as several sets, so fewer entries mean lower latency.
  *
- * Many that come back together show that as many are about to come, from those who were just answered. One alone never waits.
+ * When a large batch completes, its callers are likely to submit as many sets again. A lone write
+ * is never delayed.
  */
 export class BatchDelay {
   readonly #parts: BatchDelayParts;
-  /** How many sets are waited for; 0: none. */
+  /** Number of queued change sets that ends the delay; 0 when there is no delay. */
   #wanted = 0;
   #round = 0;
 
@@ -28,7 +30,10 @@ export class BatchDelay {
     this.#parts = parts;
   }
 
-  /** So many sets came back together after `tookMs`: the next ones wait, at most as long. */
+  /**
+   * Starts a delay after a batch of `sets` change sets completed in `tookMs`. The delay lasts at
+   * most that long, capped by `limits.proposerGatherMs`.
+   */
   begin(sets: number, tookMs: number): void {
     const { clock, spawn, factor, over } = this.#parts;
     const waitMs = Math.min(tookMs, limits.proposerGatherMs);
@@ -44,12 +49,12 @@ export class BatchDelay {
     });
   }
 
-  /** True while so many that are queued wait for more. */
+  /** True while the `queued` change sets should wait for more to join the batch. */
   isHolding(queued: number): boolean {
     return queued < this.#wanted;
   }
 
-  /** Nobody waits any more. */
+  /** Cancels the delay. */
   end(): void {
     this.#wanted = 0;
     this.#round += 1;

@@ -12,14 +12,14 @@ export type EncodedSet =
   | { readonly kind: 'encoded'; readonly bytes: Uint8Array }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Tag of `ChangeSet.wall_ms`: field 6, a number. */
+/** Protobuf tag of `ChangeSet.wall_ms`: field 6, varint. */
 const wallTag = 48;
 
 /**
- * The bytes of a set, without a wall time; or why no member could apply it.
+ * Validates a change set and encodes it without its timestamp, or returns why it is refused.
  *
- * What is let through here ends up in the log of every member: a set that cannot be decoded, or is too new for this very version,
- * would end them all. A set above `clusterLevel` would end the members that are not upgraded yet.
+ * An accepted set reaches every member's log. One that cannot be decoded, or is too new for this
+ * version, would crash all members. One above `clusterLevel` would crash those not yet upgraded.
  */
 export function encodeSet(request: SetRequest, clusterLevel: number): EncodedSet {
   const minLevel = minLevelOf(request);
@@ -36,7 +36,10 @@ export function encodeSet(request: SetRequest, clusterLevel: number): EncodedSet
   }
 }
 
-/** What another manager encoded, if it is a set that every member can apply and that no controller made. */
+/**
+ * Decodes a change set forwarded by another manager. Returns undefined unless every member can
+ * apply it and it does not come from a controller.
+ */
 export function checkForwarded(bytes: Uint8Array): ChangeSet | undefined {
   if (bytes.length > limits.blobSetBytes) return undefined;
   try {
@@ -51,7 +54,10 @@ export function checkForwarded(bytes: Uint8Array): ChangeSet | undefined {
   }
 }
 
-/** What stamps an encoded set with `wallMs` when it stands behind it: of a field that comes twice the last counts. */
+/**
+ * Encodes a `wallMs` field to append to an encoded change set. This sets the timestamp because in
+ * protobuf the last occurrence of a field wins.
+ */
 export function wallStampBytes(wallMs: number): Uint8Array {
   const writer = new Writer();
   writer.uint64(wallTag, wallMs, 'ChangeSet.wallMs');
@@ -62,12 +68,12 @@ function encodeChecked(set: ChangeSet): EncodedSet {
   const bytes = encodeChangeSet(set);
   const bytesMax = bytesMaxOf(set);
   if (bytes.length > bytesMax) return tooLarge({ bytes: bytes.length, bytesMax });
-  // Only a long set can hold more elements than a decoder takes; each is at least a byte.
+  // Each element takes at least a byte, so only a large set can exceed the decoder's element limit.
   if (bytes.length > limits.decodeElements) decodeChangeSet(bytes);
   return { kind: 'encoded', bytes };
 }
 
-/** A set that only creates one secret or config may be larger than others. */
+/** Size limit of a change set. It is higher for a set that only creates one secret or config. */
 function bytesMaxOf({ ops }: ChangeSet): number {
   const only = ops.length === 1 ? ops[0]?.op : undefined;
   const kind = only?.kind === 'create' ? only.value.object?.kind : undefined;

@@ -11,23 +11,23 @@ export interface ForwardingParts {
   readonly outbox: Outbox;
   readonly clock: Clock;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
-  /** Aborts when what was spawned is to end. */
+  /** Aborts when the spawned jobs must stop. */
   readonly signal: AbortSignal;
-  /** A number that neither an entry nor a batch has. */
+  /** Returns a request id that no proposed entry or forwarded batch uses. */
   readonly nextId: () => number;
-  /** What became of a set, as far as the store of this member knows. */
+  /** Looks up the outcome of a change set in the local store. */
   readonly outcomeOf: (setId: string) => SetOutcome | undefined;
   readonly appliedIndex: () => number;
   readonly revision: () => number;
-  /** Resolves once this member has applied all that is committed now. @throws ShoalError */
+  /** Resolves once this member has applied everything committed so far. @throws ShoalError */
   readonly caughtUp: (signal: AbortSignal) => Promise<void>;
-  /** A batch has come back, or has waited for more long enough: there may be room for the next one. */
+  /** Called when a batch completes or the batching delay expires, so the next batch may be sent. */
   readonly settled: () => void;
 }
 
 interface ForwardedBatch {
   readonly id: number;
-  /** Raft id. */
+  /** Raft id of the leader that the batch is sent to. */
   readonly leader: number;
   readonly sets: readonly WaitingSet[];
 }
@@ -42,40 +42,49 @@ const dropReasons: ReadonlyMap<SubmitResult, DropReason> = new Map([
   [SubmitResult.submitDiskFull, 'diskFull'],
 ]);
 
-/** The next batch waits for as many sets as the last one had: those who asked for them are told only then, and ask again. */
-const gatherFactor = 1;
+/**
+ * The batching delay waits for as many change sets as the last batch had: their callers get their
+ * outcomes only now, and will submit again.
+ */
+const delayFactor = 1;
 
-/** Sets that are decided and not applied here: as many as may wait, and as many again that have been given up. */
+/**
+ * Cap on change sets that the leader has applied and this member has not: the maximum number of
+ * pending sets, plus as many that have timed out.
+ */
 const decidedMax = 2 * limits.proposerSets;
 
 /**
- * Sets on their way to a leader elsewhere.
+ * Forwards change sets in batches to a remote leader.
  *
- * What the leader decided has its outcome here once this member has applied it, so whoever waits finds it in the store. What did not get
- * through goes out again.
+ * A set gets its outcome only after this member has applied it, so the caller can read its own
+ * write from the local store. Sets that did not reach the leader are resent.
  */
 export class Forwarding {
   readonly #parts: ForwardingParts;
-  /** Decided, and not applied here yet. */
+  /** Change sets that the leader has applied and this member has not. */
   #decided: Decided[] = [];
   #underWay = 0;
   readonly #batchDelay: BatchDelay;
-  /** Of the leader that all under way go to. */
+  /** Aborts the batches in flight when the leader changes. */
   #era = new AbortController();
-  /** Aborts with the era, or with all. Not one a batch: Node.js forgets such signals only after a full collection, thousands at one go. */
+  /**
+   * Aborts on a leader change or at shutdown. All batches share it because Node.js frees
+   * `AbortSignal.any` signals only in a full garbage collection, thousands at a time.
+   */
   #signal: AbortSignal;
 
   constructor(parts: ForwardingParts) {
     this.#parts = parts;
     this.#signal = AbortSignal.any([parts.signal, this.#era.signal]);
     const { clock, spawn, settled } = parts;
-    this.#batchDelay = new BatchDelay({ clock, spawn, factor: gatherFactor, over: settled });
+    this.#batchDelay = new BatchDelay({ clock, spawn, factor: delayFactor, over: settled });
   }
 
-  /** Sends what is queued to `leader`, as far as there is room. */
+  /** Sends queued change sets to `leader`, up to the limit on batches in flight. */
   flush(leader: number): void {
     const { outbox, nextId, spawn } = this.#parts;
-    while (outbox.queued > 0 && this.#underWay < this.#batchesMax() && !this.#isGathering) {
+    while (outbox.queued > 0 && this.#underWay < this.#batchesMax() && !this.#isDelaying) {
       this.#batchDelay.end();
       const id = nextId();
       const sets = outbox.nextBatch(id, limits.rpcMessageBytes);
@@ -88,7 +97,7 @@ export class Forwarding {
     }
   }
 
-  get #isGathering(): boolean {
+  get #isDelaying(): boolean {
     const { outbox } = this.#parts;
     return this.#batchDelay.isHolding(outbox.queued) && !outbox.overflows(limits.rpcMessageBytes);
   }
@@ -100,7 +109,7 @@ export class Forwarding {
       : proposerSharedForwards;
   }
 
-  /** Somebody else leads, or nobody: what is under way goes out again. */
+  /** Cancels and requeues the batches in flight after the leader has changed or been lost. */
   abandon(): void {
     this.#era.abort(new Error('another manager leads'));
     this.#era = new AbortController();
@@ -108,7 +117,7 @@ export class Forwarding {
     this.#batchDelay.end();
   }
 
-  /** Everything up to `index` is applied here. */
+  /** Settles the forwarded change sets that this member has now applied, up to log `index`. */
   advance(index: number): void {
     if (this.#decided.length === 0) return;
     for (const decided of this.#decided) if (decided.index <= index) this.#settle(decided);
@@ -118,7 +127,7 @@ export class Forwarding {
   async #send({ id, leader, sets }: ForwardedBatch, signal: AbortSignal): Promise<void> {
     const { outbox, clock } = this.#parts;
     const beganMs = clock.nowMs();
-    // As long as none has gone out this time, none is in more doubt than before.
+    // If the attempt fails before the request is sent, it puts no change set in doubt.
     let hasGone = false;
     try {
       const left = await this.#leftOf(sets, signal);
@@ -148,8 +157,9 @@ export class Forwarding {
   }
 
   /**
-   * What has no outcome yet. A set that went out before may have been decided so long ago that the leader does not know it any more, and
-   * would decide it again: it waits until this member has applied all that there is, and the leader takes it if it remembers all since.
+   * Returns the change sets that still have no outcome. A resent set may have been applied so long
+   * ago that the leader has forgotten it and would apply it twice. So this member first catches up,
+   * and the leader accepts the set only if it remembers all outcomes since that revision.
    */
   async #leftOf(sets: readonly WaitingSet[], signal: AbortSignal): Promise<readonly WaitingSet[]> {
     if (!sets.some(({ isInDoubt }) => isInDoubt)) return sets;
@@ -157,7 +167,10 @@ export class Forwarding {
     return sets.filter((set) => this.#parts.outbox.get(set.id) === set);
   }
 
-  /** True when all of it was decided: there is room for more at once. */
+  /**
+   * Handles the leader's response. Returns true if it applied every change set, in which case the
+   * next batch needs no backoff.
+   */
   #answered(sets: readonly WaitingSet[], answer: SubmitResponse): boolean {
     const doubtful: WaitingSet[] = [];
     const untouched: WaitingSet[] = [];
@@ -183,7 +196,8 @@ export class Forwarding {
   #decide(decided: Decided): void {
     if (decided.index <= this.#parts.appliedIndex()) this.#settle(decided);
     else this.#decided.push(decided);
-    // While nothing is applied here those that have waited too long are given up, and others take their place.
+    // While this member applies nothing, pending sets time out and new ones replace them. Discard
+    // the timed-out ones to bound the list.
     if (this.#decided.length > decidedMax) {
       const { outbox } = this.#parts;
       this.#decided = this.#decided.filter(({ set }) => outbox.get(set.id) === set);

@@ -18,11 +18,11 @@ const waitSeconds: HistogramSpec = {
   buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 5, 10],
 };
 
-/** What is counted of a proposer. */
+/** Records the proposer's metrics. */
 export interface ProposerMetrics {
-  /** One entry was proposed. */
+  /** Records the number of change sets and the size of a proposed log entry. */
   proposed(sets: number, bytes: number): void;
-  /** A set that was proposed here was applied, after `waitedMs`. */
+  /** Records the latency from submitting a change set on this manager to applying it. */
   settled(waitedMs: number): void;
 }
 

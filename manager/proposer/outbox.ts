@@ -3,29 +3,31 @@ import { TransientMap } from '../../common/pure/transient-map.ts';
 import { Writer } from '../../proto/gen/wire.ts';
 import type { SetOutcome } from './port.ts';
 
-/** Tag of `Batch.sets`: field 1, with a length. */
+/** Protobuf tag of `Batch.sets`: field 1, length-delimited. */
 const setsTag = 10;
-/** Tag of `Batch.check`: field 2, with a length. */
+/** Protobuf tag of `Batch.check`: field 2, length-delimited. */
 const checkTag = 18;
-/** What tag, length and stamp of one set take at most. */
+/** Upper bound on the bytes that the tag, length and timestamp add to an encoded change set. */
 const setOverheadBytes = 16;
 
-/** A set that waits for its outcome. */
+/** A submitted change set that has no outcome yet. */
 export interface WaitingSet {
   readonly id: string;
-  /** Encoded, without a wall time. */
+  /** The encoded change set, without its timestamp. */
   readonly bytes: Uint8Array;
   readonly ops: number;
-  /** Term that it is bound to; 0: whoever leads may propose it. */
+  /** The Raft term in which the set must be proposed; 0 means any term. */
   readonly term: number;
   readonly sinceMs: number;
-  /** It went out once, and may take effect whatever becomes of it now. */
+  /** True if the set was sent before, so it may take effect even if this attempt fails. */
   isInDoubt: boolean;
   readonly outcome: Promise<SetOutcome>;
   resolve(outcome: SetOutcome): void;
 }
 
-/** Sets on their way: queued, or in an entry whose outcome is not known yet. */
+/**
+ * Tracks pending change sets: those still queued, and those sent whose outcome is not yet known.
+ */
 export class Outbox {
   readonly #sets = new TransientMap<string, WaitingSet>();
   #queue: WaitingSet[] = [];
@@ -36,7 +38,7 @@ export class Outbox {
     return this.#sets.size;
   }
 
-  /** Entries that are proposed and not yet answered. */
+  /** Number of proposed entries or forwarded batches that await a response. */
   get entries(): number {
     return this.#entries.size;
   }
@@ -45,17 +47,19 @@ export class Outbox {
     return this.#queue.length;
   }
 
-  /** True when something is queued that went out once, and may have been decided. */
+  /** True if a queued change set was sent before and so may already have been applied. */
   get hasDoubts(): boolean {
     return this.#queue.some(({ isInDoubt }) => isInDoubt);
   }
 
-  /** True when `bytes` more are too much. */
+  /**
+   * True if adding a change set of size `bytes` would exceed the limit on pending sets or bytes.
+   */
   isFull(bytes: number): boolean {
     return this.size >= limits.proposerSets || this.#bytes + bytes > limits.proposerBytes;
   }
 
-  /** True when what is queued is more than goes out together in `bytesMax`. */
+  /** True if the queued change sets do not all fit in one batch of `bytesMax`. */
   overflows(bytesMax: number): boolean {
     return this.#countWithin(bytesMax) < this.#queue.length;
   }
@@ -74,8 +78,9 @@ export class Outbox {
   }
 
   /**
-   * Takes the queued sets that make the next entry, and gives its data.
-   * @param stamp what is put behind each set. @param check what goes with them, encoded.
+   * Dequeues the change sets for the next log entry and returns the entry's data.
+   * @param stamp the encoded timestamp, appended to each set.
+   * @param check the encoded state checksum to include, if any.
    */
   nextEntry(requestId: number, stamp: Uint8Array, check: Uint8Array | undefined): Uint8Array {
     const writer = new Writer();
@@ -89,14 +94,20 @@ export class Outbox {
     return writer.take();
   }
 
-  /** Takes the queued sets that go out together: as many as `bytesMax` hold when encoded, and at least one. */
+  /**
+   * Dequeues the next batch: as many change sets as fit in `bytesMax` when encoded, and at least
+   * one.
+   */
   nextBatch(requestId: number, bytesMax: number): readonly WaitingSet[] {
     const sets = this.#queue.splice(0, this.#countWithin(bytesMax));
     this.#entries.set(requestId, sets);
     return sets;
   }
 
-  /** What is left of these goes out again, before all that is queued. Nobody knows whether it took effect; a set takes effect once only. */
+  /**
+   * Puts those of `sets` that are still pending back at the front of the queue. `isInDoubt` marks
+   * them as possibly applied; resending is safe because the store deduplicates by id.
+   */
   requeue(sets: readonly WaitingSet[], isInDoubt: boolean): void {
     const queued = new Set(this.#queue);
     const left = sets.filter((set) => this.#sets.get(set.id) === set && !queued.has(set));
@@ -104,26 +115,26 @@ export class Outbox {
     this.#queue.unshift(...left);
   }
 
-  /** All that went out and has no outcome, which will not be told any more. */
+  /** Stops waiting for responses to all proposed entries, and returns their pending change sets. */
   takeProposed(): readonly WaitingSet[] {
     const queued = new Set(this.#queue);
     this.#entries.clear();
     return this.#sets.values().filter((set) => !queued.has(set));
   }
 
-  /** The entry will not come any more: its sets, unless they have an outcome. */
+  /** Stops tracking the entry or batch with this request id and returns its change sets. */
   takeEntry(requestId: number): readonly WaitingSet[] {
     const sets = this.#entries.get(requestId) ?? [];
     this.#entries.delete(requestId);
     return sets;
   }
 
-  /** What was queued again and has its outcome by now does not go out. */
+  /** Removes requeued change sets from the queue if they have meanwhile got an outcome. */
   forgetSettled(): void {
     this.#queue = this.#queue.filter((set) => this.#sets.get(set.id) === set);
   }
 
-  /** A set has its outcome: whoever waits hears of it. */
+  /** Reports the outcome of a change set to its caller and stops tracking the set. */
   settle(setId: string, outcome: SetOutcome): void {
     const waiting = this.#sets.get(setId);
     if (waiting === undefined) return;
@@ -132,7 +143,9 @@ export class Outbox {
     waiting.resolve(outcome);
   }
 
-  /** Ends all: what never went out with `dropped`, the rest as unknown. */
+  /**
+   * Settles every pending change set: with `dropped` if it was never sent, otherwise as `unknown`.
+   */
   settleAll(dropped: SetOutcome): void {
     this.settleQueued(() => true, dropped);
     for (const id of this.#sets.keys()) this.settle(id, { kind: 'unknown' });
@@ -140,8 +153,9 @@ export class Outbox {
   }
 
   /**
-   * The state of this member was replaced: what was decided meanwhile has the outcome that `outcomeOf` knows, or may be forgotten already. Whatever
-   * went out must not go again then, for it could take effect twice.
+   * Settles all sent change sets after a snapshot replaced the store. Each gets its outcome from
+   * `outcomeOf`, or `unknown` if the store has forgotten it. None may be resent, because it could
+   * take effect twice.
    */
   settleGone(outcomeOf: (setId: string) => SetOutcome | undefined): void {
     const untouched = new Set(this.#queue.filter((set) => !set.isInDoubt));
@@ -151,7 +165,10 @@ export class Outbox {
     }
   }
 
-  /** Ends what has waited since before `sinceMs`, with `dropped` if it never went out. */
+  /**
+   * Times out change sets submitted before `sinceMs`: with `dropped` if never sent, otherwise as
+   * `unknown`.
+   */
   expire(sinceMs: number, dropped: SetOutcome): void {
     const isOld = (set: WaitingSet): boolean => set.sinceMs < sinceMs;
     this.settleQueued(isOld, dropped);
@@ -163,7 +180,10 @@ export class Outbox {
     }
   }
 
-  /** Ends those queued sets that `matches` with `outcome`, unless they went out once. */
+  /**
+   * Settles the queued change sets that match with `outcome`, or as `unknown` if they were sent
+   * before.
+   */
   settleQueued(matches: (set: WaitingSet) => boolean, outcome: SetOutcome): void {
     const gone = this.#queue.filter(matches);
     this.#queue = this.#queue.filter((set) => !matches(set));

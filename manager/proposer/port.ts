@@ -4,11 +4,14 @@ import type { SubmitRequest, SubmitResponse } from '../../proto/gen/managers.ts'
 import type { Refusal } from '../store/refusal.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** A set as its author gives it; the proposer derives its `minLevel`, stamps wall time and encodes. */
+/**
+ * A change set as the caller submits it. The proposer derives its `minLevel`, adds the timestamp
+ * and encodes it.
+ */
 export interface SetRequest {
-  /** Id of the set; a retry after `unknown` carries the same one. */
+  /** Id of the change set. A retry after the outcome `unknown` must use the same id. */
   readonly id: string;
-  /** Term of the leadership that a controller acts for; 0 for users and nodes. */
+  /** The Raft term in which the submitting controller runs; 0 for users and nodes. */
   readonly term: number;
   readonly actor: Actor;
   readonly reason: string;
@@ -20,12 +23,15 @@ export interface SetRequest {
 
 export type { Refusal };
 
-/** Why consensus did not take a set. */
+/** Why a change set was not appended to the Raft log. */
 export type DropReason = 'notLeader' | 'tooBusy' | 'diskFull' | 'stopping';
 
 /**
- * done: applied, at `revision`. refused: certainly not, by `refusal`. dropped: certainly not, consensus did not take it (no leader, busy, no room on the disk).
- * unknown: it may or may not take effect; retry with the same id.
+ * The outcome of a submitted change set.
+ * - `done`: applied at `revision`.
+ * - `refused`: not applied, for the reason in `refusal`.
+ * - `dropped`: never appended to the log (no leader, overload, disk full).
+ * - `unknown`: it may or may not take effect; retry with the same id.
  */
 export type SetOutcome =
   | { readonly kind: 'done'; readonly revision: number }
@@ -33,25 +39,38 @@ export type SetOutcome =
   | { readonly kind: 'dropped'; readonly reason: DropReason }
   | { readonly kind: 'unknown' };
 
-/** What becomes of a set that another manager sends; unfit: certainly nothing, this version could not apply it. */
+/**
+ * The outcome of a change set forwarded by another manager. `unfit` means that it was rejected
+ * because this version cannot apply it.
+ */
 export type ForwardedOutcome = SetOutcome | { readonly kind: 'unfit' };
 
-/** The way to the manager that leads. */
+/** Client for forwarding change sets to the leader. */
 export interface LeaderLink {
   /**
-   * Has the leader propose the sets of `request`.
-   * @param leader its raft id.
-   * @throws ShoalError whatever went wrong: they may have been proposed or not, unless its field `unsent` is true.
+   * Asks the leader to propose the change sets of `request`.
+   * @param leader the leader's Raft id.
+   * @throws ShoalError on any failure. The sets may have been proposed, unless the error's field
+   *   `unsent` is true.
    */
   submit(leader: number, request: SubmitRequest, signal: AbortSignal): Promise<SubmitResponse>;
 }
 
-/** Main's half of consensus, as the rest of the manager sees it. */
+/**
+ * The interface through which the rest of the manager writes to and reads from the replicated
+ * store.
+ */
 export interface ProposerPort {
-  /** Proposes a set and resolves once it was applied here, or is known or feared not to be. Never rejects but for `signal`. */
+  /**
+   * Proposes a change set. Resolves once it is applied locally, has failed, or has an unknown
+   * outcome. Rejects only when `signal` aborts.
+   */
   submit(set: SetRequest, signal: AbortSignal): Promise<SetOutcome>;
-  /** Resolves when the store holds everything acknowledged before the call. @throws ShoalError `lostQuorum`, `timeout` */
+  /**
+   * Read barrier: resolves when the local store holds every write acknowledged before the call.
+   * @throws ShoalError `lostQuorum`, `timeout`
+   */
   barrier(signal: AbortSignal): Promise<void>;
-  /** The store as it is now; read it synchronously, never across an await. */
+  /** The current state of the store. Read it synchronously, never across an await. */
   readonly view: StoreView;
 }

@@ -35,19 +35,22 @@ import { WallStamp } from './wall-stamp.ts';
 
 type ConsensusOutcome = Extract<FromConsensus, { kind: 'outcome' }>['outcome'];
 
-/** What consensus says of the group of members. */
+/** Messages from the consensus thread about Raft membership and the other members. */
 export type GroupMessage = Extract<
   FromConsensus,
   { kind: 'members' | 'progress' | 'removed' | 'refused' | 'unsent' }
 >;
 
-/** Entries of which one says what the leader has made of the log. */
+/** The leader attaches its state checksum to one in this many log entries. */
 const checkEntries = 64;
 
-/** The next entry waits for so many times as many sets: those of the last one ask again, and others have come meanwhile. */
-const gatherFactor = 1.5;
+/**
+ * The batching delay waits for this multiple of the last entry's change sets: their callers will
+ * submit again, and new callers have arrived meanwhile.
+ */
+const delayFactor = 1.5;
 
-/** How often what has waited too long is looked for, while something waits. */
+/** Interval at which pending change sets and read barriers are checked for timeouts. */
 const sweepMs = 1000;
 
 export interface ProposerParts {
@@ -55,26 +58,27 @@ export interface ProposerParts {
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;
-  /** Counts nothing when absent. */
+  /** Optional: without it, no metrics are recorded. */
   readonly metrics?: Metrics;
-  /** The way to another manager that leads; there is none when absent. */
+  /** Client for a remote leader. Without it, change sets are never forwarded. */
   readonly leader?: LeaderLink;
-  /** Nobody compares when absent. */
+  /** Optional callback for the consistency check between managers. */
   readonly compared?: StateComparer;
 }
 
 /**
- * Main's half of consensus: proposes change sets or has the leader propose them, applies what is committed, and answers who waits.
+ * The main thread's side of consensus. It proposes change sets or forwards them to the leader,
+ * applies committed entries to the store, and reports each outcome to the caller.
  *
- * Sets of users and nodes wait while nobody leads, and go out again when somebody else does: a set that was proposed twice takes effect
- * once.
+ * Change sets from users and nodes wait while there is no leader and are resent to the next one. A
+ * set that is proposed twice takes effect once.
  *
- * Everything that consensus says is handled in the call that brings it, in order; only long work (replay, snapshots) goes on in
- * later turns.
+ * Messages from the consensus thread are handled synchronously and in order. Only long work
+ * (replay, snapshots) continues in later event-loop iterations.
  */
 export class Proposer implements ProposerPort, AsyncDisposable {
   readonly view: StoreView;
-  /** Rejects when this member cannot go on: the process must end. Pending until then. */
+  /** Rejects on a fatal error, after which the process must exit. Never resolves. */
   readonly failure: Promise<never>;
   readonly #consensus: ConsensusPort;
   readonly #store: Store;
@@ -91,14 +95,14 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   readonly #stamp = new WallStamp();
   readonly #batchDelay: BatchDelay;
   readonly #handlers = new Set<(leadership: Leadership) => void>();
-  /** Who waits for the outcome of a change of the group, by request. */
+  /** Callbacks for the outcome of pending membership changes, by request id. */
   readonly #changes = new Map<number, (outcome: ConsensusOutcome) => void>();
   readonly #groupHandlers = new Set<(message: GroupMessage) => void>();
   readonly #ready = Promise.withResolvers<void>();
   readonly #fail: (error: unknown) => void;
   #leadership: Leadership | undefined;
   #replayedIndex: number | undefined;
-  /** Since when nobody leads; undefined while somebody does. */
+  /** Monotonic time since which there has been no leader; undefined while there is one. */
   #leaderlessMs: number | undefined;
   #requestId = 0;
   #uncheckedEntries = 0;
@@ -109,12 +113,15 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   #hasFailed = false;
   #isClosed = false;
   #isStreaming = false;
-  /** Bytes taken in during this turn. */
+  /** Bytes applied to the store in this event-loop iteration. */
   #turnBytes = 0;
   #isTurnPlanned = false;
-  /** Consensus heard of what is applied a moment ago. */
+  /**
+   * True if an applied-index acknowledgement went to the consensus thread within the last
+   * `limits.proposerReceiptMs`.
+   */
   #hasSentAck = false;
-  /** When the last entry was proposed. */
+  /** Monotonic time at which the last log entry was proposed. */
   #proposedMs = 0;
   #whenIdle: (() => void) | undefined;
 
@@ -140,7 +147,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const over = (): void => {
       this.#flush();
     };
-    this.#batchDelay = new BatchDelay({ clock, spawn, factor: gatherFactor, over });
+    this.#batchDelay = new BatchDelay({ clock, spawn, factor: delayFactor, over });
     if (leader !== undefined) {
       this.#forwarding = new Forwarding({
         leader,
@@ -162,7 +169,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const { promise, reject } = Promise.withResolvers<never>();
     this.failure = promise;
     this.#fail = reject;
-    // Whether anybody listens is theirs to decide.
+    // Awaiting these promises is optional, so avoid unhandled rejections.
     promise.catch(() => undefined);
     this.#ready.promise.catch(() => undefined);
     consensus.receive((message) => {
@@ -175,12 +182,15 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     });
   }
 
-  /** Who leads; undefined until consensus has said so once. */
+  /** The current term and leader; undefined until the consensus thread first reports them. */
   get leadership(): Leadership | undefined {
     return this.#leadership;
   }
 
-  /** Calls `handler` with who leads, now if that is known and at every change. The result ends it. */
+  /**
+   * Calls `handler` with the current leader, if known, and on every change. Returns a function that
+   * unsubscribes.
+   */
   onLeadership(handler: (leadership: Leadership) => void): () => void {
     this.#handlers.add(handler);
     if (this.#leadership !== undefined) handler(this.#leadership);
@@ -189,7 +199,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     };
   }
 
-  /** Calls `handler` with what consensus says of the group of members, from now on. The result ends it. */
+  /**
+   * Calls `handler` with each later message about Raft membership. Returns a function that
+   * unsubscribes.
+   */
   onGroup(handler: (message: GroupMessage) => void): () => void {
     this.#groupHandlers.add(handler);
     return () => {
@@ -198,8 +211,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   }
 
   /**
-   * Resolves once all that was in the log at the start, as far as it was known to be committed, is applied.
-   * @throws what `failure` rejects with, and the reason of `signal`.
+   * Resolves once the store has applied every log entry that was known to be committed at startup.
+   * @throws the error of `failure`, or the reason of `signal`.
    */
   async ready(signal: AbortSignal): Promise<void> {
     await awaitSignal(Promise.race([this.#ready.promise, this.failure]), signal);
@@ -220,16 +233,20 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return queued instanceof Promise ? await awaitSignal(queued, signal) : queued;
   }
 
-  /** Proposes sets that another manager encoded, if this one leads; each as `submit` does, and answered together. */
+  /**
+   * On the leader, proposes change sets that another manager encoded and forwarded. Each is handled
+   * as in `submit`, and the outcomes are returned together.
+   */
   async submitForwarded(
     { sets, knownRevision }: SubmitRequest,
     signal: AbortSignal,
   ): Promise<readonly ForwardedOutcome[]> {
     signal.throwIfAborted();
-    // Some of them may have taken effect, and nobody would know: they come again when whoever sent them knows more.
+    // Some of the resent sets may already have taken effect, and this leader cannot detect that.
+    // Drop them: the sender retries when it has applied more of the log.
     if (knownRevision !== 0 && (this.#isBehind || !this.#store.remembersSince(knownRevision)))
       return sets.map(() => ({ kind: 'dropped', reason: 'notLeader' }));
-    // One wait for all: it costs more than all else that is done for a set here.
+    // One `awaitSignal` for the whole batch: it costs more than all other work per set here.
     return await awaitSignal(Promise.all(sets.map((set) => this.#takeForwarded(set))), signal);
   }
 
@@ -242,7 +259,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   }
 
   /**
-   * Has consensus change who belongs to the group, if this member leads in `term`. `onGroup` tells when that has come about.
+   * Proposes a Raft membership change if this member is the leader in `term`. `onGroup` reports
+   * when the change takes effect.
    * @throws the reason of `signal`
    */
   async changeMembers(
@@ -257,7 +275,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return await awaitSignal(promise, signal);
   }
 
-  /** Takes no more sets, and waits until those in flight have their outcome, or `signal` aborts. */
+  /**
+   * Stops accepting change sets and waits until those in flight have an outcome or `signal` aborts.
+   */
   async drain(signal: AbortSignal): Promise<void> {
     this.#isStopping = true;
     if (this.#outbox.size === 0) return;
@@ -266,7 +286,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     await awaitSignal(promise, signal);
   }
 
-  /** Ends it: who still waits for an outcome hears that it is unknown. Consensus goes on until its owner stops it. */
+  /**
+   * Shuts the proposer down. Change sets in flight get the outcome `unknown`. The consensus thread
+   * keeps running until its owner stops it.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isStopping = true;
     this.#isClosed = true;
@@ -284,9 +307,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const waiting = this.#outbox.get(set.id);
     if (waiting !== undefined) return await waiting.outcome;
     if (this.#isStopping || this.#hasFailed) return { kind: 'dropped', reason: 'stopping' };
-    // One hop: what came here goes no further.
+    // A forwarded change set is never forwarded again.
     if (this.#leadership?.self !== true) return { kind: 'dropped', reason: 'notLeader' };
-    // Who sent it sends it again to whoever leads next: a copy that this one kept could come when nobody remembers the first.
+    // Bind the set to this term. The sender resends it to the next leader, and a copy kept here
+    // could arrive after the store has forgotten the first outcome and so apply twice.
     const { term } = this.#leadership;
     return await this.#queue({ id: set.id, bytes, ops: set.ops.length, term });
   }
@@ -299,7 +323,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return added.outcome;
   }
 
-  /** As `barrier`, also while this ends: what is under way still has to come to something. */
+  /**
+   * Like `barrier`, but also works during shutdown, when change sets in flight still need an
+   * outcome.
+   */
   async #catchUp(signal: AbortSignal): Promise<void> {
     if (this.#isLeaderless) throw noLeader();
     const done = this.#barriers.add(this.#clock.nowMs());
@@ -317,7 +344,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return this.#leadership?.self === true;
   }
 
-  /** True when nobody has led for so long that nobody should wait for it. */
+  /** True when there has been no leader for `limits.leaderlessMs`, so requests should fail fast. */
   get #isLeaderless(): boolean {
     const sinceMs = this.#leaderlessMs;
     return sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= limits.leaderlessMs;
@@ -327,7 +354,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return { nowMs: this.#clock.nowMs(), wallMs: this.#clock.wallMs() };
   }
 
-  /** Proposes after the current job, so that all sets of this turn share an entry. */
+  /**
+   * Schedules the flush as a microtask, so that change sets submitted together share a log entry.
+   */
   #planFlush(): void {
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
@@ -337,21 +366,26 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     });
   }
 
-  /** Sends what is queued on its way, if somebody leads. */
+  /**
+   * Proposes the queued change sets, or forwards them to the leader. Does nothing without a leader.
+   */
   #flush(): void {
     const leader = this.#leadership?.leader;
     if (!this.#leads) {
       if (leader !== undefined) this.#forwarding?.flush(leader);
-    } else if (!this.#isGathering && !(this.#isBehind && this.#outbox.hasDoubts))
+    } else if (!this.#isDelaying && !(this.#isBehind && this.#outbox.hasDoubts))
       this.#proposeQueued();
   }
 
-  get #isGathering(): boolean {
+  get #isDelaying(): boolean {
     const { queued } = this.#outbox;
     return this.#batchDelay.isHolding(queued) && !this.#outbox.overflows(limits.entryBytes);
   }
 
-  /** True while a new leader has not applied all that came before it: what went out once may be among that. */
+  /**
+   * True while a new leader has not applied all entries of earlier terms. Those entries may contain
+   * a change set that is about to be resent.
+   */
   get #isBehind(): boolean {
     return this.#store.applied.term !== this.#leadership?.term;
   }
@@ -377,7 +411,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return this.#outbox.overflows(entryBytes) ? proposerEntries : proposerSharedEntries;
   }
 
-  /** Every so many entries the others are told what this member has made of the log. */
+  /**
+   * Returns this member's state checksum once every `checkEntries` entries, for the followers to
+   * compare with theirs.
+   */
   #nextCheck(): Uint8Array | undefined {
     this.#uncheckedEntries += 1;
     if (this.#uncheckedEntries < checkEntries) return undefined;
@@ -401,11 +438,11 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     switch (message.kind) {
       case 'committed':
         this.#applyQueue.addEntries(message.entries);
-        this.#takeIn();
+        this.#applyQueued();
         break;
       case 'snapshotChunk':
         this.#applyQueue.addChunk(message);
-        this.#takeIn();
+        this.#applyQueued();
         break;
       case 'outcome':
         this.#answered(message);
@@ -443,20 +480,21 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     }
   }
 
-  /** Applies what has come, as far as this turn allows. */
-  #takeIn(): void {
+  /** Applies queued entries and snapshot chunks, up to the budget of this event-loop iteration. */
+  #applyQueued(): void {
     if (this.#applyQueue.isEmpty || this.#turnBytes >= limits.applyTurnBytes) return;
     try {
-      this.#takeRound();
+      this.#applyRound();
     } catch (error) {
       this.#failWith(error);
     }
-    // Small rounds of several turns may count as one, unless something is left that nothing else may bring up.
+    // Small rounds may share one budget across event-loop iterations. Schedule a reset only when
+    // half of it is used, or when work remains that no other event would resume.
     const isHalfFull = this.#turnBytes >= limits.applyTurnBytes / 2;
     if (isHalfFull || !this.#applyQueue.isEmpty) this.#planTurn();
   }
 
-  #takeRound(): void {
+  #applyRound(): void {
     const startMs = this.#clock.nowMs();
     const wasBehind = this.#isBehind;
     const isOver = (): boolean => this.#clock.nowMs() - startMs >= limits.applyTurnMs;
@@ -464,7 +502,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const nowMs = this.#clock.nowMs();
     this.#storeMetrics.applied(round.entries, nowMs - startMs);
     const { index } = this.#store.applied;
-    // A chunk of a snapshot counts as a whole turn, and so does what took as long.
+    // A snapshot chunk uses the iteration's whole byte budget, as does a round that ran out of
+    // time.
     const isWhole = round.entries === 0 || isOver();
     this.#turnBytes += isWhole ? limits.applyTurnBytes : round.bytes;
     this.#stamp.follow(this.view.clusterMs, this.#localTime);
@@ -492,7 +531,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#metrics.settled(nowMs - waiting.sinceMs);
   }
 
-  /** Tells consensus what is applied: at once, and of what follows soon afterwards together. */
+  /**
+   * Acknowledges the applied index to the consensus thread. The first acknowledgement is immediate,
+   * and those that follow shortly after are coalesced.
+   */
   #sendAck(): void {
     if (!this.#hasSentAck || this.#applyAcks.isDue) this.#applyAcks.send();
     if (this.#hasSentAck) return;
@@ -504,7 +546,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     });
   }
 
-  /** Goes on in the next turn, if there is more to do then. */
+  /** Resets the apply budget and continues applying in the next event-loop iteration. */
   #planTurn(): void {
     if (this.#isTurnPlanned) return;
     this.#isTurnPlanned = true;
@@ -512,7 +554,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
       await this.#clock.sleep(0, signal);
       this.#isTurnPlanned = false;
       this.#turnBytes = 0;
-      this.#takeIn();
+      this.#applyQueued();
     });
   }
 
@@ -522,11 +564,11 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     const sets = this.#outbox.takeEntry(message.requestId);
     switch (message.outcome) {
       case 'committed':
-        // What is committed has its outcome once it is applied.
+        // A committed change set gets its outcome later, when it is applied.
         this.#batchDelay.begin(sets.length, this.#clock.nowMs() - this.#proposedMs);
         break;
       case 'dropped':
-        // Consensus cannot keep up, or hands leadership over.
+        // Consensus is overloaded or is transferring leadership.
         this.#outbox.requeue(sets, false);
         this.#planRetry();
         return;
@@ -534,7 +576,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
         for (const set of sets) this.#drop(set, 'diskFull');
         break;
       case 'unknown':
-        // This member leads no more, as it hears next.
+        // This member has lost leadership; the `leadership` message follows.
         this.#abandon(sets);
         return;
     }
@@ -546,7 +588,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#outbox.settle(set.id, set.isInDoubt ? { kind: 'unknown' } : { kind: 'dropped', reason });
   }
 
-  /** Sends what is queued on its way in a moment. */
+  /** Flushes the queue again after `limits.proposerRetryMs`. */
   #planRetry(): void {
     if (this.#isRetryPlanned) return;
     this.#isRetryPlanned = true;
@@ -560,7 +602,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   #lead({ term, leader, self }: Leadership): void {
     const before = this.#leadership;
     this.#leadership = { term, leader, self };
-    // An election that nobody wins begins no new wait.
+    // A failed election does not restart the leaderless timer.
     this.#leaderlessMs =
       leader === undefined ? (this.#leaderlessMs ?? this.#clock.nowMs()) : undefined;
     if (before?.self === true && (!self || before.term !== term)) this.#endLeading();
@@ -576,7 +618,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#abandon(this.#outbox.takeProposed());
   }
 
-  /** What controllers decided is fenced by its term, and comes to nothing unless it is committed already; all else goes to whoever leads next. */
+  /**
+   * Handles proposals in flight when leadership is lost. A controller's change set is fenced by its
+   * term and has no effect unless already committed. All others are resent to the next leader.
+   */
   #abandon(proposed: readonly WaitingSet[]): void {
     for (const { id, term } of proposed) {
       if (term !== 0) this.#outbox.settle(id, { kind: 'unknown' });
@@ -595,18 +640,21 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#whenIdle = undefined;
   }
 
-  /** Cuts a snapshot now and sends it a slice a turn. */
+  /**
+   * Takes a point-in-time snapshot of the store and sends it to the consensus thread, one slice per
+   * event-loop iteration.
+   */
   #streamSnapshot(): void {
     if (this.#isStreaming) return;
     this.#isStreaming = true;
-    // Consensus takes a snapshot only of what it knows to be applied.
+    // The consensus thread accepts a snapshot only up to an index acknowledged as applied.
     this.#applyAcks.send();
     const cut = captureSnapshot(this.#store);
     this.#spawn('snapshot', async (signal) => {
       try {
         while (!cut.isDone) {
           const data = cut.encodeSlice(limits.snapshotSliceRows);
-          // Consensus may want another one as soon as it has the last piece.
+          // The consensus thread may request the next snapshot as soon as it has the last chunk.
           this.#isStreaming = !cut.isDone;
           this.#consensus.post({ kind: 'snapshotChunk', ...cut.applied, data, last: cut.isDone });
           await this.#clock.sleep(0, signal);
@@ -617,7 +665,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     });
   }
 
-  /** Looks for what has waited too long, as long as something waits. */
+  /**
+   * Periodically times out pending change sets and read barriers, for as long as any are pending.
+   */
   #sweep(): void {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
@@ -643,7 +693,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#barriers.failAll('lostQuorum', 'no manager leads at the moment');
   }
 
-  /** A job that fails ends the manager, like everything else here that does. */
+  /** Runs a background job. A failure of the job is fatal to the manager. */
   #spawn(name: string, job: (signal: AbortSignal) => Promise<void>): void {
     this.#group.spawn(name, async (signal) => {
       try {
@@ -658,11 +708,14 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#giveUp();
-    this.#log.at('error', 'the manager cannot go on', { error });
+    this.#log.at('error', 'the manager stopped after a fatal error', { error });
     this.#fail(error);
   }
 
-  /** Nobody will hear more: what was proposed may still come. */
+  /**
+   * Settles all pending requests at shutdown or failure. A change set that was already proposed may
+   * still commit.
+   */
   #giveUp(): void {
     this.#outbox.settleAll({ kind: 'dropped', reason: 'stopping' });
     this.#barriers.failAll('unavailable', 'the manager is stopping');

@@ -22,16 +22,16 @@ const appliedEntries: MetricSpec = {
 
 const snapshots: MetricSpec = {
   name: 'shoal_store_snapshots_total',
-  help: 'Snapshots that the store began anew with.',
+  help: 'Snapshots that replaced the state of the store.',
 };
 
-/** What is counted of a store; the store reads no clock, so who applies to it tells how long that took. */
+/** Records the store's metrics. The store has no clock, so the caller measures apply times. */
 export interface StoreMetrics {
-  /** One round of applying `entries`. */
+  /** Records one round of applying committed log entries, and its duration. */
   applied(entries: number, tookMs: number): void;
-  /** The store began anew with a snapshot. */
+  /** Records that a snapshot replaced the store's state. */
   replaced(): void;
-  /** The store's rows are not shown any more. */
+  /** Unregisters the row-count gauges. */
   close(): void;
 }
 

@@ -2,26 +2,31 @@ import { limits } from '../../common/pure/limits.ts';
 import { ClusterTime, type LocalTime } from '../store/cluster-time.ts';
 
 /**
- * Wall time as a leader stamps it: its own, but never less than cluster time carried on by its monotonic clock, nor more than
- * `limits.wallAheadMs` beyond it. So a clock that is set back does not stop the cluster's time, and one that jumps ahead takes it along in steps, with
- * each set that is applied: a machine that slept has to catch up.
+ * Computes the timestamp that the leader puts on change sets. It is the leader's wall clock,
+ * clamped between cluster time (extrapolated with the monotonic clock) and `limits.wallAheadMs`
+ * beyond that. So a clock that is set back does not stop cluster time. A clock that jumps ahead, as
+ * after a suspend, advances cluster time one step per applied set.
  *
- * A new leader may go beyond until cluster time has moved under it: it may find a cluster that slept.
+ * A new leader has no upper bound until one of its timestamps is applied, because the whole cluster
+ * may have been down.
  */
 export class WallStamp {
   #isFree = true;
-  /** First stamp of this leadership: once cluster time has reached it, the leader is bound. */
+  /**
+   * The leader's first timestamp in this term. The upper bound applies once cluster time reaches
+   * it.
+   */
   #firstMs: number | undefined;
   #storeMs = 0;
   #time: ClusterTime | undefined;
 
-  /** A leadership begins. */
+  /** Lifts the upper bound on timestamps when this member becomes the leader. */
   begin(): void {
     this.#isFree = true;
     this.#firstMs = undefined;
   }
 
-  /** The store's cluster time is `storeMs`. Call it whenever that may have changed. */
+  /** Records the store's cluster time, `storeMs`. Call it whenever that may have changed. */
   follow(storeMs: number, local: LocalTime): void {
     this.#storeMs = storeMs;
     this.#time ??= new ClusterTime(storeMs, local.nowMs);
@@ -29,7 +34,7 @@ export class WallStamp {
     if (this.#firstMs !== undefined && storeMs >= this.#firstMs) this.#isFree = false;
   }
 
-  /** The stamp for a set, whole milliseconds. */
+  /** Returns the timestamp for a change set, in whole milliseconds. */
   at(local: LocalTime): number {
     const clusterMs = this.#time?.at(this.#storeMs, local) ?? 0;
     const latestMs = this.#isFree ? Infinity : clusterMs + limits.wallAheadMs;

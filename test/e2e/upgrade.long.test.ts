@@ -242,7 +242,7 @@ async function expectAgreement(): Promise<void> {
     const idle = await host.mustDocker('service', 'ls', '-q', '--filter', 'name=idle');
     expect(idle.split('\n')).toHaveLength(writes);
     const log = (await readFile(host.node.logPath, 'utf8')).split('\n');
-    expect(log.filter((line) => /differs|cannot go on/.test(line))).toEqual([]);
+    expect(log.filter((line) => /differs|cannot go on|fatal error/.test(line))).toEqual([]);
   }
 }
 

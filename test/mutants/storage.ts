@@ -333,8 +333,8 @@ export const storageMutants: readonly Mutant[] = [
     },
     {
       name: 'snapshot-differs-from-what-the-log-names',
-      from: "        if (!isWhole) throw this.#damaged(mark, 'content is not what the log names');\n",
-      to: "        if (bytes < 0 && !isWhole) throw this.#damaged(mark, 'content is not what the log names');\n",
+      from: "        if (!isWhole) throw this.#damaged(mark, 'size or digest differs from the record in the log');\n",
+      to: "        if (bytes < 0 && !isWhole) throw this.#damaged(mark, 'size or digest differs from the record in the log');\n",
       reason: 'etcd #18055: two snapshots close together',
     },
     {

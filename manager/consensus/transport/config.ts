@@ -4,17 +4,19 @@ import type { NodeCredentials } from '../../../common/platform/tls/credentials.t
 import type { RefusalCount } from './refusal-tally.ts';
 import type { ClusterId } from '../../../common/pure/ids.ts';
 
-/** How one member is reached, and what it proves itself with. */
+/** A member's addresses, identity and TLS credentials for the Raft transport. */
 export interface TransportConfig extends NodeCredentials {
   readonly listen: { readonly host: string; readonly port: number };
-  /** host:port under which others reach its consensus. */
+  /** The host:port at which peers reach this member's Raft listener. */
   readonly advertise: string;
   readonly nodeId: string;
   readonly raftId: number;
   readonly clusterId: ClusterId;
-  /** Of the cluster, until `belong` says otherwise: a member of another one is not listened to. */
+  /**
+   * The cluster incarnation, until `belong` updates it. Peers of another incarnation are refused.
+   */
   readonly incarnation: number;
-  /** Versions of the protocol that this member speaks; the product's own when absent. */
+  /** Peer protocol versions that this member supports; defaults to those of this build. */
   readonly protocol?: ProtocolRange;
 }
 
@@ -23,20 +25,20 @@ export interface ProtocolRange {
   readonly max: number;
 }
 
-/** Who hears what comes from the others. None may throw unless it says so. */
+/** Receives messages and events from the Raft transport. A method may throw only if documented. */
 export interface TransportHandler {
   receive(message: Envelope): void;
-  /** @throws when it was not stored */
+  /** Receives a snapshot from the leader. @throws if the snapshot was not stored. */
   receiveSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void>;
-  /** What was sent to this member may be lost. */
+  /** Messages sent to member `id` may have been lost. */
   unreachable(id: number): void;
-  /** This member neither sends nor hears any more: its process is gone. */
+  /** Both streams with member `id` have closed, so its process has exited. */
   gone(id: number): void;
-  /** Others were not listened to, or did not listen to this member. */
+  /** This member refused peers, or was refused by them. */
   refused(refused: RefusalCount): void;
   /**
-   * Another member says that this one was removed, or, with an `incarnation` above 0, that the cluster was recovered without it. Then nothing
-   * goes to others any more, and nothing of theirs comes.
+   * A peer reports that this member was removed. An `incarnation` above 0 means that the cluster
+   * was force-recovered without it, and the transport then stops all traffic.
    */
   removed(incarnation: number): void;
 }

@@ -11,11 +11,14 @@ import { nodeAddress } from '../../../common/pure/node-address.ts';
 export interface PeerAcceptorEvents {
   readonly accepted: (socket: Socket) => void;
   readonly refused: (reason: QuotaRefusal) => void;
-  /** True where another member is as far as this one knows. */
+  /** True if the IP address belongs to a known Raft member. */
   readonly isOfMember: (address: string) => boolean;
 }
 
-/** Listens for other managers, and hands on as many connections as there is room for. Strangers take no room from where members are. */
+/**
+ * Accepts TCP connections from other managers, up to a quota. Unknown addresses have a separate
+ * quota, so they cannot crowd out members.
+ */
 export class PeerAcceptor implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -51,14 +54,14 @@ export class PeerAcceptor implements AsyncDisposable {
       const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
       throw new ShoalError(
         'unavailable',
-        'managers cannot listen for each other: free the port, or choose another with --listen-addr',
+        'cannot listen on the Raft port: free the port, or choose another with --listen-addr',
         { fields: { address }, cause },
       );
     }
     this.#server.on('error', () => undefined);
   }
 
-  /** Ends all connections. Twice is harmless. */
+  /** Closes the listener and all connections. Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     if (!this.#server.listening) return;

@@ -20,23 +20,26 @@ export interface PeerSenderParts {
   readonly raftId: number;
   readonly address: string;
   readonly hello: () => PeerHello;
-  /** Those of now: they may have been renewed since the last dial. */
+  /** Returns the current TLS credentials, which may have been renewed since the last dial. */
   readonly credentials: () => ChannelCredentials;
-  /** Name in the other side's certificate. */
+  /** The DNS name expected in the peer's certificate. */
   readonly peerName: string;
   readonly random: Random;
   readonly unreachable: () => void;
-  /** The stream was open, and ended without a reason. */
+  /** Called when an open stream ends without a refusal. */
   readonly lost: () => void;
-  /** The other side does not listen to this member. */
+  /** Called when the peer refuses this member. */
   readonly refused: (refusal: RefusalNotice) => void;
-  /** Wait between dials, in milliseconds, for one that is likely to be away; soon after a connection was lost, then less often, when absent. */
+  /**
+   * Interval between dials for a peer that is probably down. The default is exponential backoff.
+   */
   readonly redialMs?: number;
 }
 
 /**
- * Messages to one other member: one stream, opened anew whenever it ends. What is sent while there is none waits, within limits; what was
- * under way when it ended is lost.
+ * Sends Raft messages to one peer over a single gRPC stream, and reconnects whenever it ends.
+ * Messages wait in a bounded queue while it connects. Those in flight when the stream ends are
+ * lost.
  */
 export class PeerSender {
   readonly #parts: PeerSenderParts;
@@ -44,18 +47,18 @@ export class PeerSender {
   #queueBytes = 0;
   #client: Client | undefined;
   #stream: ClientWritableStream<PeerFrame> | undefined;
-  /** The other side has taken the stream. */
+  /** True once the peer has accepted the stream. */
   #isOpen = false;
   #isFull = false;
-  /** Bytes of entries that the stream has not written yet. */
+  /** Bytes of entries passed to the stream and not yet written to the socket. */
   #writingBytes = 0;
   #isPlanned = false;
   #isClosed = false;
   #openedMs = 0;
-  /** Dials that failed, or led to a stream that ended soon, since the last one that lasted. */
+  /** Consecutive dials that failed or produced only a short-lived stream. */
   #failures = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** The last acknowledgement on this stream. */
+  /** Term and index of the last `MsgAppResp` sent on this stream. */
   #acknowledged: Pick<Message, 'term' | 'index'> = { term: 0, index: 0 };
   #echoTimer: NodeJS.Timeout | undefined;
 
@@ -68,7 +71,7 @@ export class PeerSender {
     return this.#parts.address;
   }
 
-  /** True while the other side takes messages. */
+  /** True while the peer accepts messages on the stream. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
@@ -99,7 +102,10 @@ export class PeerSender {
     this.#queue = [];
   }
 
-  /** Acknowledges what was acknowledged before on this stream: the answer to news of a commit. A frame of its own would cost as much as that. */
+  /**
+   * True for a `MsgAppResp` that repeats the previous one, as the response to a commit-index update
+   * does. It is delayed to share a frame, since its own would cost as much as the update.
+   */
   #isEcho({ type, term, index, reject }: Message): boolean {
     if (type !== 'MsgAppResp') return false;
     const { term: lastTerm, index: lastIndex } = this.#acknowledged;
@@ -134,19 +140,22 @@ export class PeerSender {
     }
   }
 
-  /** The stream encodes all that waits in it at one go, so not much may wait there. */
+  /**
+   * Writes a frame with backpressure. The stream encodes everything buffered in one go, so the
+   * buffer must stay small.
+   */
   #write(frame: PeerFrame, bytes: number): void {
     const stream = this.#stream;
     this.#writingBytes += bytes;
     const hasRoom = stream?.write(frame, () => {
       if (this.#stream !== stream) return;
       this.#writingBytes -= bytes;
-      if (this.#isFull) this.#goOn();
+      if (this.#isFull) this.#resume();
     });
     this.#isFull = hasRoom === false || this.#writingBytes >= limits.peerFrameBytes;
   }
 
-  #goOn(): void {
+  #resume(): void {
     this.#isFull =
       this.#stream?.writableNeedDrain === true || this.#writingBytes >= limits.peerFrameBytes;
     if (!this.#isFull) this.#flush();
@@ -191,9 +200,9 @@ export class PeerSender {
       this.#opened();
     });
     stream.on('drain', () => {
-      this.#goOn();
+      this.#resume();
     });
-    // What went wrong is in the status, which comes in any case.
+    // The `status` event always follows and carries the error.
     stream.on('error', () => undefined);
     stream.on('status', (ended) => {
       clearTimeout(deadline);
@@ -212,7 +221,7 @@ export class PeerSender {
   #ended(ended: StatusObject): void {
     const { unreachable, lost, refused, random, redialMs } = this.#parts;
     const wasOpen = this.#isOpen;
-    // A stream that ends soon again was not to the other side's liking: dialled at once, it would go on like this.
+    // Back off after a short-lived stream: the peer probably rejected it, and would do so again.
     const hasLasted = wasOpen && performance.now() - this.#openedMs > limits.peerRedialMsMax;
     const waitMs = hasLasted ? 0 : (redialMs ?? this.#backoffMs()) * (0.5 + random.unit());
     this.#isOpen = false;
@@ -233,7 +242,7 @@ export class PeerSender {
     return Math.min(limits.peerRedialMs * 2 ** this.#failures, limits.peerRedialMsMax);
   }
 
-  /** Nobody is there to take it. */
+  /** Discards the queued messages, because the peer is unreachable. */
   #drop(): void {
     this.#queue = [];
     this.#queueBytes = 0;

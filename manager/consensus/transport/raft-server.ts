@@ -26,22 +26,25 @@ import { protocol, raftChannelOptions, raftService } from './raft-service.ts';
 import { refusalStatus, type StreamRefusal } from './refusal.ts';
 
 export interface RaftServerEvents extends Pick<TransportHandler, 'receive' | 'receiveSnapshot'> {
-  /** Somebody is not listened to. */
+  /** A peer's connection or stream was refused. */
   refused(reason: PeerRefusal): void;
-  /** Another member says where it is. */
+  /** An admitted peer sent its hello message, which includes its address. */
   heard(hello: PeerHello): void;
-  /** True where another member is as far as this one knows. */
+  /** True if the IP address belongs to a known Raft member. */
   isOfMember(address: string): boolean;
-  /** The stream of another member ended by itself, and it has no other one. */
+  /** A peer's stream closed without this member ending it, and the peer has no other stream. */
   left(raftId: number): void;
 }
 
 type Authenticated = Pick<ServerReadableStream<unknown, unknown>, 'getAuthContext'>;
 
-/** The longest that a timer can wait, milliseconds. */
+/** The longest delay that `setTimeout` supports. */
 const longestMs = 2 ** 31 - 1;
 
-/** Takes what other members send, from those only that prove to be managers of this cluster, and each under its own raft id. */
+/**
+ * The gRPC server for Raft messages and snapshots. It admits only peers with a manager certificate
+ * of this cluster, each under the Raft id in its certificate.
+ */
 export class RaftServer implements AsyncDisposable {
   readonly #config: TransportConfig;
   readonly #admission: PeerAdmission;
@@ -49,9 +52,9 @@ export class RaftServer implements AsyncDisposable {
   readonly #credentials: ReloadableServerCredentials;
   readonly #server: Server;
   readonly #acceptor: PeerAcceptor;
-  /** What ends the stream of each member: it has one, the newest. */
+  /** For each peer, the function that closes its stream. Only the newest stream is kept. */
   readonly #streams = new Map<number, (reason: StreamRefusal) => void>();
-  /** The certificate that each member opened its newest stream with. */
+  /** For each peer, the certificate with which it opened its newest stream. */
   readonly #certificates = new Map<number, Uint8Array>();
   #injector: ConnectionInjector;
   #trustRootPem: string;
@@ -97,30 +100,30 @@ export class RaftServer implements AsyncDisposable {
     await this.#acceptor.listen(this.#config.listen);
   }
 
-  /** True while this member has a stream to send on. */
+  /** True while member `raftId` has an open stream to this server. */
   hears(raftId: number): boolean {
     return this.#streams.has(raftId);
   }
 
-  /** Ends the streams of those that belong to the group no more. */
+  /** Closes the streams of members that were removed from the Raft group. */
   endRemoved(): void {
     for (const [raftId, end] of this.#streams)
       if (this.#admission.isRemoved(raftId)) end('removed');
   }
 
-  /** Ends all streams: this member is none any more. */
+  /** Closes all streams, after the cluster was force-recovered without this member. */
   endAll(): void {
     for (const end of this.#streams.values()) end('behind');
   }
 
-  /** Open streams stay, except those of a root that is no longer trusted. */
+  /** Replaces the TLS credentials. Streams stay open unless their root CA is no longer trusted. */
   update(credentials: NodeCredentials): void {
     const { trustRootPem } = credentials;
     const isRootDropped = dropsRoot(this.#trustRootPem, trustRootPem);
     this.#trustRootPem = trustRootPem;
     this.#credentials.update(credentials);
     if (!isRootDropped) return;
-    // Connections that were verified under the old roots can open no further stream.
+    // Connections that were verified under the old root CAs must not open further streams.
     this.#injector.destroy();
     this.#injector = this.#server.createConnectionInjector(this.#credentials);
     for (const [raftId, certificate] of this.#certificates)
@@ -150,7 +153,7 @@ export class RaftServer implements AsyncDisposable {
     const end = (reason: StreamRefusal): void => {
       if (!leave()) return;
       call.removeAllListeners('data');
-      // What still comes is of no interest; unread it would hold the connection.
+      // Discard further frames: left unread, they would hold the connection open.
       call.resume();
       answer(this.#refusal(reason));
     };
@@ -208,7 +211,7 @@ export class RaftServer implements AsyncDisposable {
     }
   }
 
-  /** The raft id of the sender, or why nothing is taken from it. */
+  /** Authenticates and admits a peer. Returns its Raft id, or the reason for refusing it. */
   #greet(call: Authenticated, hello: PeerHello | undefined): number | StreamRefusal {
     const peer = readPeerIdentity(certificateOf(call));
     const { clusterId, raftId } = this.#config;
@@ -237,7 +240,10 @@ export class RaftServer implements AsyncDisposable {
   }
 }
 
-/** The content that follows the first frame. @throws ShoalError `timeout` when the next piece takes too long */
+/**
+ * Yields the snapshot data that follows the first frame.
+ * @throws ShoalError `timeout` if a chunk takes too long to arrive.
+ */
 async function* contentOf(frames: AsyncIterator<SnapshotFrame>): AsyncIterable<Uint8Array> {
   for (;;) {
     const frame = await nextFrame(frames);
@@ -249,7 +255,7 @@ async function* contentOf(frames: AsyncIterator<SnapshotFrame>): AsyncIterable<U
 async function nextFrame(frames: AsyncIterator<SnapshotFrame>): Promise<SnapshotFrame | undefined> {
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
-    reject(new ShoalError('timeout', 'the next piece of a snapshot did not come in time'));
+    reject(new ShoalError('timeout', 'timed out waiting for the next snapshot chunk'));
   }, limits.peerPieceMs);
   try {
     const next = await Promise.race([frames.next(), promise]);
@@ -263,7 +269,7 @@ function certificateOf(call: Authenticated): Uint8Array {
   return call.getAuthContext().sslPeerCertificate?.raw ?? new Uint8Array();
 }
 
-/** How long a certificate still holds, in milliseconds, as far as a timer can tell. */
+/** Milliseconds until the certificate expires, capped at the longest timer delay. */
 function remainingMs(certificate: Uint8Array): number {
   const untilMs = readValidity(certificate)?.notAfterMs ?? 0;
   return Math.min(Math.max(0, untilMs - Date.now()), longestMs);

@@ -14,12 +14,12 @@ import {
 } from '../../../proto/gen/raft.ts';
 import type { ProtocolRange } from './config.ts';
 
-/** Versions of the protocol between managers that this build speaks. */
+/** Versions of the Raft peer protocol that this build supports. */
 export const protocol: ProtocolRange = { min: 1, max: 1 };
 
 type Streaming<Frame> = MethodDefinition<Frame, PeerAnswer>;
 
-/** Messages of one member to another, for as long as the connection lives. */
+/** The RPC that streams one member's Raft messages to another for the life of the connection. */
 export const messagesMethod: Streaming<PeerFrame> = {
   path: '/shoal.Raft/Messages',
   requestStream: true,
@@ -30,7 +30,7 @@ export const messagesMethod: Streaming<PeerFrame> = {
   responseDeserialize: (bytes) => decodePeerAnswer(bytes),
 };
 
-/** One snapshot; answered once it is stored. */
+/** The RPC that streams one snapshot. The response comes once the snapshot is stored. */
 export const snapshotMethod: Streaming<SnapshotFrame> = {
   path: '/shoal.Raft/Snapshot',
   requestStream: true,
@@ -46,7 +46,7 @@ export const raftService: ServiceDefinition = {
   Snapshot: snapshotMethod,
 };
 
-/** For both ends: sizes, and what notices a host that is gone without a word. */
+/** gRPC options for both ends: size limits, and keepalives that detect a dead host. */
 export const raftChannelOptions: ChannelOptions = {
   'grpc.max_receive_message_length': limits.peerFrameBytesMax,
   'grpc.max_send_message_length': limits.peerFrameBytesMax,

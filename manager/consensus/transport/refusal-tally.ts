@@ -1,14 +1,17 @@
 import { limits } from '../../../common/pure/limits.ts';
 import type { PeerRefusal } from '../peer-admission.ts';
 
-/** How often others were not listened to, or did not listen to this member, for one reason. */
+/** How many times this member refused peers (`self`) or was refused (`other`) for one reason. */
 export interface RefusalCount {
   readonly by: 'self' | 'other';
   readonly reason: PeerRefusal;
   readonly count: number;
 }
 
-/** Sums up refusals: whoever is refused comes again. The first is told at once. */
+/**
+ * Aggregates refusals, since refused peers keep retrying. The first is reported at once, later ones
+ * as periodic counts.
+ */
 export class RefusalTally implements Disposable {
   readonly #tell: (refused: RefusalCount) => void;
   readonly #counts = new Map<string, RefusalCount>();

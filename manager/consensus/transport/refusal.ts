@@ -1,17 +1,17 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import type { PeerRefusal, RefusalNotice } from '../peer-admission.ts';
 
-/** Those that a member can be told: who is refused a connection hears nothing. */
+/** The refusal reasons that can be sent to a peer. A refused TCP connection is just closed. */
 export type StreamRefusal = Exclude<PeerRefusal, 'total' | 'address'>;
 
 const refusals: Readonly<Record<StreamRefusal, Pick<StatusObject, 'code' | 'details'>>> = {
   stranger: {
     code: status.PERMISSION_DENIED,
-    details: 'only managers of this cluster are listened to',
+    details: 'only managers of this cluster may connect',
   },
   otherMember: {
     code: status.PERMISSION_DENIED,
-    details: 'the certificate is of another member',
+    details: 'the certificate belongs to another member',
   },
   removed: { code: status.FAILED_PRECONDITION, details: 'member was removed from the group' },
   recovered: {
@@ -24,26 +24,25 @@ const refusals: Readonly<Record<StreamRefusal, Pick<StatusObject, 'code' | 'deta
   },
   foreignMessage: {
     code: status.PERMISSION_DENIED,
-    details: 'a message is not between these two members',
+    details: 'the sender or recipient of a message does not match its stream',
   },
   older: {
     code: status.FAILED_PRECONDITION,
-    details: 'there is no version of the protocol that both managers know: upgrade this node',
+    details: 'the managers have no protocol version in common: upgrade this node',
   },
   newer: {
     code: status.FAILED_PRECONDITION,
-    details:
-      'there is no version of the protocol that both managers know: upgrade the node that was called',
+    details: 'the managers have no protocol version in common: upgrade the node that was called',
   },
-  silent: { code: status.DEADLINE_EXCEEDED, details: 'the member did not say in time who it is' },
-  expired: { code: status.UNAUTHENTICATED, details: 'the certificate has run out' },
+  silent: { code: status.DEADLINE_EXCEEDED, details: 'timed out waiting for the hello message' },
+  expired: { code: status.UNAUTHENTICATED, details: 'the certificate has expired' },
   replaced: { code: status.ABORTED, details: 'the member has opened another stream' },
 };
 
 const reasonKey = 'shoal-refusal';
 const incarnationKey = 'shoal-incarnation';
 
-/** @param incarnation of the cluster, as who refuses knows it. */
+/** Builds the gRPC status for a refusal. @param incarnation as known to the refusing member. */
 export function refusalStatus(reason: StreamRefusal, incarnation: number): Partial<StatusObject> {
   const metadata = new Metadata();
   metadata.set(reasonKey, reason);
@@ -51,7 +50,7 @@ export function refusalStatus(reason: StreamRefusal, incarnation: number): Parti
   return { ...refusals[reason], metadata };
 }
 
-/** Undefined when a call ended for another reason. */
+/** Extracts the refusal from a gRPC status; undefined if the call ended for another reason. */
 export function readRefusal({
   metadata,
 }: Pick<StatusObject, 'metadata'>): RefusalNotice | undefined {

@@ -12,13 +12,14 @@ import { raftChannelOptions, snapshotMethod } from './raft-service.ts';
 export interface SnapshotRoute {
   readonly address: string;
   readonly credentials: ChannelCredentials;
-  /** Name in the other side's certificate. */
+  /** The DNS name expected in the peer's certificate. */
   readonly peerName: string;
   readonly hello: PeerHello;
 }
 
 /**
- * Sends a snapshot over a connection of its own, so that no heartbeat waits behind it. Each piece has its time, not the whole.
+ * Sends a snapshot over a dedicated connection, so that it cannot delay heartbeats. The timeout
+ * applies to each chunk, not to the whole transfer.
  * @throws ShoalError `unavailable`, `timeout`, and the reason of `signal`
  */
 export async function sendSnapshot(
@@ -33,7 +34,7 @@ export async function sendSnapshot(
   });
   const stored = Promise.withResolvers<void>();
   let isAnswered = false;
-  // Whoever waits for a piece hears of it there.
+  // Avoid an unhandled rejection: the error surfaces where a chunk's write is awaited.
   stored.promise.catch(() => undefined);
   const { path, requestSerialize, responseDeserialize } = snapshotMethod;
   const stream = client.makeClientStreamRequest<SnapshotFrame, PeerAnswer>(
@@ -43,7 +44,10 @@ export async function sendSnapshot(
     (error) => {
       isAnswered = true;
       if (error === null) stored.resolve();
-      else stored.reject(new ShoalError('unavailable', `snapshot was not taken: ${error.details}`));
+      else
+        stored.reject(
+          new ShoalError('unavailable', `the peer did not accept the snapshot: ${error.details}`),
+        );
     },
   );
   const cancel = (): void => {
@@ -62,7 +66,7 @@ export async function sendSnapshot(
       for (const piece of pieces(data)) {
         await put(stream, newSnapshotFrame({ data: piece }), stored.promise);
         signal.throwIfAborted();
-        // Who has it from somebody else by now says so before the end, and reads no more.
+        // A peer that already has this state responds early and stops reading.
         if (isAnswered) return await stored.promise;
       }
       freeBytes(data);
@@ -82,7 +86,7 @@ function* pieces(data: Uint8Array): Iterable<Uint8Array> {
   }
 }
 
-/** Resolves when `frame` is on its way, and its bytes are not needed any more. */
+/** Writes `frame` and resolves once its buffer is no longer needed. */
 async function put(
   stream: ClientWritableStream<SnapshotFrame>,
   frame: SnapshotFrame,
@@ -99,7 +103,7 @@ async function put(
 async function inTime(work: Promise<void>, limitMs: number): Promise<void> {
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
-    reject(new ShoalError('timeout', 'the other manager takes too long over a snapshot'));
+    reject(new ShoalError('timeout', 'timed out sending a snapshot to the other manager'));
   }, limitMs);
   try {
     await Promise.race([work, promise]);

@@ -22,8 +22,8 @@ import { RefusalTally } from './refusal-tally.ts';
 import { sendSnapshot } from './send-snapshot.ts';
 
 /**
- * The way between members: each dials the others and sends on its own stream, over mutual TLS 1.3. Snapshots have connections of their
- * own.
+ * The Raft transport: gRPC over mutual TLS 1.3. Each member dials every peer and sends on its own
+ * stream. Snapshots use separate connections.
  */
 export class GrpcTransport implements Peers, AsyncDisposable {
   readonly #config: TransportConfig;
@@ -33,12 +33,15 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   readonly #refusals: RefusalTally;
   readonly #server: RaftServer;
   readonly #senders = new Map<number, PeerSender>();
-  /** To members of before a recovery: their hello is all that they have to say. */
-  readonly #heralds = new Map<number, PeerSender>();
-  /** Where members are: as main says, unless they said otherwise since. */
+  /**
+   * Connections to managers from before a forced recovery. They carry only the hello message, which
+   * announces the new incarnation.
+   */
+  readonly #formerMembers = new Map<number, PeerSender>();
+  /** Peer addresses, from the main thread or from the peer's own hello message if that is newer. */
   readonly #addresses = new Map<number, string>();
   readonly #told = new Map<number, string>();
-  /** Where this member says that it is. */
+  /** The address that this member advertises to its peers. */
   #advertise: string;
   #credentials: NodeCredentials;
   #renewedAtMs = -Infinity;
@@ -65,7 +68,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
       },
       receiveSnapshot: async (message, content) => {
         if (this.#handler === undefined)
-          throw new ShoalError('unavailable', 'this member has not begun');
+          throw new ShoalError('unavailable', 'this Raft member has not started');
         await this.#handler.receiveSnapshot(message, content);
       },
       heard: (hello) => {
@@ -79,7 +82,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     });
   }
 
-  /** Whatever comes from now on goes to `handler`; before, it is lost. */
+  /** Sets the handler for incoming messages and events. Earlier ones are dropped. */
   attach(handler: TransportHandler): void {
     this.#handler = handler;
   }
@@ -93,7 +96,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     if (self !== undefined && self !== this.#advertise) this.#moved(self);
     this.#admission.remove(removed);
     const ids = new Set(peers.map(({ id }) => id));
-    // Main may know the group as it was long ago: who is new to it has said itself where it is.
+    // The main thread's list may be stale, so keep peers known only from their own hello message.
     for (const id of this.#told.keys()) if (!ids.has(id)) this.#forget(id);
     for (const id of removed) this.#forget(id);
     this.#server.endRemoved();
@@ -107,19 +110,20 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   belong({ incarnation, former }: Belonging): void {
     this.#admission.belong(incarnation);
     const places = new Map(former.map(({ id, address }) => [id, address]));
-    for (const [id, herald] of this.#heralds) {
-      if (places.get(id) === herald.address) continue;
-      herald.close();
-      this.#heralds.delete(id);
+    for (const [id, sender] of this.#formerMembers) {
+      if (places.get(id) === sender.address) continue;
+      sender.close();
+      this.#formerMembers.delete(id);
     }
-    for (const [id, address] of places) if (!this.#heralds.has(id)) this.#tell(id, address);
+    for (const [id, address] of places)
+      if (!this.#formerMembers.has(id)) this.#announceRecovery(id, address);
   }
 
   renew(credentials: NodeCredentials): void {
     this.#credentials = credentials;
     this.#renewedAtMs = performance.now();
     this.#server.update(credentials);
-    // The other members end a stream when the certificate that opened it expires.
+    // Reconnect, because peers close a stream when the certificate that opened it expires.
     this.#redial();
   }
 
@@ -137,7 +141,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     const { to } = message;
     const address = this.#addresses.get(to);
     if (address === undefined)
-      throw new ShoalError('unavailable', 'it is not known where the member is', {
+      throw new ShoalError('unavailable', 'the address of the member is unknown', {
         fields: { raftId: to },
       });
     const credentials = this.#channelCredentials(to);
@@ -153,9 +157,10 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   }
 
   #closeSenders(): void {
-    for (const sender of [...this.#senders.values(), ...this.#heralds.values()]) sender.close();
+    for (const sender of [...this.#senders.values(), ...this.#formerMembers.values()])
+      sender.close();
     this.#senders.clear();
-    this.#heralds.clear();
+    this.#formerMembers.clear();
   }
 
   #fallSilent(): void {
@@ -163,14 +168,20 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     this.#server.endAll();
   }
 
-  /** A member that has moved is found without a quorum: it dials, and proves who it is. */
+  /**
+   * Learns a peer's address from its authenticated hello message, so a member that has moved is
+   * found even without a quorum.
+   */
   #heard({ raftId, address }: PeerHello): void {
     if (!isNodePlace(address) || this.#addresses.get(raftId) === address) return;
     this.#addresses.set(raftId, address);
     this.#sender(raftId);
   }
 
-  /** One of the two ways between this member and `id` has ended. If neither is open soon after, its process is gone: connections alone are dialled anew. */
+  /**
+   * Called when the stream to or from member `id` closes. Dropped connections are redialled
+   * quickly, so if neither stream is open shortly after, the peer's process has exited.
+   */
   #parted(id: number): void {
     if (!this.#isParted(id)) return;
     setTimeout(() => {
@@ -183,7 +194,10 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     return !this.#server.hears(id) && this.#senders.get(id)?.isOpen !== true;
   }
 
-  /** Everybody is told on a new stream; those of before went out from an address that may be gone. */
+  /**
+   * Reconnects to all peers to advertise a new address. The old streams may use a source address
+   * that no longer exists.
+   */
   #moved(self: string): void {
     this.#advertise = self;
     this.#redial();
@@ -203,7 +217,10 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     this.#told.delete(id);
   }
 
-  /** The way to `id` where it is now, if that is known. */
+  /**
+   * Returns the sender for the current address of member `id`; undefined if it has none or must not
+   * be contacted.
+   */
   #sender(id: number): PeerSender | undefined {
     const address = this.#addresses.get(id);
     const known = this.#senders.get(id);
@@ -213,7 +230,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     const isOut = this.#admission.isLeftBehind || this.#admission.isRemoved(id);
     if (address === undefined || isOut) return undefined;
     const sender = new PeerSender({
-      ...this.#way(id, address),
+      ...this.#senderParts(id, address),
       unreachable: () => {
         this.#handler?.unreachable(id);
       },
@@ -230,11 +247,14 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     return sender;
   }
 
-  /** Tells a member of before that the cluster was recovered without it, as often as it takes. It may know of a later recovery. */
-  #tell(id: number, address: string): void {
+  /**
+   * Keeps dialling a former member to announce that the cluster was force-recovered without it. Its
+   * response may reveal a later recovery.
+   */
+  #announceRecovery(id: number, address: string): void {
     if (this.#admission.isLeftBehind) return;
-    const herald = new PeerSender({
-      ...this.#way(id, address),
+    const sender = new PeerSender({
+      ...this.#senderParts(id, address),
       redialMs: limits.peerFormerMs,
       unreachable: () => undefined,
       lost: () => undefined,
@@ -242,10 +262,10 @@ export class GrpcTransport implements Peers, AsyncDisposable {
         this.#admission.refused(refusal);
       },
     });
-    this.#heralds.set(id, herald);
+    this.#formerMembers.set(id, sender);
   }
 
-  #way(
+  #senderParts(
     id: number,
     address: string,
   ): Omit<PeerSenderParts, 'unreachable' | 'lost' | 'refused' | 'redialMs'> {
@@ -276,7 +296,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   }
 }
 
-/** The DNS name in the certificate of the member. */
+/** The DNS name in a Raft member's certificate. */
 function peerName(raftId: number): string {
   return `raft-${raftId.toString(16).padStart(12, '0')}`;
 }

@@ -1,46 +1,53 @@
 import type { Entropy } from '../../../common/ports/entropy.ts';
 import { viewOf } from './numbers.ts';
 
-/** Bytes of a nonce and of the tag that `seal` appends. */
+/** Sizes of an AES-GCM nonce and of the authentication tag that `seal` appends. */
 export const nonceBytes = 12;
 export const tagBytes = 16;
-/** Bytes of `LogCipher.keyId` and of a digest. */
+/** Sizes of `LogCipher.keyId` and of a SHA-256 digest. */
 export const keyIdBytes = 8;
 export const digestBytes = 32;
 
-/** What a sealed text is bound to: a nonce that is never used twice with one key, and bytes that must be the same at `open`. */
+/**
+ * AES-GCM inputs: a nonce that is never reused with one key, and associated data that must match on
+ * decryption.
+ */
 export interface SealContext {
   readonly nonce: Uint8Array;
   readonly associated: Uint8Array;
 }
 
-/** A SHA-256 that is fed piece by piece. */
+/** An incremental SHA-256 hash. */
 export interface Digest {
   update(bytes: Uint8Array): void;
-  /** 32 bytes; called once, at the end. */
+  /** Returns the 32-byte digest. Call it once, at the end. */
   finish(): Uint8Array;
 }
 
-/** AES-256-GCM with this member's data key, and SHA-256. Synchronous: a group is sealed between two awaits. */
+/**
+ * AES-256-GCM with this member's data key, and SHA-256. It is synchronous, so a group of log frames
+ * is encrypted without yielding.
+ */
 export interface LogCipher {
-  /** 8 bytes that tell keys apart and say nothing about them. */
+  /** An 8-byte identifier of the data key that reveals nothing about the key. */
   readonly keyId: Uint8Array;
-  /** The ciphertext with its 16-byte tag. */
+  /** Encrypts `plain` and returns the ciphertext followed by its 16-byte authentication tag. */
   seal(plain: Uint8Array, context: SealContext): Uint8Array;
-  /** The plain bytes; undefined when key, context or a byte of `sealed` is not what was sealed. */
+  /** Decrypts `sealed`. Returns undefined if authentication fails: wrong key, context or data. */
   open(sealed: Uint8Array, context: SealContext): Uint8Array | undefined;
   digest(): Digest;
 }
 
 /**
- * Nonces of one opening of the log: a random 32-bit epoch and a 64-bit counter whose upper half starts at random too.
+ * Generates the nonces for one open of the log: a random 32-bit epoch, and a 64-bit counter whose
+ * upper half also starts at random.
  *
- * After a crash the tail is rewritten at the same offsets under the same key; the fresh epoch, which stands in the log
- * from its first group on, keeps those seals apart.
+ * After a crash, the log's tail is rewritten at the same offsets with the same key. The new epoch,
+ * which is recorded in the first write, prevents nonce reuse.
  */
 export class NonceSource {
   readonly epoch: number;
-  /** The first nonce of this opening, as the key epoch record states it. */
+  /** The first nonce generated, which the log stores in its key epoch record. */
   readonly first: Uint8Array;
   #high: number;
   #low = 0;

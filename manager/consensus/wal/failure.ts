@@ -1,14 +1,14 @@
 import { type ErrorFields, ShoalError } from '../../../common/pure/errors.ts';
 
 const advice =
-  'nothing was changed; where there are other managers, demote this node there and promote it again, and it gets their log (if they have no quorum without it, run init with --force-new-cluster on one of them instead); otherwise restore a backup';
+  'nothing was changed; if there are other managers, demote this node there and promote it again to copy their log (if they have no quorum without it, run init with --force-new-cluster on one of them instead); otherwise restore a backup';
 
-/** Refuses what is on disk: it is not what was written. The message says what a person can do. */
+/** Creates the error for damaged Raft data on disk. Its message includes the recovery steps. */
 export function corrupt(what: string, fields: ErrorFields): ShoalError {
   return new ShoalError('corrupt', `${what}: ${advice}`, { fields });
 }
 
-/** Refuses what a later format wrote. @param what begins the sentence: `the log` */
+/** Creates the error for data in a newer format. @param what the subject, such as `the log`. */
 export function tooNew(what: string, fields: ErrorFields): ShoalError {
   return new ShoalError(
     'dataRootTooNew',
@@ -17,17 +17,17 @@ export function tooNew(what: string, fields: ErrorFields): ShoalError {
   );
 }
 
-/** The log is whole, and older than what this member has acknowledged. It was set aside. */
+/** Creates the error for an intact log that lacks entries this member once acknowledged. */
 export function outdatedLog(fields: ErrorFields): ShoalError {
   return new ShoalError(
     'corrupt',
-    'the log of this member is older than what it has acknowledged, as if its data root had been put back from a copy: ' +
-      'it was set aside, and this node comes back as a new member by itself; where the others have no leader without it, run swarm init --force-new-cluster on one of them',
+    'the log of this member is older than what it has acknowledged, probably because its data root was restored from an old copy: ' +
+      'it was set aside, and this node comes back as a new member by itself; if the other managers have no leader without it, run swarm init --force-new-cluster on one of them',
     { fields },
   );
 }
 
-/** A storage error after which nothing may be written any more; keeps the cause. */
+/** Wraps a storage error after which the log must not be written again. */
 export function storageFailed(cause: unknown): ShoalError {
   const detail = cause instanceof Error ? cause.message : String(cause);
   return new ShoalError('storageFailed', `the log cannot be written: ${detail}`, { cause });

@@ -3,23 +3,21 @@ import { nonceBytes, tagBytes } from './cipher.ts';
 import { alignUp, readU64, viewOf, writeU64 } from './numbers.ts';
 
 /**
- * One frame, little end first:
+ * Size of a write-ahead log frame's header. The frame layout, little-endian:
  *
  *     0  length u32    bytes of payload (ciphertext and tag)
- *     4  crc32 u32     of all but itself and the padding, continued from the previous frame's
+ *     4  crc32 u32     of all but itself and the padding, chained from the previous frame's
  *     8  type u8
  *     9  flags u8      groupStart, groupEnd
- *    10  check u16     CRC-16 of the rest of the header without crc32: is `length` to be believed?
- *    12  index u64
- *    20  term u64
- *    28  nonce 12
- *    40  payload, then zeros up to a multiple of 8
+ * 10  check u16     CRC-16 of the header without crc32, so that `length` can be trusted 12  index
+ * u64 20  term u64 28  nonce 12 40  payload, then zeros up to a multiple of 8
  *
- * A group is the frames of one write and one sync; it starts at a sector. So no write ever touches a sector that holds
- * what was synced before, and a torn write leaves whole sectors of zeros, which tells it from bit rot.
+ * A group is the frames of one write and one sync, and starts on a sector boundary. So no write
+ * touches a sector that holds synced data. A torn write leaves whole sectors of zeros, which
+ * distinguishes it from bit rot.
  */
 export const frameHeaderBytes = 40;
-/** What a disk writes as a whole or not at all. */
+/** Size of a disk sector, the unit that a disk writes atomically. */
 export const sectorBytes = 512;
 
 export const FrameType = {
@@ -36,9 +34,9 @@ export const FrameFlag = { groupStart: 1, groupEnd: 2 } as const;
 const typeCodes: ReadonlySet<number> = new Set(Object.values(FrameType));
 const knownFlags = FrameFlag.groupStart | FrameFlag.groupEnd;
 
-/** The header without its two sums. */
+/** A log frame's header without its two checksums. */
 export interface FrameHeader {
-  /** Bytes of payload, the tag included. */
+  /** Payload size in bytes, including the authentication tag. */
   readonly length: number;
   readonly type: FrameTypeCode;
   readonly flags: number;
@@ -47,12 +45,15 @@ export interface FrameHeader {
   readonly nonce: Uint8Array;
 }
 
-/** Bytes that a frame with so many plain bytes takes, padding included. */
+/** Size on disk of a frame with `plainBytes` of plaintext, including padding. */
 export function frameBytes(plainBytes: number): number {
   return alignUp(frameHeaderBytes + plainBytes + tagBytes, 8);
 }
 
-/** Writes header and sums at `offset`; the payload is there already. @returns the frame's crc32. */
+/**
+ * Writes a frame's header and checksums at `offset`. The payload must already be in place.
+ * @returns the frame's crc32.
+ */
 export function sealFrame(
   bytes: Uint8Array,
   offset: number,
@@ -72,7 +73,10 @@ export function sealFrame(
   return crc;
 }
 
-/** The header at `offset` if its check holds and the frame fits into `bytes`. Says nothing about the payload. */
+/**
+ * Parses the frame header at `offset`; undefined if it is invalid or the frame does not fit in
+ * `bytes`. Does not verify the payload.
+ */
 export function readFrameHeader(bytes: Uint8Array, offset: number): FrameHeader | undefined {
   if (offset + frameHeaderBytes > bytes.length) return undefined;
   const view = viewOf(bytes);
@@ -89,12 +93,12 @@ export function readFrameHeader(bytes: Uint8Array, offset: number): FrameHeader 
   return { length, type, flags, index, term, nonce };
 }
 
-/** The crc32 that stands in the frame. */
+/** Reads the crc32 stored in a frame's header. */
 export function storedCrc(bytes: Uint8Array, offset: number): number {
   return viewOf(bytes).getUint32(offset + 4, true);
 }
 
-/** The crc32 that the frame's bytes give. */
+/** Computes a frame's crc32, chained from the previous frame's. */
 export function frameCrc(
   bytes: Uint8Array,
   offset: number,
@@ -106,7 +110,10 @@ export function frameCrc(
   return crc32(rest, crc32(lengthField, previousCrc));
 }
 
-/** What a frame's payload is bound to, so that it can be moved nowhere: segment, offset, type, flags, index, term. */
+/**
+ * Builds a frame's AES-GCM associated data: segment, offset, type, flags, index and term. A frame
+ * moved elsewhere thus fails authentication.
+ */
 export function frameAssociated(
   segment: number,
   offset: number,

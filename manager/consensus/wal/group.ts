@@ -11,23 +11,23 @@ import {
 import { alignUp } from './numbers.ts';
 import { encodeRecord, type LogRecord, type PlainFrame } from './record.ts';
 
-/** Where a group goes and what it continues. */
+/** The position in the log at which a group of frames is written. */
 export interface GroupPlace {
-  /** Sequence of the segment. */
+  /** Sequence number of the segment. */
   readonly segment: number;
-  /** Byte in the segment; a multiple of the sector. */
+  /** Byte offset in the segment; a multiple of the sector size. */
   readonly offset: number;
-  /** crc32 of the frame before it. */
+  /** crc32 of the preceding frame, from which the checksum chain continues. */
   readonly previousCrc: number;
 }
 
-/** The bytes of a group, a multiple of the sector, and the crc32 that the next one continues. */
+/** An encrypted group of frames, padded to whole sectors, and the crc32 of its last frame. */
 export interface SealedGroup {
   readonly bytes: Uint8Array;
   readonly crc: number;
 }
 
-/** Turns records into frames that are sealed for `place`. Costs one copy and one pass of cipher and sum. */
+/** Encrypts and checksums frames for writing at `place`, with one copy and one pass of each. */
 export function sealGroup(
   frames: readonly PlainFrame[],
   place: GroupPlace,
@@ -54,7 +54,7 @@ export function sealGroup(
   return { bytes, crc };
 }
 
-/** Bytes that these frames take on disk as one group. */
+/** Size on disk of these frames as one group, padded to whole sectors. */
 export function groupBytes(frames: readonly PlainFrame[]): number {
   const total = frames.reduce((sum, frame) => sum + frameBytes(frame.payload.length), 0);
   return alignUp(total, sectorBytes);

@@ -4,17 +4,17 @@ import { corrupt, tooNew } from './failure.ts';
 
 const fileVersion = 1;
 
-/** Whose directory this is. */
+/** The cluster and member that own a `raft` directory. */
 export interface MemberIdentity {
   readonly clusterId: string;
-  /** Raft id, 48 bits. */
+  /** The member's Raft id, 48 bits. */
   readonly memberId: number;
 }
 
 /**
- * `identity.json` beside the log: it shows that this member had a log, should the log be gone. A member that forgot its
- * votes and acknowledgements must not go on under its old id.
- * @throws `corrupt` when it is another member's, or damaged, `dataRootTooNew`, and what the disk throws.
+ * Checks for `identity.json`, which proves that this member had a log even if the log is missing. A
+ * member that has lost its votes and acknowledgements must not continue under its old Raft id.
+ * @throws `corrupt` if the file is damaged or another member's, `dataRootTooNew`, and disk errors.
  */
 export async function identityExists(
   directory: string,
@@ -31,7 +31,7 @@ export async function identityExists(
   return true;
 }
 
-/** Writes `identity.json` and makes it durable; called when the log's first group is. */
+/** Writes and syncs `identity.json`. Called once the log's first write is durable. */
 export async function writeIdentity(
   directory: string,
   identity: MemberIdentity,
@@ -52,7 +52,7 @@ function encode(identity: MemberIdentity): string {
   return `${JSON.stringify({ version: fileVersion, clusterId: identity.clusterId, memberId })}\n`;
 }
 
-/** 0 when it says none. */
+/** Parses the format version of `identity.json`; 0 if it has none. */
 function versionOf(text: string): number {
   return Number(/^\{"version":(\d+),.*\}\n?$/s.exec(text)?.[1] ?? 0);
 }

@@ -4,8 +4,8 @@ import type { HardState } from '../../raft/snapshot.ts';
 import type { LogIdentity, LogRecord, SnapshotMark } from './record.ts';
 
 /**
- * What a log says so far, record by record. Each is checked against those before it; both replay and append go through here,
- * so nothing gets into a log that would be refused when it is read.
+ * The state that the write-ahead log's records add up to. Each record is validated against the
+ * earlier ones. Replay and append both use it, so nothing is written that replay would reject.
  */
 export class LogState {
   #identity: LogIdentity | undefined;
@@ -14,7 +14,7 @@ export class LogState {
   #firstIndex: number;
   #lastIndex: number;
   #lastTerm = 0;
-  /** Entries beyond the mark, while they are kept. */
+  /** Entries after the latest snapshot, held until `takeEntries`. */
   #entries: Entry[] = [];
   #keepsEntries = true;
 
@@ -24,7 +24,7 @@ export class LogState {
     this.#lastIndex = firstIndex - 1;
   }
 
-  /** The same state, without the entries. */
+  /** Copies the log state without its entries. */
   copy(): LogState {
     const copy = new LogState(this.#firstIndex);
     copy.#identity = this.#identity;
@@ -44,7 +44,7 @@ export class LogState {
     return this.#hardState;
   }
 
-  /** The newest snapshot that is named. */
+  /** The latest snapshot that the log references. */
   get mark(): SnapshotMark | undefined {
     return this.#mark;
   }
@@ -57,17 +57,17 @@ export class LogState {
     return this.#lastTerm;
   }
 
-  /** Everything up to here is committed, as far as the log itself says. */
+  /** The commit index according to the log's hard state and snapshot mark. */
   get commit(): number {
     return Math.max(this.#hardState.commit, this.#mark?.index ?? 0);
   }
 
-  /** The entries beyond the mark, while they are kept. */
+  /** The entries after the latest snapshot; empty once `takeEntries` has been called. */
   get entries(): readonly Entry[] {
     return this.#entries;
   }
 
-  /** Hands over the entries beyond the mark and keeps none from now on. */
+  /** Returns the entries after the latest snapshot and stops holding entries in memory. */
   takeEntries(): readonly Entry[] {
     const entries = this.#entries;
     this.#entries = [];
@@ -75,7 +75,7 @@ export class LogState {
     return entries;
   }
 
-  /** Takes the next record. @returns what is wrong with it, if something is; then nothing has changed. */
+  /** Applies the next record. An invalid record changes nothing, and the reason is returned. */
   apply(record: LogRecord): string | undefined {
     switch (record.kind) {
       case 'entries':
@@ -91,7 +91,7 @@ export class LogState {
     }
   }
 
-  /** What is missing in a log that has been read to its end. */
+  /** Returns what a fully replayed log is missing, or undefined if it is complete. */
   complaint(): string | undefined {
     if (this.#identity === undefined) return 'no identity';
     const next = (this.#mark?.index ?? 0) + 1;
@@ -123,7 +123,7 @@ export class LogState {
     this.#lastTerm = term;
   }
 
-  /** Term of the entry before `index` where it is known; 0, which any term may follow, where it is not. */
+  /** Term of the entry before `index`. If unknown it is 0, which any term may follow. */
   #termBefore(index: number): number {
     if (this.#mark?.index === index - 1) return this.#mark.term;
     const offset = index - 1 - (this.#entries[0]?.index ?? index);
@@ -149,14 +149,14 @@ export class LogState {
       return 'two snapshots at one index';
     }
     const { isInstalled, ...kept } = mark;
-    // What repeats it later says no more that the log begins anew.
+    // Drop `isInstalled`, so that repeating the mark in later segments does not reset the log.
     this.#mark = kept;
     if (isInstalled === true || mark.index > this.#lastIndex) this.#beginAfter(mark);
     this.#entries = this.#entries.filter((entry) => entry.index > mark.index);
     return undefined;
   }
 
-  /** A snapshot from elsewhere: the log goes on behind it, and what it held there is of another history. */
+  /** Restarts the log after a snapshot from the leader, discarding all existing entries. */
   #beginAfter(mark: SnapshotMark): void {
     this.#firstIndex = mark.index + 1;
     this.#lastIndex = mark.index;

@@ -14,18 +14,20 @@ import { encodeSegmentHeader, segmentHeaderBytes, segmentName } from './segment.
 import { SpareSegment } from './spare.ts';
 
 export interface WalOptions extends LogPlace {
-  /** Who votes, as the first group of each segment says. */
+  /** The initial voters, recorded at the start of each segment. */
   readonly voters: readonly number[];
-  /** Length of a new segment; a multiple of the sector that holds several groups. */
+  /**
+   * Size of a new segment file. It must be a multiple of the sector size and hold several groups.
+   */
   readonly segmentBytes: number;
-  /** A group that has so many bytes of payload is written without waiting for more. */
+  /** Payload size at which a group commit stops taking further appends. */
   readonly groupBytes: number;
 }
 
 export interface LogPorts {
   readonly disk: Disk;
   readonly cipher: LogCipher;
-  /** One source for all that one opening seals. */
+  /** The single nonce source for everything encrypted while the log is open. */
   readonly nonces: NonceSource;
 }
 
@@ -40,35 +42,38 @@ interface OpenSegment {
   readonly segment: SegmentFile;
   readonly file: DiskFile;
   readonly bytes: number;
-  /** Where the next group goes. */
+  /** Offset at which the next group of frames is written. */
   end: number;
 }
 
-/** Rounds of microtasks that a group waits for company: they take no time. */
+/** Microtask rounds for which a group commit waits for more appends. This adds no timer delay. */
 const gatherTicks = 6;
 
-/** Part of a segment that a full disk leaves to what consensus itself appends: openings, votes and marks. */
+/**
+ * Fraction of a segment reserved on a full disk for the log's own records: key epochs, votes and
+ * snapshot marks.
+ */
 const reservedPart = 1 / 16;
 
-/** What a segment's header and the records that its first group repeats take at most. */
+/** Upper bound on the size of a segment's header plus the records repeated at its start. */
 const carriedBytes = 2048;
 
 /**
- * The write-ahead log: what `append` resolved for survives any crash.
+ * The write-ahead log. Once `append` resolves, its records survive any crash.
  *
- * One write and one sync a group; what is appended while a sync is under way forms the next group. Any storage error
- * latches: every waiter and every later call fails with `storageFailed`, and whether a group that failed is on disk is
- * unknown. Nothing is ever tried again on the same file (Rebello et al., "Can Applications Recover from fsync
- * Failures?", ATC'20).
+ * It uses group commit: one write and one sync per group, and appends made during a sync form the
+ * next group. Any storage error is permanent: pending and later calls fail with `storageFailed`,
+ * and the failed group may or may not be on disk. A failed write is never retried (Rebello et al.,
+ * "Can Applications Recover from fsync Failures?", ATC'20).
  */
 export class WriteAheadLog implements AsyncDisposable {
   readonly #options: WalOptions;
   readonly #ports: LogPorts;
   readonly #group = new TaskGroup();
   readonly #spare: SpareSegment;
-  /** Includes what is queued. */
+  /** The log's state including appends that are not yet durable. */
   readonly #accepted: LogState;
-  /** Includes only what is durable. */
+  /** The log's state including only durable appends. */
   readonly #written: LogState;
   readonly #segments: SegmentFile[];
   #queue: Append[] = [];
@@ -95,10 +100,10 @@ export class WriteAheadLog implements AsyncDisposable {
   }
 
   /**
-   * Reads the log in `options.directory`, or begins one when that holds none, and writes the first group of this opening.
-   * The directory exists. The entries beyond the newest mark wait in `takeEntries`.
+   * Opens or creates the log in `options.directory`, which must exist, and appends a new key epoch
+   * record. `takeEntries` then returns the entries after the latest snapshot.
    *
-   * @throws `corrupt`, `dataRootTooNew`, or what the disk throws.
+   * @throws `corrupt`, `dataRootTooNew`, or disk errors.
    */
   static async open(options: WalOptions, ports: LogPorts): Promise<WriteAheadLog> {
     invariant(
@@ -112,7 +117,7 @@ export class WriteAheadLog implements AsyncDisposable {
     return log;
   }
 
-  /** Newest term, vote and commit that were appended. */
+  /** The most recently appended term, vote and commit index, durable or not. */
   get hardState(): HardState {
     return this.#accepted.hardState;
   }
@@ -121,22 +126,22 @@ export class WriteAheadLog implements AsyncDisposable {
     return this.#accepted.mark;
   }
 
-  /** What a power cut would leave at least. */
+  /** The hard state and last index that are guaranteed to survive a power cut. */
   get durable(): Pick<LogState, 'hardState' | 'lastIndex'> {
     return this.#written;
   }
 
-  /** The newest that is durable: what it covers may go. */
+  /** The latest durable snapshot mark. Log entries that it covers may be deleted. */
   get durableMark(): SnapshotMark | undefined {
     return this.#written.mark;
   }
 
-  /** Those whose files are needed: the durable one, and one that was appended behind it. */
+  /** The snapshot marks whose files must be kept: the durable one, and any appended since. */
   get marks(): readonly SnapshotMark[] {
     return [this.durableMark, this.mark].filter((mark) => mark !== undefined);
   }
 
-  /** Who voted when the group's log was begun. */
+  /** The initial voters of the Raft group, from when its log was created. */
   get voters(): readonly number[] {
     return this.#accepted.identity?.voters ?? this.#options.voters;
   }
@@ -150,24 +155,25 @@ export class WriteAheadLog implements AsyncDisposable {
     return this.#accepted.lastTerm;
   }
 
-  /** Names of the segments, oldest first. */
+  /** File names of the log's segments, oldest first. */
   get segmentNames(): readonly string[] {
     return this.#segments.map((segment) => segment.name);
   }
 
-  /** The entries beyond the newest mark, until they are taken. */
+  /** The entries after the latest snapshot; empty once `takeEntries` has been called. */
   get heldEntries(): readonly Entry[] {
     return this.#accepted.entries;
   }
 
-  /** The entries beyond the newest mark, as they were at `open`. Handed over once. */
+  /** Returns the entries after the latest snapshot and releases them. Later calls return none. */
   takeEntries(): readonly Entry[] {
     return this.#accepted.takeEntries();
   }
 
   /**
-   * False when the disk is full and `bytes` more might not fit behind what is queued: refuse new proposals. A sixteenth of the segment is
-   * left for the log's own records even then. Looks again for space each time it says so.
+   * False if the disk is full and `bytes` more might not fit in the current segment, so new
+   * proposals must be refused. A sixteenth of the segment stays reserved for the log's own records.
+   * Each false result retries allocating the next segment.
    */
   hasRoomFor(bytes: number): boolean {
     if (!this.#spare.isDiskFull) return true;
@@ -179,10 +185,11 @@ export class WriteAheadLog implements AsyncDisposable {
   }
 
   /**
-   * Appends `records` as a whole, in order; an entry with an index that exists replaces it and all behind it.
+   * Appends `records` atomically and in order. An entry with an existing index replaces that entry
+   * and all later ones.
    *
-   * Resolves when they are durable. Buffers belong to the log from now on.
-   * @throws `storageFailed` when that is unknown.
+   * Resolves when the records are durable. The log takes ownership of their buffers.
+   * @throws `storageFailed`; the records may or may not be on disk.
    */
   append(records: readonly LogRecord[]): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -201,8 +208,8 @@ export class WriteAheadLog implements AsyncDisposable {
   }
 
   /**
-   * Removes the segments whose entries all lie at or below `index`, which a durable mark covers.
-   * @throws what the disk throws; the log is poisoned then.
+   * Deletes the segments that hold only entries up to `index`, which a durable snapshot must cover.
+   * @throws on a disk error, after which the log is unusable.
    */
   async compact(index: number): Promise<void> {
     invariant(index <= (this.#written.mark?.index ?? 0), 'only what a durable mark covers may go');
@@ -217,7 +224,7 @@ export class WriteAheadLog implements AsyncDisposable {
     }
   }
 
-  /** Waits until all that was appended is durable or failed, then closes the files. */
+  /** Waits until all appends are durable or have failed, then closes the files. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#group.settle();
@@ -234,7 +241,7 @@ export class WriteAheadLog implements AsyncDisposable {
     if (read !== undefined && last !== undefined) {
       const path = `${this.#options.directory}/${last.name}`;
       const file = await this.#ports.disk.open(path, 'write');
-      // A killed process may have left names that can be read and are not durable yet; what was read is.
+      // A killed process may have left unsynced directory entries. The file data is synced by now.
       await this.#ports.disk.syncDirectory(this.#options.directory);
       this.#open = { segment: last, file, bytes: read.endBytes, end: read.end };
     }
@@ -244,7 +251,7 @@ export class WriteAheadLog implements AsyncDisposable {
     await this.append([...(isBare ? this.#carried() : []), { kind: 'keyEpoch', epoch }]);
   }
 
-  /** What each segment's first group repeats, so that older segments can go. */
+  /** The records repeated at the start of each segment, so that older segments can be deleted. */
   #carried(): LogRecord[] {
     const { clusterId, memberId, voters } = this.#options;
     const identity: LogIdentity = this.#written.identity ?? { clusterId, memberId, voters };
@@ -311,11 +318,11 @@ export class WriteAheadLog implements AsyncDisposable {
     await target.file.writeDurably(target.end, sealed.bytes);
     target.end += sealed.bytes.length;
     this.#crc = sealed.crc;
-    // Only a segment that holds a group counts: until then the one before it may not be removed.
+    // List a new segment only once it holds a group. Until then the previous one must be kept.
     if (this.#segments.at(-1) !== target.segment) this.#segments.push(target.segment);
   }
 
-  /** Begins the next segment: header durable, then its name, then it may be used. */
+  /** Starts the next segment: syncs its header, then renames it and syncs the directory. */
   async #roll(): Promise<OpenSegment> {
     const { disk, nonces, cipher } = this.#ports;
     const { directory, clusterId, memberId, segmentBytes } = this.#options;
@@ -348,7 +355,7 @@ export class WriteAheadLog implements AsyncDisposable {
     return this.#open;
   }
 
-  /** Latches the first storage error and fails everyone who waits. */
+  /** Records the first storage error as permanent and rejects all pending appends. */
   #poison(cause: unknown): ShoalError {
     this.#failure ??= storageFailed(cause);
     const waiting = this.#queue;
@@ -358,12 +365,14 @@ export class WriteAheadLog implements AsyncDisposable {
   }
 }
 
-/** Lets callers that were just told append again, and the rest of this turn too, so that one group takes them all. */
+/**
+ * Yields a few microtasks, so that callers that append again right away join the same group commit.
+ */
 async function gather(): Promise<void> {
   for (let tick = 0; tick < gatherTicks; tick += 1) await Promise.resolve();
 }
 
-/** Joins batches of entries that follow each other, so that a group of many appends is one frame. */
+/** Merges consecutive runs of entries from several appends, so that they share one frame. */
 function joinRecords(appends: readonly Append[]): LogRecord[] {
   const joined: LogRecord[] = [];
   let open: Entry[] | undefined;

@@ -2,19 +2,19 @@ import { invariant } from '../../../common/pure/invariant.ts';
 
 const twoTo32 = 0x1_0000_0000;
 
-/** A view of exactly `bytes`. */
+/** Returns a `DataView` over exactly the range of `bytes`. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Writes a whole, safe, non-negative `value` as 64 bits, little end first. */
+/** Writes a non-negative safe integer as 64 bits, little-endian. */
 export function writeU64(view: DataView, offset: number, value: number): void {
   invariant(Number.isSafeInteger(value) && value >= 0, 'a 64-bit field holds a safe whole number');
   view.setUint32(offset, value % twoTo32, true);
   view.setUint32(offset + 4, Math.floor(value / twoTo32), true);
 }
 
-/** Reads 64 bits; undefined when the value is not safe to hold in a number. */
+/** Reads a little-endian 64-bit integer; undefined if it is not a safe integer. */
 export function readU64(view: DataView, offset: number): number | undefined {
   const value = view.getUint32(offset + 4, true) * twoTo32 + view.getUint32(offset, true);
   return Number.isSafeInteger(value) ? value : undefined;

@@ -13,12 +13,12 @@ import {
 } from './segment.ts';
 import { openSpare, sparePath } from './spare.ts';
 
-/** Whose log is expected, and where. */
+/** The location of a write-ahead log, and the member that must own it. */
 export interface LogPlace {
-  /** Directory of the segments. */
+  /** The directory that holds the segment files. */
   readonly directory: string;
   readonly clusterId: string;
-  /** Raft id, 48 bits. */
+  /** The member's Raft id, 48 bits. */
   readonly memberId: number;
 }
 
@@ -28,30 +28,30 @@ export interface SegmentFile {
   readonly firstIndex: number;
 }
 
-/** A log that was read to its end. */
+/** The result of reading and verifying a whole write-ahead log. */
 export interface ReadLog {
   readonly state: LogState;
-  /** Oldest first; the last one is open for appending. */
+  /** The log's segments, oldest first. Appends go to the last one. */
   readonly segments: readonly SegmentFile[];
-  /** Where the next group goes in the last segment. */
+  /** Offset in the last segment at which the next group of frames is written. */
   readonly end: number;
-  /** Length of the last segment. */
+  /** File size of the last segment. */
   readonly endBytes: number;
-  /** crc32 of the last frame. */
+  /** crc32 of the log's last frame. */
   readonly crc: number;
-  /** False when the log holds no group yet: it was just begun. */
+  /** False if the log was just created and holds no records yet. */
   readonly hasGroups: boolean;
 }
 
-/** Bytes written at a time when the end of the log is settled. */
+/** Size of each write when the last segment is rewritten at startup. */
 const chunkBytes = 1024 * 1024;
 
 /**
- * Reads and verifies every segment, oldest first. Cuts a torn tail of the last one and makes the rest of it durable; anything else that is
- * not as written is refused.
+ * Reads and verifies every segment, oldest first. Truncates a torn write at the end of the last one
+ * and syncs the rest. Any other damage is an error.
  *
- * @returns undefined when there is no segment.
- * @throws `corrupt`, `dataRootTooNew`, or what the disk throws.
+ * @returns undefined if there is no segment.
+ * @throws `corrupt`, `dataRootTooNew`, or disk errors.
  */
 export async function readLog(
   place: LogPlace,
@@ -118,7 +118,7 @@ function checkHeader(
     throw corrupt('a segment of the log has the name of another', fields);
   }
   if (header.segmentBytes !== bytes.length) {
-    throw corrupt('a segment of the log does not have its length', fields);
+    throw corrupt('a segment of the log has the wrong size', fields);
   }
   if (header.clusterId !== place.clusterId || header.memberId !== place.memberId) {
     throw corrupt('the log belongs to another member', fields);
@@ -163,22 +163,23 @@ function checkTail(scanned: ScannedSegment, segment: SegmentFile, isLast: boolea
 
 function checkWhole(state: LogState, mustBeWhole: boolean): void {
   const complaint = mustBeWhole ? state.complaint() : undefined;
-  if (complaint !== undefined) throw corrupt('the log is not whole', { complaint });
+  if (complaint !== undefined) throw corrupt('the log is incomplete', { complaint });
 }
 
 interface LastSegment {
   readonly directory: string;
   readonly path: string;
-  /** What it is to hold: what a write left that never finished is zeroed. */
+  /** The segment's content to write back, with any torn write zeroed. */
   readonly bytes: Uint8Array;
 }
 
 /**
- * Makes what was read of the last segment durable, and zeroes what a write left that never finished.
+ * Rewrites the last segment at startup, to make what was read durable and to zero a torn write.
  *
- * All of it is written anew: after a sync that failed the kernel may hold bytes that can be read, count as clean, and are not on the disk, so
- * that another sync alone would not bring them there (Rebello et al., "Can Applications Recover from fsync Failures?", 2020). And into another
- * file, which takes the place of this one: a write in place that a power cut ends may lose what was on the disk already.
+ * A sync alone is not enough: after a failed fsync the kernel may hold readable pages that are
+ * marked clean but are not on disk (Rebello et al., "Can Applications Recover from fsync
+ * Failures?", 2020). The data goes to a new file that replaces the old one, because a power cut
+ * during an in-place write could destroy durable data.
  */
 async function settle(disk: Disk, segment: LastSegment): Promise<void> {
   const { directory, path, bytes } = segment;
@@ -195,7 +196,7 @@ async function settle(disk: Disk, segment: LastSegment): Promise<void> {
   await disk.syncDirectory(directory);
 }
 
-/** On a full disk there is no room for a copy. */
+/** Rewrites the last segment in place: the fallback when the disk has no space for a copy. */
 async function settleInPlace(disk: Disk, { path, bytes }: LastSegment): Promise<void> {
   await using file = await disk.open(path, 'write');
   await writeAll(file, bytes);

@@ -5,36 +5,40 @@ import { digestBytes, keyIdBytes, nonceBytes } from './cipher.ts';
 import { FrameType, type FrameTypeCode } from './frame.ts';
 import { readU64, viewOf, writeU64 } from './numbers.ts';
 
-/** What a snapshot's plain content is: its length and its digest. */
+/** The length and SHA-256 digest of a snapshot's plaintext. */
 export interface SnapshotContent {
   readonly bytes: number;
   readonly sha256: Uint8Array;
 }
 
-/** Names a snapshot file that is durable: state up to `index`. */
+/** A log record that references a durable snapshot file with the state up to `index`. */
 export interface SnapshotMark extends SnapshotContent {
   readonly index: number;
   readonly term: number;
-  /** Who belonged to the group at `index`; absent: just those who voted when the log was begun. */
+  /** The Raft configuration at `index`; absent if it is still the initial set of voters. */
   readonly confState?: ConfState;
-  /** True where the snapshot came from another member: the log begins anew behind it. Only with `confState`. */
+  /**
+   * True if the snapshot came from the leader, so the log restarts after it. Requires `confState`.
+   */
   readonly isInstalled?: true;
 }
 
-/** Whose log it is, and who votes. Raft ids are 48 bits. */
+/**
+ * A log record with the owning cluster and member, and the initial voters. Raft ids have 48 bits.
+ */
 export interface LogIdentity {
   readonly clusterId: string;
   readonly memberId: number;
   readonly voters: readonly number[];
 }
 
-/** One opening of the log: the first nonce that it uses, and with which key. */
+/** A log record written each time the log is opened: the first nonce and the id of the key used. */
 export interface KeyEpoch {
   readonly firstNonce: Uint8Array;
   readonly keyId: Uint8Array;
 }
 
-/** What one frame carries. Entries of a batch follow each other without a gap. */
+/** The content of one write-ahead log frame. The entries in a record have consecutive indexes. */
 export type LogRecord =
   | { readonly kind: 'entries'; readonly entries: readonly Entry[] }
   | { readonly kind: 'hardState'; readonly state: HardState }
@@ -42,7 +46,7 @@ export type LogRecord =
   | { readonly kind: 'identity'; readonly identity: LogIdentity }
   | { readonly kind: 'keyEpoch'; readonly epoch: KeyEpoch };
 
-/** A record as its frame holds it, before the seal. */
+/** An encoded log record before encryption. */
 export interface PlainFrame {
   readonly type: FrameTypeCode;
   readonly index: number;
@@ -51,18 +55,18 @@ export interface PlainFrame {
 }
 
 const entryHeaderBytes = 16;
-/** Bytes of a mark without a configuration. */
+/** Payload size of a snapshot mark that has no Raft configuration. */
 const markBytes = 8 + digestBytes;
 const flag = { autoLeave: 1, isInstalled: 2 } as const;
-/** Their positions are the codes in the file. */
+/** Entry types, indexed by their code in the log file. */
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChangeV2', 'EntryConfChange'];
 
-/** Bytes that an entry takes within its batch. */
+/** Encoded size of an entry within an `entries` record. */
 function entryBytes(entry: Entry): number {
   return entryHeaderBytes + entry.data.length;
 }
 
-/** Bytes that a record takes in the log at most, whatever it is grouped with. */
+/** Upper bound on a record's size in the log, however it is grouped with others. */
 export function recordBytes(record: LogRecord): number {
   if (record.kind === 'snapshotMark') return 512 + confStateBytes(record.mark.confState);
   if (record.kind !== 'entries') return 512;
@@ -89,7 +93,7 @@ export function encodeRecord(record: LogRecord): PlainFrame {
   }
 }
 
-/** The record of a frame; undefined when its payload does not have the form of its type. */
+/** Decodes a frame's record; undefined if the payload is malformed for the frame's type. */
 export function decodeRecord(frame: PlainFrame): LogRecord | undefined {
   switch (frame.type) {
     case FrameType.entries:
@@ -206,7 +210,7 @@ function listsOf(confState: ConfState): readonly (readonly number[])[] {
   return [voters, learners, votersOutgoing, learnersNext];
 }
 
-/** Behind the mark: a byte of flags, then four lists, each its length and its ids. */
+/** Encodes a snapshot mark's configuration: a flags byte, then four length-prefixed id lists. */
 function encodeConfState(payload: Uint8Array, confState: ConfState): void {
   const view = viewOf(payload);
   let offset = markBytes + 1;

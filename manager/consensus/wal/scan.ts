@@ -13,27 +13,27 @@ import { alignUp, isZero, viewOf } from './numbers.ts';
 import { decodeRecord, type LogRecord } from './record.ts';
 import { segmentHeaderBytes } from './segment.ts';
 
-/** A whole segment in memory and what it continues. */
+/** A whole log segment in memory, and the crc32 that its checksum chain starts from. */
 export interface SegmentContent {
   readonly bytes: Uint8Array;
   readonly sequence: number;
   readonly previousCrc: number;
 }
 
-/** How the groups of a segment end. */
+/** The state of a segment after its last valid group of frames. */
 export type SegmentTail =
-  /** Nothing but zeros follows. */
+  /** Only zeros follow the last valid group. */
   | { readonly kind: 'clean' }
-  /** The last write never finished: what follows may be zeroed. */
+  /** The last write was torn, so the rest of the segment may safely be zeroed. */
   | { readonly kind: 'torn' }
-  /** Bytes are not what was written; nothing may be thrown away. */
+  /** The data is damaged and may have been acknowledged, so nothing may be discarded. */
   | { readonly kind: 'corrupt'; readonly offset: number; readonly reason: string };
 
 export interface ScannedSegment {
   readonly groups: readonly (readonly LogRecord[])[];
-  /** Where the next group goes. */
+  /** Offset at which the next group of frames would be written. */
   readonly end: number;
-  /** crc32 of the last frame. */
+  /** crc32 of the last valid frame. */
   readonly crc: number;
   readonly tail: SegmentTail;
 }
@@ -57,7 +57,7 @@ type GroupReading =
     }
   | { readonly kind: 'stop'; readonly offset: number; readonly reason: string | undefined };
 
-/** Reads every whole group of a segment and judges what follows the last one. Pure; costs one pass. */
+/** Reads every complete group of a segment in one pass, and classifies the tail. Does no I/O. */
 export function scanSegment(content: SegmentContent, cipher: LogCipher): ScannedSegment {
   const groups: (readonly LogRecord[])[] = [];
   let end = segmentHeaderBytes;
@@ -85,7 +85,7 @@ function readGroup(content: SegmentContent, start: number, cipher: LogCipher): G
     }
     const isStart = (reading.header.flags & FrameFlag.groupStart) !== 0;
     if (isStart !== (offset === start)) {
-      return { kind: 'stop', offset, reason: 'frame stands at the wrong place of its group' };
+      return { kind: 'stop', offset, reason: 'frame is at the wrong position in its group' };
     }
     records.push(reading.record);
     crc = reading.crc;
@@ -106,7 +106,7 @@ function readFrame(content: SegmentContent, offset: number, cipher: LogCipher): 
   const crc = frameCrc(bytes, offset, header.length, content.previousCrc);
   if (crc !== storedCrc(bytes, offset)) return { kind: 'bad', reason: 'checksum does not match' };
   const payload = openFrame(content, offset, header, cipher);
-  if (payload === undefined) return { kind: 'bad', reason: 'seal does not open' };
+  if (payload === undefined) return { kind: 'bad', reason: 'decryption failed' };
   const record = decodeRecord({ ...header, payload });
   if (record === undefined) return { kind: 'bad', reason: 'record is malformed' };
   return { kind: 'frame', header, crc, record };
@@ -126,12 +126,13 @@ function openFrame(
 }
 
 /**
- * Tells a write that never finished from damage. Both show as a group that cannot be read.
+ * Classifies an unreadable group of frames as a torn write or as corruption.
  *
- * Damage for certain: a later group that opens under the key, for a group is written only after the one before it was
- * synced. Otherwise a write is torn if, and only if, a sector of it is missing, which reads as zeros: segments are
- * zero-filled before use. A group whose every sector is there was written whole, so a wrong byte in it is bit rot of what
- * may have been acknowledged. (After Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18.)
+ * If a later group decrypts, it is corruption, because a group is written only after the previous
+ * one was synced. Otherwise the write is torn exactly if one of its sectors reads as zeros, since
+ * segments are zero-filled before use. A group with all its sectors was fully written, so a wrong
+ * byte is bit rot in data that may have been acknowledged. (After Alagappan et al., "Protocol-Aware
+ * Recovery for Consensus-Based Storage", FAST'18.)
  */
 function judgeTail(
   content: SegmentContent,
@@ -160,7 +161,10 @@ function hasLaterGroup(content: SegmentContent, groupStart: number, cipher: LogC
   return false;
 }
 
-/** True when a whole sector of the frame at `offset` reads as zeros; of its header only, when that cannot be believed. */
+/**
+ * True if a sector of the frame at `offset` is all zeros. If the header is invalid, only the
+ * header's sectors are checked.
+ */
 function hasLostSector(bytes: Uint8Array, offset: number): boolean {
   const header = readFrameHeader(bytes, offset);
   const end = offset + frameHeaderBytes + (header?.length ?? 0);

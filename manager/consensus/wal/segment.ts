@@ -4,30 +4,31 @@ import { keyIdBytes } from './cipher.ts';
 import { sectorBytes } from './frame.ts';
 import { readU64, viewOf, writeU64 } from './numbers.ts';
 
-/** The header takes the first sector of a segment; the first group follows. */
+/** A segment's header fills its first sector; the first group of frames follows. */
 export const segmentHeaderBytes: number = sectorBytes;
-/** The format that this code writes. */
+/** The segment format version that this build writes. */
 const segmentVersion = 1;
 
 const magic = new TextEncoder().encode('SHOALWAL');
 const clusterIdBytesMax = 64;
 
 /**
- * What the first sector of a segment says. Little end first:
+ * The header in a log segment's first sector. The layout, little-endian:
  *
- *     0 magic 8 · 8 version u32 · 12 crc32 u32 of all the other bytes · 16 sequence u64 · 24 firstIndex u64 · 32 memberId u64
- *    40 segmentBytes u64 · 48 epoch u32 · 52 previousCrc u32 · 56 keyId 8 · 64 length of clusterId u16 · 66 clusterId
+ *      0 magic 8 · 8 version u32 · 12 crc32 u32 of all other bytes · 16 sequence u64
+ *     24 firstIndex u64 · 32 memberId u64 · 40 segmentBytes u64 · 48 epoch u32
+ *     52 previousCrc u32 · 56 keyId 8 · 64 length of clusterId u16 · 66 clusterId
  */
 export interface SegmentHeader {
-  /** 1 for the first segment of a log, then one more each. */
+  /** The segment's sequence number, counting from 1. */
   readonly sequence: number;
-  /** Index that the next new entry had when the segment was begun. */
+  /** The log's next entry index at the time that the segment was created. */
   readonly firstIndex: number;
   readonly memberId: number;
   readonly clusterId: string;
-  /** Length of the file. */
+  /** Size of the segment file. */
   readonly segmentBytes: number;
-  /** Nonce epoch of the opening that began the segment. */
+  /** The nonce epoch in use when the segment was created. */
   readonly epoch: number;
   /** crc32 of the last frame of the previous segment; 0 in the first. */
   readonly previousCrc: number;
@@ -54,7 +55,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   return bytes;
 }
 
-/** The header, or why it is none: `damaged`, or `newer` when a later format wrote it. */
+/** Decodes a segment header. Returns `damaged` if it is invalid, `newer` for a later format. */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | 'damaged' | 'newer' {
   if (bytes.length < segmentHeaderBytes) return 'damaged';
   const view = viewOf(bytes);
@@ -80,12 +81,15 @@ export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | 'damaged
   };
 }
 
-/** `0000000000000001-0000000000000001.wal`: sequence and first index, in hexadecimal. */
+/**
+ * A segment's file name: sequence and first index in hex, as in
+ * `0000000000000001-0000000000000001.wal`.
+ */
 export function segmentName(sequence: number, firstIndex: number): string {
   return `${hex16(sequence)}-${hex16(firstIndex)}.wal`;
 }
 
-/** Reads a segment's name; undefined for any other file. */
+/** Parses a segment's file name; undefined for any other file. */
 export function parseSegmentName(
   name: string,
 ): { sequence: number; firstIndex: number } | undefined {
@@ -97,7 +101,7 @@ export function parseSegmentName(
   return { sequence, firstIndex };
 }
 
-/** Sixteen hexadecimal digits. */
+/** Formats a number as 16 hexadecimal digits. */
 export function hex16(value: number): string {
   return value.toString(16).padStart(16, '0');
 }

@@ -15,9 +15,12 @@ import { alignUp, viewOf, writeU64 } from './numbers.ts';
 import type { SnapshotContent, SnapshotMark } from './record.ts';
 import { hex16 } from './segment.ts';
 
-/** Plain bytes of one chunk in a file at most; larger pieces are cut. */
+/** Maximum plaintext size of a chunk in a snapshot file. Larger pieces are split. */
 const snapshotChunkBytes = 1024 * 1024;
-/** Smaller pieces share a chunk: whoever reads the file hands each over to another thread, and large ones cost nothing there. */
+/**
+ * Pieces are merged into chunks of at least this size. The reader passes each chunk to another
+ * thread, and large buffers are transferred without a copy.
+ */
 const sharedChunkBytes = 256 * 1024;
 
 const version = 1;
@@ -26,7 +29,7 @@ const chunkHeaderBytes = 32;
 const lastChunk = 1;
 const magic = new TextEncoder().encode('SHOALSNP');
 
-/** Whose snapshots these are, and where. */
+/** The location of snapshot files, and the member that owns them. */
 export interface SnapshotPlace {
   readonly directory: string;
   readonly clusterId: string;
@@ -40,18 +43,20 @@ export interface SnapshotPorts {
 }
 
 /**
- * Snapshot files, `<term>-<index>.snap` in sixteen hexadecimal digits each. Only one that a mark in the log names counts.
+ * Manages snapshot files, named `<term>-<index>.snap` with 16 hex digits each. A file is valid only
+ * once a snapshot mark in the log references it.
  *
- * A file is a sector of header (magic 8 · version u32 · crc32 u32 of the other bytes · index u64 · term u64 · memberId u64 ·
- * keyId 8 · length of clusterId u16 · clusterId), then chunks: length u32 · crc32 u32 continued from the previous chunk ·
- * number u32 · flags u32 (1: last) · nonce 12 · zeros 4 · payload · zeros up to a multiple of 8.
+ * A file has a one-sector header (magic 8 · version u32 · crc32 u32 of the other bytes · index u64
+ * · term u64 · memberId u64 · keyId 8 · length of clusterId u16 · clusterId), then chunks: length
+ * u32 · crc32 u32 chained from the previous chunk · number u32 · flags u32 (1: last) · nonce 12 ·
+ * zeros 4 · payload · zeros up to a multiple of 8.
  */
 export class SnapshotFiles {
   readonly #place: SnapshotPlace;
   readonly #ports: SnapshotPorts;
-  /** Names of files that are being written, or are whole and wait for their mark. */
+  /** Snapshot files that are being written, or are complete but not yet referenced by the log. */
   readonly #unnamed = new Set<string>();
-  /** Names of files that are being read, and by how many. */
+  /** Number of active readers for each snapshot file. */
   readonly #readers = new Map<string, number>();
 
   constructor(place: SnapshotPlace, ports: SnapshotPorts) {
@@ -59,7 +64,7 @@ export class SnapshotFiles {
     this.#ports = ports;
   }
 
-  /** Begins a file for the state at `index`, under a name that does not count yet. */
+  /** Starts writing the snapshot for log `index`, under a temporary file name. */
   async begin(index: number, term: number): Promise<SnapshotWriter> {
     const { disk } = this.#ports;
     const name = fileName(index, term);
@@ -82,7 +87,7 @@ export class SnapshotFiles {
     });
   }
 
-  /** The file of a snapshot that is begun, with its header. */
+  /** Creates the temporary file for a snapshot and writes its header. */
   async #create(name: string, header: Uint8Array): Promise<DiskFile> {
     const { disk } = this.#ports;
     const path = `${this.#place.directory}/${name}.tmp`;
@@ -101,8 +106,9 @@ export class SnapshotFiles {
   }
 
   /**
-   * Reads the file that `mark` names, chunk by chunk; the last one comes only when the whole has proved right.
-   * @throws `corrupt` when it is missing or differs from what was written, `dataRootTooNew`.
+   * Reads the snapshot that `mark` references, chunk by chunk. The last chunk is yielded only after
+   * the digest of the whole is verified.
+   * @throws `corrupt` if the file is missing or damaged, `dataRootTooNew`.
    */
   async *read(
     mark: SnapshotMark,
@@ -125,7 +131,8 @@ export class SnapshotFiles {
       bytes += chunk.data.length;
       if (chunk.last) {
         const isWhole = bytes === mark.bytes && equalBytes(digest.finish(), mark.sha256);
-        if (!isWhole) throw this.#damaged(mark, 'content is not what the log names');
+        if (!isWhole)
+          throw this.#damaged(mark, 'size or digest differs from the record in the log');
       }
       yield { data: chunk.data, last: chunk.last };
       if (chunk.last) return;
@@ -133,7 +140,10 @@ export class SnapshotFiles {
     }
   }
 
-  /** Removes every file but those that `marks` name at that moment, that are being read, and whose writers are not done. */
+  /**
+   * Deletes all snapshot files except those that `marks` references or that are being read or
+   * written.
+   */
   async removeOthers(marks: () => readonly SnapshotMark[]): Promise<void> {
     const { disk } = this.#ports;
     const { directory } = this.#place;
@@ -231,7 +241,7 @@ export class SnapshotFiles {
         associated: associatedOf({ index: mark.index, term: mark.term, offset: at.offset }, chunk),
       },
     );
-    if (data === undefined) throw this.#damaged(mark, 'seal does not open');
+    if (data === undefined) throw this.#damaged(mark, 'decryption failed');
     const offset = at.offset + bytes.length;
     freeBytes(bytes);
     return { data, last, offset, crc };
@@ -245,7 +255,7 @@ export class SnapshotFiles {
   }
 }
 
-/** All formats have the magic, their version and the sum of the other bytes in one place. */
+/** Detects a later snapshot format. All formats keep magic, version and crc32 at fixed offsets. */
 function isOfNewerFormat(head: Uint8Array): boolean {
   if (head.length < headerBytes || !magic.every((byte, offset) => head[offset] === byte))
     return false;
@@ -272,7 +282,7 @@ interface ChunkPlace {
 interface ReadChunk {
   readonly data: Uint8Array;
   readonly last: boolean;
-  /** Where the next chunk begins, and what its crc32 continues. */
+  /** Offset of the next chunk, whose checksum chains from `crc`. */
   readonly offset: number;
   readonly crc: number;
 }
@@ -284,13 +294,13 @@ interface WriterParts {
   readonly headerCrc: number;
   readonly digest: Digest;
   seal(offset: number, chunk: Chunk, plain: Uint8Array): Uint8Array;
-  /** Gives the file its name, durably. */
+  /** Renames the temporary file to its final name and syncs the directory. */
   publish(): Promise<void>;
-  /** The file may be removed unless a mark names it. */
+  /** Allows the file to be deleted unless the log references it. */
   release(): void;
 }
 
-/** Writes one snapshot. Chunks are added one after the other; the file counts only when its mark is in the log. */
+/** Writes one snapshot file, chunk by chunk. The file is valid only once the log references it. */
 export class SnapshotWriter {
   readonly index: number;
   readonly term: number;
@@ -298,13 +308,13 @@ export class SnapshotWriter {
   #offset = headerBytes;
   #number = 0;
   #bytes = 0;
-  /** Added, and not written yet. */
+  /** Data that was added and is not yet written. */
   #pieces: Uint8Array[] = [];
   #pieceBytes = 0;
   #crc: number;
   #isClosed = false;
 
-  /** Made by `SnapshotFiles.begin`. */
+  /** Use `SnapshotFiles.begin` to create a writer. */
   constructor(parts: WriterParts) {
     this.index = parts.index;
     this.term = parts.term;
@@ -312,7 +322,7 @@ export class SnapshotWriter {
     this.#crc = parts.headerCrc;
   }
 
-  /** Adds bytes of the state, which belong to the writer from now on. */
+  /** Appends snapshot data. The writer takes ownership of the buffer. */
   async add(data: Uint8Array): Promise<void> {
     this.#pieces.push(data);
     this.#pieceBytes += data.length;
@@ -320,9 +330,10 @@ export class SnapshotWriter {
   }
 
   /**
-   * Ends the file and makes it durable under its name.
-   * @param expected what it has to hold. @returns the mark to append to the log; `release` once that is done.
-   * @throws `invalidArgument` when it holds something else; the name then stays as it was.
+   * Completes the snapshot file, syncs it and gives it its final name.
+   * @param expected the length and digest that the content must have.
+   * @returns the mark to append to the log; call `release` after that.
+   * @throws `invalidArgument` if the content differs from `expected`. The file is then not renamed.
    */
   async finish(expected?: SnapshotContent): Promise<SnapshotMark> {
     const { file, digest } = this.#parts;
@@ -332,17 +343,20 @@ export class SnapshotWriter {
     await this.#close();
     const content = { bytes: this.#bytes, sha256: digest.finish() };
     if (expected !== undefined && !isSameContent(content, expected))
-      throw new ShoalError('invalidArgument', 'a snapshot is not what it says');
+      throw new ShoalError(
+        'invalidArgument',
+        'the snapshot does not match its declared size and digest',
+      );
     await this.#parts.publish();
     return { index: this.index, term: this.term, ...content };
   }
 
-  /** From now on the file stays only if a mark names it. */
+  /** Allows the snapshot file to be deleted unless the log references it. */
   release(): void {
     this.#parts.release();
   }
 
-  /** Closes a file that will not be finished, and leaves it to be removed. */
+  /** Closes an unfinished snapshot file and allows it to be deleted. */
   async abandon(): Promise<void> {
     this.release();
     await this.#close();

@@ -2,20 +2,25 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../../common/ports/disk.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 
-/** Bytes of zeros that one write of a new segment holds; synced one by one, so that the log's own sync never waits long. */
+/**
+ * Size of each write when zero-filling a new segment. Each is synced separately, so that the log's
+ * own syncs never wait long.
+ */
 const fillBytes = 1024 * 1024;
 
-/** Name of the file that becomes the next segment. */
+/** File name of the preallocated next segment. */
 const spareName = 'spare.tmp';
 
-/** Where the next segment of the log in `directory` is made. */
+/** Path of the preallocated next segment of the log in `directory`. */
 export function sparePath(directory: string): string {
   return `${directory}/${spareName}`;
 }
 
 /**
- * What an earlier opening left is written anew in its place: that needs no space, so that a start works on a full disk. It may hold anything.
- * @throws `limitExceeded` at once where a new one would not fit: the log takes in as much as it is given until it knows.
+ * Opens the file for the next segment; its content is undefined. An existing one is reused, which
+ * needs no free space, so startup works on a full disk.
+ * @throws `limitExceeded` up front if a new file would not fit, because the log keeps accepting
+ *   entries until it knows that the disk is full.
  */
 export async function openSpare(disk: Disk, directory: string, bytes: number): Promise<DiskFile> {
   const path = sparePath(directory);
@@ -26,7 +31,7 @@ export async function openSpare(disk: Disk, directory: string, bytes: number): P
     await disk.remove(path);
   }
   if ((await disk.freeBytes(directory)) < bytes)
-    throw new ShoalError('limitExceeded', 'the disk has no room for another segment');
+    throw new ShoalError('limitExceeded', 'not enough disk space for another log segment');
   return await disk.open(path, 'create');
 }
 
@@ -35,8 +40,8 @@ type Making =
   | { readonly kind: 'failed'; readonly error: unknown };
 
 /**
- * The next segment, filled with zeros in the background one ahead, so that an append never waits for space and the log
- * knows early that the disk is full.
+ * Preallocates the next log segment by zero-filling it in the background. Appends thus never wait
+ * for allocation, and a full disk is detected one segment early.
  */
 export class SpareSegment {
   readonly path: string;
@@ -60,12 +65,12 @@ export class SpareSegment {
     this.path = sparePath(options.directory);
   }
 
-  /** True from the time that the disk was found full until the file is there. */
+  /** True from when preallocation hits a full disk until it succeeds. */
   get isDiskFull(): boolean {
     return this.#isDiskFull;
   }
 
-  /** Begins to make the file, unless it is there or being made. */
+  /** Starts preallocating the next segment, unless it is ready or in progress. */
   prepare(): void {
     if (this.#making !== undefined) return;
     const { promise, resolve } = Promise.withResolvers<Making>();
@@ -74,14 +79,17 @@ export class SpareSegment {
       try {
         resolve({ kind: 'file', file: await this.#make() });
       } catch (error) {
-        // Whoever needs it next tries again.
+        // The next `prepare` or `take` retries.
         this.#making = undefined;
         resolve({ kind: 'failed', error });
       }
     });
   }
 
-  /** The file, zero-filled and durable under `path`; the caller owns it and renames it. @throws what the disk threw. */
+  /**
+   * Returns the zero-filled, synced file at `path`. The caller owns it and renames it.
+   * @throws disk errors.
+   */
   async take(): Promise<DiskFile> {
     this.prepare();
     const made = await this.#making;
@@ -90,7 +98,7 @@ export class SpareSegment {
     return made.file;
   }
 
-  /** Closes the file if it was made and not taken. */
+  /** Closes the preallocated file if it was not taken. */
   async close(): Promise<void> {
     const made = await this.#making;
     this.#making = undefined;
@@ -107,7 +115,7 @@ export class SpareSegment {
       return file;
     } catch (error) {
       if (isShoalError(error, 'limitExceeded')) this.#isDiskFull = true;
-      // An open file keeps its space, whatever becomes of its name.
+      // Close the file first: deleting an open file does not free its space.
       await file?.close();
       if (this.#isDiskFull) await this.#disk.remove(this.path);
       throw error;

@@ -270,7 +270,7 @@ describe('nothing is heard of one', () => {
     const context = await contextOf(issued(2));
     for (const forged of [heartbeat(3), heartbeat(2, 5)]) {
       const attempt = { context, hello: helloOf(2), messages: [forged] };
-      await expectRefused(attempt, status.PERMISSION_DENIED, /not between these two members/);
+      await expectRefused(attempt, status.PERMISSION_DENIED, /does not match its stream/);
     }
   });
 
@@ -334,8 +334,8 @@ describe('nothing is heard of one', () => {
     const short = opened(await contextOf(authority.issue(wish)));
     short.stream.write(encodePeerFrame(newPeerFrame({ hello: helloOf(2) })));
     const silent = opened(await contextOf(issued(3)));
-    expect((await short.ended).details).toMatch(/certificate has run out/);
-    expect((await silent.ended).details).toMatch(/did not say in time/);
+    expect((await short.ended).details).toMatch(/certificate has expired/);
+    expect((await silent.ended).details).toMatch(/timed out waiting for the hello/);
     short.client.close();
     silent.client.close();
   }, 20_000);

@@ -197,15 +197,15 @@ describe('a stranger', () => {
     expect(await talks({ ...foreign, trustRootPem: authority.rootPem }, hello(2, 'n2'))).toMatch(
       /certificate|unknown|No connection|closed|ECONN/i,
     );
-    const notOurs = 'only managers of this cluster are listened to';
+    const notOurs = 'only managers of this cluster may connect';
     expect(await talks(otherCluster, hello(2, 'n2'))).toBe(notOurs);
     expect(await talks(worker, hello(2, 'n2'))).toBe(notOurs);
-    const notIt = 'the certificate is of another member';
+    const notIt = 'the certificate belongs to another member';
     expect(await talks(good, hello(3, 'n2'))).toBe(notIt);
     expect(await talks(good, hello(2, 'n3'))).toBe(notIt);
     expect(await talks(good, newPeerFrame())).toBe(notIt);
     expect(await talks(good, hello(2, 'n2', 0))).toMatch(/recovered without this member/);
-    const between = 'a message is not between these two members';
+    const between = 'the sender or recipient of a message does not match its stream';
     expect(await talk(member, good, [hello(2, 'n2'), heartbeat(3, member.id)])).toBe(between);
     expect(await talk(member, good, [hello(2, 'n2'), heartbeat(2, 5)])).toBe(between);
     const huge = newPeerFrame({ hello: newPeerHello({ nodeId: 'x'.repeat(5_000_000) }) });

@@ -252,9 +252,13 @@ describe('several drivers', () => {
   });
 
   it.for([
-    ['one of other bytes', 'a snapshot is not what it says', 'stale of six'],
-    ['a short one', 'a snapshot is not what it says', 'state'],
-    ['a long one', 'a snapshot is longer than it says', 'state of six, and more'],
+    [
+      'one of other bytes',
+      'the snapshot does not match its declared size and digest',
+      'stale of six',
+    ],
+    ['a short one', 'the snapshot does not match its declared size and digest', 'state'],
+    ['a long one', 'the snapshot is longer than its declared size', 'state of six, and more'],
   ] as const)('%s is no snapshot, and nothing is left of it', async ([, message, text]) => {
     const group = new ConsensusGroup();
     const leader = await group.untilLeader();

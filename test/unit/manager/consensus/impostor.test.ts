@@ -24,7 +24,7 @@ describe('a member that follows', () => {
     const taken = group.probe(target).port.deliverSnapshot(forged, noContent());
     await expect(taken).rejects.toMatchObject({
       code: 'invalidArgument',
-      message: 'a snapshot comes from who leads its term',
+      message: 'the sender of the snapshot is not the leader of its term',
     });
     await group.clock.advance(2000);
     expect(await group.untilLeader()).toBe(leader);

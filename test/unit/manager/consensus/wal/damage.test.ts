@@ -316,12 +316,12 @@ describe('refusals', () => {
     ];
     expect(await refusalOf(exchanged)).toContain('has the name of another');
     const longer = changed(files, third.name, (bytes) => withZeros(bytes, 512));
-    expect(await refusalOf(longer)).toContain('does not have its length');
+    expect(await refusalOf(longer)).toContain('has the wrong size');
     const cut = changed(files, first.name, (bytes) => lastSectorZeroed(bytes));
     expect(await refusalOf(cut)).toContain('the end of a segment is missing');
     const harmed = changed(files, second.name, (bytes) => bytes.with(20, 0xee));
     expect(await refusalOf(harmed)).toContain('header of a segment is damaged');
-    expect(await refusalOf([second, third])).toContain('the log is not whole');
+    expect(await refusalOf([second, third])).toContain('the log is incomplete');
   });
 
   it('say that an unfinished write is damage where the log goes on in another segment', async () => {
