@@ -88,7 +88,7 @@ export class GroupWatch {
     this.#watchLead(nowMs);
     if (nowMs - this.#toldMs < electionMs || !member.leadership.self) return;
     this.#toldMs = nowMs;
-    this.#tell();
+    this.#report();
   }
 
   /**
@@ -165,7 +165,7 @@ export class GroupWatch {
     return heardMs !== undefined && this.#parts.clock.nowMs() - heardMs <= this.#parts.electionMs;
   }
 
-  #tell(): void {
+  #report(): void {
     const { emit, member } = this.#parts;
     const peers = member.progress.map((peer) => ({ ...peer, isActive: this.#isActive(peer.id) }));
     if (peers.length === 0) return;

@@ -548,7 +548,7 @@ export class RaftMember {
   /** Runs `action` and halts this member if it throws, since its state can no longer be trusted. */
   #guard(action: () => void): void {
     try {
-      invariant(!this.#isInside, 'nobody calls the library while it tells something');
+      invariant(!this.#isInside, 'the Raft library is not re-entered');
       this.#isInside = true;
       action();
     } catch (error) {

@@ -5,18 +5,18 @@ import { LogVerdict } from '../../proto/gen/logs.ts';
 import type { LogLine } from '../../proto/gen/logs.ts';
 import type { TaskRead } from './task-read.ts';
 
-/** Lines of one log, as they came together. */
+/** A batch of lines from one task's log. */
 export interface LineBatch {
   readonly read: TaskRead;
   readonly lines: readonly LogLine[];
 }
 
-/** What a line costs beside its text. */
+/** Estimated memory overhead of a queued log line beyond its text. */
 const lineAllowanceBytes = 64;
 
 /**
- * Lines that wait for one reader. Whoever finds it full waits for room with empty hands before it comes again, so that the queue holds no
- * more than its limit and one batch.
+ * Bounded queue of log lines for one reader. A publisher that finds it full waits without sending
+ * lines and then retries, so the queue never exceeds its limit by more than one batch.
  */
 export class LineQueue<Batch extends LineBatch = LineBatch> {
   readonly #batches: Batch[] = [];
@@ -32,7 +32,7 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
     this.#bytes += bytesOf(batch);
   }
 
-  /** The next batch. Those that wait for room hear of it when half of the queue is free. */
+  /** Dequeues the next batch. Wakes the waiting publishers once the queue is half empty. */
   take(): Batch | undefined {
     const batch = this.#batches.shift();
     if (batch !== undefined) this.#bytes -= bytesOf(batch);
@@ -40,7 +40,10 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
     return batch;
   }
 
-  /** Resolves when there is room, `signal` aborts, or all are let go: look at `isFull`. */
+  /**
+   * Resolves when the queue has space, `signal` aborts or `release` is called. Check `isFull`
+   * afterwards.
+   */
   async room(signal: AbortSignal): Promise<void> {
     if (!this.isFull || signal.aborted) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -54,14 +57,18 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
     signal.removeEventListener('abort', wake);
   }
 
-  /** Waits for room for a while: what to say to who has lines. @throws the reason of `signal` when it had aborted before */
+  /**
+   * Waits up to `limits.logRoomMs` for space in the queue, and returns the verdict for the
+   * publisher.
+   * @throws the reason of `signal` if it was already aborted.
+   */
   async awaitRoom(clock: Clock, signal: AbortSignal): Promise<LogVerdict> {
     const deadline = { clock, durationMs: limits.logRoomMs, signal };
     await withDeadline(deadline, (inner) => this.room(inner));
     return this.isFull ? LogVerdict.later : LogVerdict.accepted;
   }
 
-  /** Lets go of all that wait for room. */
+  /** Wakes all publishers that wait for space in the queue. */
   release(): void {
     for (const wake of this.#waiters) wake();
   }

@@ -29,33 +29,44 @@ import type { TaskRead } from './task-read.ts';
 
 export interface LogBrokerParts {
   readonly view: () => StoreView;
-  /** Calls `handler` with the events of each applied entry, in order, and `replaced` when events were passed over; the result ends it. */
+  /**
+   * Calls `handler` with the store events of each applied entry, in order, and `replaced` when a
+   * snapshot skips events. Returns a function that unsubscribes.
+   */
   readonly subscribe: (
     handler: (events: readonly StoreEvent[]) => void,
     replaced: () => void,
   ) => () => void;
-  /** Where the nodes are that have no session with this manager. */
+  /** Locates the nodes whose session is with another manager. */
   readonly managers: LogManagers;
   readonly clock: Clock;
   readonly newReadId: () => string;
-  /** Aborts when that session is over. @throws ShoalError `notFound` when it is not the node's current one */
+  /**
+   * Returns a signal that aborts when the agent's session ends.
+   * @throws ShoalError `notFound` if it is not the node's current session.
+   */
   readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
 }
 
 interface OpenRead {
   readonly read: TaskRead;
   readonly sink: LogSink;
-  /** The way through other managers; none for what is read for one of those. */
+  /**
+   * Routes the read through other managers; undefined if it is itself relayed for another manager.
+   */
   readonly remote: RemoteLogs | undefined;
 }
 
 /**
- * Brings readers of logs together with the nodes that have them. A node hears what it is to read on one stream, and sends it in batches of
- * which each is answered: a slow reader answers late, and so stops the engine. Nodes that listen to another manager are read through that one.
+ * Connects log readers (`docker service logs`) to the nodes that run the tasks.
+ *
+ * An agent receives its log subscriptions on one stream and publishes lines in acknowledged
+ * batches, so a slow reader exerts backpressure down to the engine. Nodes connected to another
+ * manager are read through that manager.
  */
 export class LogBroker implements LogBrokerServer, Disposable {
   readonly #parts: LogBrokerParts;
-  /** Nodes that listen. */
+  /** The nodes that have a log subscription stream open to this manager. */
   readonly #nodes = new Map<NodeId, SubscriptionChanges>();
   readonly #readers = new Set<LogReader>();
   readonly #reads = new Map<string, OpenRead>();
@@ -85,8 +96,9 @@ export class LogBroker implements LogBrokerServer, Disposable {
   }
 
   /**
-   * The logs of `target`: see `ClusterApi.logs`.
-   * @throws ShoalError `tooBusy` when too many read already, `unavailable` when the manager stops
+   * Streams the logs of a service or task; see `ClusterApi.logs`.
+   * @throws ShoalError `tooBusy` if there are too many readers, `unavailable` when the manager
+   *   stops.
    */
   async *read(
     target: LogTarget,
@@ -108,13 +120,19 @@ export class LogBroker implements LogBrokerServer, Disposable {
     }
   }
 
-  /** Logs of nodes of this manager, for a reader that another one has. @throws ShoalError `tooBusy` */
+  /**
+   * Streams logs of this manager's nodes to a reader on another manager.
+   * @throws ShoalError `tooBusy`
+   */
   async *readLogs(call: ServerCall): AsyncIterable<LogBatch> {
     yield* this.#relays.read(call.peer, AbortSignal.any([call.signal, this.#ended.signal]));
     this.#ended.signal.throwIfAborted();
   }
 
-  /** What such a reader is to have. @throws ShoalError `notFound` when its stream is over, `tooBusy` */
+  /**
+   * Starts and stops log subscriptions for a reader on another manager.
+   * @throws ShoalError `notFound` if the reader's stream has ended, `tooBusy`
+   */
   orderLogs(request: OrderLogsRequest, { peer }: ServerCall): OrderLogsResponse {
     this.#relays.order(request, peer);
     return newOrderLogsResponse();
@@ -144,7 +162,7 @@ export class LogBroker implements LogBrokerServer, Disposable {
   async publishLogs(request: PublishLogsRequest, call: ServerCall): Promise<PublishLogsResponse> {
     const session = this.#parts.sessionSignal(request.sessionId, call);
     const open = this.#reads.get(request.readId);
-    // What goes through another manager now is not taken from here as well.
+    // Reject lines of a read that now goes through another manager, to avoid duplicates.
     if (open?.read.nodeId !== call.peer.nodeId || open.remote?.has(open.read) === true)
       return newPublishLogsResponse({ verdict: LogVerdict.cancelled });
     const signal = AbortSignal.any([call.signal, session]);
@@ -152,10 +170,10 @@ export class LogBroker implements LogBrokerServer, Disposable {
     return newPublishLogsResponse({ verdict });
   }
 
-  /** Ends all readers and streams. */
+  /** Ends all log readers and subscription streams. */
   [Symbol.dispose](): void {
     this.#unwatch();
-    this.#ended.abort(new ShoalError('unavailable', 'the manager stops'));
+    this.#ended.abort(new ShoalError('unavailable', 'the manager is stopping'));
   }
 
   #newReader(target: LogTarget, options: LogOptions, group: TaskGroup): LogReader {
@@ -201,7 +219,7 @@ export class LogBroker implements LogBrokerServer, Disposable {
     this.#reads.delete(read.id);
   }
 
-  /** The node's session may be with another manager now. */
+  /** Re-routes a node's log reads, because its session may have moved to another manager. */
   #route(nodeId: NodeId): void {
     if (this.#nodes.has(nodeId)) return;
     for (const { read, remote } of this.#reads.values())
@@ -219,7 +237,10 @@ export class LogBroker implements LogBrokerServer, Disposable {
     );
   }
 
-  /** The node hears from the beginning what there is to read; an older stream of it hears nothing more. */
+  /**
+   * Registers a node's new subscription stream, replacing any older one, and resends all its
+   * subscriptions.
+   */
   #listen(nodeId: NodeId): SubscriptionChanges {
     const changes = new SubscriptionChanges();
     this.#nodes.set(nodeId, changes);

@@ -16,7 +16,7 @@ import type { LineBatch } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
 
-/** Whose logs are read. */
+/** The service or task whose logs are read. */
 export type LogTarget =
   | { readonly kind: 'service'; readonly id: ServiceId }
   | { readonly kind: 'task'; readonly id: TaskId };
@@ -25,35 +25,37 @@ export interface LogReaderParts {
   readonly view: () => StoreView;
   readonly clock: Clock;
   readonly newReadId: () => string;
-  /** True while the node hears orders. */
+  /** True while the node has a log subscription stream open to some manager. */
   readonly isListening: (nodeId: NodeId) => boolean;
-  /** The node is to read this. */
+  /** Subscribes to a task's log on its node. */
   readonly begin: (read: TaskRead) => void;
-  /** The node is not to go on with it. */
+  /** Cancels a log subscription on its node. */
   readonly cancel: (read: TaskRead) => void;
-  /** The node has ended it, or is given up. */
+  /** Drops a log subscription that its node has ended, or whose node is unavailable. */
   readonly forget: (read: TaskRead) => void;
 }
 
 /**
- * The logs of a service or a task for one reader: which tasks there are to read, the lines that came, and what is missing.
+ * Serves one client's request for the logs of a service or task. It picks the tasks to read, queues
+ * their lines, and reports logs that are unavailable.
  *
- * `messages` is iterated once. Between two of its messages nothing is read but what the queue takes.
+ * `messages` may be iterated once. While the client does not consume, reading stops once the queue
+ * is full.
  */
 export class LogReader implements LogSink {
   readonly #parts: LogReaderParts;
   readonly #target: LogTarget;
   readonly #options: LogOptions;
   readonly #reads = new Map<TaskId, TaskRead>();
-  /** Tasks that wait for their turn. */
+  /** Tasks whose logs are not read yet because of the limit on concurrent reads. */
   readonly #waiting = new Set<TaskId>();
-  /** Tasks that were read and are still there. */
+  /** Tasks that still exist and whose logs have been read to the end. */
   readonly #done = new Set<TaskId>();
-  /** Tasks of the beginning: `tail` is about their lines. */
+  /** Tasks that had started when the request began. `--tail` applies only to these. */
   readonly #first = new Set<TaskId>();
-  /** Nodes that are away and have not been given up. */
+  /** Disconnected nodes that are still within their grace period to reconnect. */
   readonly #awaited = new Set<NodeId>();
-  /** Nodes whose absence was told. */
+  /** Nodes already reported to the client as unavailable. */
   readonly #missed = new Set<NodeId>();
   readonly #notices: LogMessage[] = [];
   readonly #lines = new LineQueue();
@@ -68,7 +70,7 @@ export class LogReader implements LogSink {
     this.#options = options;
   }
 
-  /** Everything that is read, until there is nothing more or `signal` aborts. */
+  /** Yields log lines and notices until no more can come or `signal` aborts. */
   async *messages(signal: AbortSignal): AsyncGenerator<readonly LogMessage[], void> {
     await using group = new TaskGroup(signal);
     this.#group = group;
@@ -105,7 +107,7 @@ export class LogReader implements LogSink {
     return LogVerdict.accepted;
   }
 
-  /** Something changed in the store. Only who follows has to know. */
+  /** Handles a store event, to track new and removed tasks. Only needed with `--follow`. */
   note(event: StoreEvent): void {
     const task = taskOf(event);
     if (task !== undefined) {
@@ -118,7 +120,7 @@ export class LogReader implements LogSink {
     this.#changed.notify();
   }
 
-  /** Events were passed over: a snapshot took their place. */
+  /** Re-reads the tasks from the store after a snapshot skipped events. */
   stateReplaced(): void {
     const view = this.#parts.view();
     for (const taskId of new Set([...this.#waiting, ...this.#done, ...this.#first]))
@@ -128,12 +130,12 @@ export class LogReader implements LogSink {
     this.#changed.notify();
   }
 
-  /** The node hears orders again. */
+  /** Called when the node's log subscription stream is open again. */
   nodeCame(nodeId: NodeId): void {
     this.#missed.delete(nodeId);
   }
 
-  /** The node is away: it is given up when it stays so. */
+  /** Called when the node disconnects. It is reported unavailable after `limits.logNodeMs`. */
   nodeWent(nodeId: NodeId): void {
     if (this.#awaited.has(nodeId) || !this.#isReading(nodeId)) return;
     const status = this.#parts.view().node(nodeId)?.status;
@@ -182,7 +184,10 @@ export class LogReader implements LogSink {
     for (const tasks of [this.#waiting, this.#done, this.#first]) tasks.delete(taskId);
   }
 
-  /** Begins to read what waits, as far as there is room. What ends meanwhile makes room for this very round. */
+  /**
+   * Starts reading waiting tasks, up to the limit on concurrent reads. A read that ends meanwhile
+   * frees its slot for this same pass.
+   */
   #fill(): void {
     if (this.#isFilling) return;
     this.#isFilling = true;
@@ -219,7 +224,10 @@ export class LogReader implements LogSink {
     if (!this.#parts.isListening(nodeId)) this.nodeWent(nodeId);
   }
 
-  /** The others get their turn when one ends; while all are followed that may be never. */
+  /**
+   * Warns a `--follow` client once about the limit on concurrent reads, because the waiting tasks
+   * may never get a slot.
+   */
   #tellOfLimit({ id: taskId, serviceId, nodeId }: TaskRow): void {
     if (!this.#options.follow || this.#hasToldOfLimit) return;
     this.#hasToldOfLimit = true;
@@ -238,7 +246,10 @@ export class LogReader implements LogSink {
     this.#fill();
   }
 
-  /** Ends what nobody will: the rest of these logs is lost. A node that has just gone may be back in a moment and send it. */
+  /**
+   * Ends reads of removed tasks or nodes if the node is disconnected; the rest of those logs is
+   * lost. A node within its grace period may still reconnect and send them.
+   */
   #endLost(reads: Iterable<TaskRead>): void {
     for (const read of reads) {
       const { nodeId } = read;
@@ -247,7 +258,9 @@ export class LogReader implements LogSink {
     }
   }
 
-  /** True when nothing will be left to read once the node is back: the cluster has given up the task, or the node itself. */
+  /**
+   * True if the task or its node was removed, so there is no log to read even if the node returns.
+   */
   #isLost({ taskId, nodeId }: TaskRead): boolean {
     const view = this.#parts.view();
     return view.task(taskId) === undefined || view.node(nodeId) === undefined;
@@ -257,7 +270,10 @@ export class LogReader implements LogSink {
     return this.#reads.values().some((read) => read.nodeId === nodeId);
   }
 
-  /** Tells of it once; who follows goes on when the node comes back, if it can. */
+  /**
+   * Reports a node as unavailable, once, and ends its reads. With `--follow`, reads of existing
+   * tasks resume when the node returns.
+   */
   #giveUp(nodeId: NodeId): void {
     const reads = [...this.#reads.values()].filter((read) => read.nodeId === nodeId);
     const [first] = reads;
@@ -275,7 +291,7 @@ export class LogReader implements LogSink {
     this.#changed.notify();
   }
 
-  /** Nothing is being read, and nothing can come. */
+  /** True if no log is being read and no further task can start. */
   #isOver(): boolean {
     if (this.#reads.size > 0 || this.#waiting.size > 0) return false;
     if (!this.#options.follow) return true;
@@ -285,7 +301,7 @@ export class LogReader implements LogSink {
   }
 }
 
-/** A task that has not come so far has no output. */
+/** True if the task has reached the `starting` state. Before that it has no output. */
 function hasStarted(task: TaskRow): boolean {
   return isPlaced(task) && task.reportedState >= TaskState.starting;
 }

@@ -16,13 +16,13 @@ import { TaskRead } from './task-read.ts';
 export interface LogRelayParts {
   readonly clock: Clock;
   readonly newReadId: () => string;
-  /** True while the node hears orders of this manager. */
+  /** True while the node has a log subscription stream open to this manager. */
   readonly isListening: (nodeId: NodeId) => boolean;
-  /** The node is to read this. */
+  /** Subscribes to a task's log on its node. */
   readonly begin: (read: TaskRead, sink: LogSink) => void;
-  /** The node is not to go on with it. */
+  /** Cancels a log subscription on its node. */
   readonly cancel: (read: TaskRead) => void;
-  /** The node has ended it. */
+  /** Drops a log subscription that its node has ended. */
   readonly forget: (read: TaskRead) => void;
 }
 
@@ -31,15 +31,15 @@ interface RelayBatch extends LineBatch {
 }
 
 /**
- * Logs of nodes of this manager for a reader that another manager has: what that one orders, and what the nodes send for it. Which tasks there
- * are, and what is missing, is the other manager's to decide.
+ * Relays logs from this manager's nodes to one reader on another manager. That manager chooses the
+ * tasks and reports unavailable logs; the relay only passes on subscriptions and lines.
  */
 export class LogRelay implements LogSink {
   readonly #parts: LogRelayParts;
-  /** By the names that the other manager gave. */
+  /** The relayed log subscriptions, by the id that the other manager gave them. */
   readonly #reads = new Map<string, TaskRead>();
   readonly #names = new Map<TaskRead, string>();
-  /** Nodes of which is still to be told that they came, or went. */
+  /** Node connects and disconnects not yet reported to the other manager. */
   readonly #notices = new Map<NodeId, 'nodeCame' | 'nodeWent'>();
   readonly #lines = new LineQueue<RelayBatch>();
   readonly #changed = new Wakeup();
@@ -48,7 +48,10 @@ export class LogRelay implements LogSink {
     this.#parts = parts;
   }
 
-  /** What the other manager hears, first `name`, until `signal` aborts. Iterated once; between two of them nothing is read but what the queue takes. */
+  /**
+   * Yields the stream for the other manager until `signal` aborts: first `name`, then log lines and
+   * node notices. Iterate it once. Reading stops while the queue is full.
+   */
   async *batches(name: string, signal: AbortSignal): AsyncGenerator<LogBatch, void> {
     try {
       yield newLogBatch({ batch: { kind: 'opened', value: name } });
@@ -66,7 +69,10 @@ export class LogRelay implements LogSink {
     }
   }
 
-  /** @throws ShoalError `tooBusy` when it would be more than one reader has */
+  /**
+   * Starts or stops a relayed log subscription.
+   * @throws ShoalError `tooBusy` if it would exceed one reader's limit on concurrent reads.
+   */
   order({ nodeId, order }: NodeLogOrder): void {
     if (order === undefined) return;
     this.#stop(order.readId);
@@ -98,21 +104,21 @@ export class LogRelay implements LogSink {
   }
 
   nodeCame(nodeId: NodeId): void {
-    this.#tell(nodeId, 'nodeCame');
+    this.#report(nodeId, 'nodeCame');
   }
 
   nodeWent(nodeId: NodeId): void {
-    this.#tell(nodeId, 'nodeWent');
+    this.#report(nodeId, 'nodeWent');
   }
 
   #start(readId: string, nodeId: NodeId, order: LogRead): void {
     if (this.#reads.size >= limits.logReads)
-      throw new ShoalError('tooBusy', 'too many logs are read for one reader');
+      throw new ShoalError('tooBusy', 'too many task logs are being read for one request');
     const read = new TaskRead({ id: this.#parts.newReadId(), serviceId: asId(''), nodeId, order });
     this.#reads.set(readId, read);
     this.#names.set(read, readId);
     this.#parts.begin(read, this);
-    this.#tell(nodeId, this.#parts.isListening(nodeId) ? 'nodeCame' : 'nodeWent');
+    this.#report(nodeId, this.#parts.isListening(nodeId) ? 'nodeCame' : 'nodeWent');
   }
 
   #stop(readId: string): void {
@@ -127,7 +133,7 @@ export class LogRelay implements LogSink {
     this.#names.delete(read);
   }
 
-  #tell(nodeId: NodeId, what: 'nodeCame' | 'nodeWent'): void {
+  #report(nodeId: NodeId, what: 'nodeCame' | 'nodeWent'): void {
     if (!this.#names.keys().some((read) => read.nodeId === nodeId)) return;
     this.#notices.set(nodeId, what);
     this.#changed.notify();

@@ -10,7 +10,9 @@ interface OpenRelay {
   readonly relay: LogRelay;
 }
 
-/** Readers that other managers have, and that want logs of nodes of this one. */
+/**
+ * The open log relays: one per reader on another manager that wants logs from this manager's nodes.
+ */
 export class LogRelays {
   readonly #parts: LogRelayParts;
   readonly #open = new Map<string, OpenRelay>();
@@ -19,7 +21,7 @@ export class LogRelays {
     this.#parts = parts;
   }
 
-  /** See `Managers.ReadLogs`. @throws ShoalError `tooBusy` */
+  /** Opens a log relay for the `Managers.ReadLogs` RPC. @throws ShoalError `tooBusy` */
   async *read({ nodeId }: ServerCall['peer'], signal: AbortSignal): AsyncGenerator<LogBatch, void> {
     if (this.#open.size >= limits.logRelays)
       throw new ShoalError('tooBusy', 'too many logs are being read for other managers');
@@ -33,11 +35,10 @@ export class LogRelays {
     }
   }
 
-  /** See `Managers.OrderLogs`. @throws ShoalError `notFound`, `tooBusy` */
+  /** Handles the `Managers.OrderLogs` RPC. @throws ShoalError `notFound`, `tooBusy` */
   order({ reader, orders }: OrderLogsRequest, { nodeId }: ServerCall['peer']): void {
     const open = this.#open.get(reader);
-    if (open?.managerId !== nodeId)
-      throw new ShoalError('notFound', 'the reader of logs is not known');
+    if (open?.managerId !== nodeId) throw new ShoalError('notFound', 'unknown log reader');
     for (const order of orders) open.relay.order(order);
   }
 

@@ -2,12 +2,15 @@ import type { NodeId } from '../../common/pure/ids.ts';
 import type { LogVerdict, PublishLogsRequest } from '../../proto/gen/logs.ts';
 import type { TaskRead } from './task-read.ts';
 
-/** One that logs are read for. */
+/** A consumer of task logs: a client's reader, or a relay to another manager. */
 export interface LogSink {
-  /** Takes a batch of lines, or says that the reader is too slow. An empty one waits for room. */
+  /**
+   * Accepts a batch of log lines, or returns `later` if the queue is full. An empty batch waits for
+   * space.
+   */
   publish(read: TaskRead, request: PublishLogsRequest, signal: AbortSignal): Promise<LogVerdict>;
-  /** The node hears orders again. */
+  /** Called when the node's log subscription stream opens. */
   nodeCame(nodeId: NodeId): void;
-  /** The node hears none now. */
+  /** Called when the node's log subscription stream closes. */
   nodeWent(nodeId: NodeId): void;
 }

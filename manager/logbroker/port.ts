@@ -1,12 +1,15 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 
-/** What the log broker has to know of the other managers. */
+/** The log broker's view of the other managers. */
 export interface LogManagers {
-  /** Node id of another manager that says it has a session of the node. */
+  /** Returns the node id of another manager that reports a session with this node. */
   managerOf(nodeId: NodeId): string | undefined;
-  /** Calls `handler`, which must not throw, after the answer for a node may have changed; the result ends it. */
+  /**
+   * Calls `handler`, which must not throw, when `managerOf` may have changed for a node. Returns a
+   * function that unsubscribes.
+   */
   watch(handler: (nodeId: NodeId) => void): () => void;
-  /** The way to that manager; undefined while it is none of the cluster. */
+  /** Returns the RPC channel to a manager; undefined if it is not a manager of the cluster. */
   channelTo(managerId: string): RpcChannel | undefined;
 }

@@ -10,48 +10,51 @@ export interface RemoteLogsParts {
   readonly managers: LogManagers;
   readonly clock: Clock;
   readonly sink: LogSink;
-  /** What the reader runs in. */
+  /** The reader's task group, which also runs the streams to other managers. */
   readonly group: TaskGroup;
 }
 
-/** The logs that one reader has through other managers: each read goes through one at most, that which has its node. */
+/**
+ * Routes one reader's log subscriptions through other managers. Each goes through at most one: the
+ * manager that has the session of the task's node.
+ */
 export class RemoteLogs {
   readonly #parts: RemoteLogsParts;
   readonly #streams = new Map<string, RemoteStream>();
-  readonly #ways = new Map<TaskRead, RemoteStream>();
+  readonly #routes = new Map<TaskRead, RemoteStream>();
 
   constructor(parts: RemoteLogsParts) {
     this.#parts = parts;
   }
 
-  /** True while this is the way of the read. */
+  /** True while the log subscription is routed through another manager. */
   has(read: TaskRead): boolean {
-    return this.#ways.has(read);
+    return this.#routes.has(read);
   }
 
-  /** True while the node hears orders of another manager. */
+  /** True while the node has a log subscription stream open to another manager. */
   isListening(nodeId: NodeId): boolean {
     return this.#streams.values().some((stream) => stream.isListening(nodeId));
   }
 
-  /** The read goes through the manager that has its node now, or through none. */
+  /** Routes a log subscription through the manager that now has its node's session, if any. */
   route(read: TaskRead): void {
     const managerId = this.#parts.managers.managerOf(read.nodeId);
     const stream = managerId === undefined ? undefined : this.#streamOf(managerId);
-    const before = this.#ways.get(read);
+    const before = this.#routes.get(read);
     if (stream === before) return;
     this.stop(read);
     if (stream !== undefined) {
-      this.#ways.set(read, stream);
+      this.#routes.set(read, stream);
       stream.start(read);
     }
-    // Only now: who is told may end the read.
+    // Notify the sink last, because it may end the subscription.
     if (before !== undefined) this.#parts.sink.nodeWent(read.nodeId);
   }
 
   stop(read: TaskRead): void {
-    this.#ways.get(read)?.stop(read);
-    this.#ways.delete(read);
+    this.#routes.get(read)?.stop(read);
+    this.#routes.delete(read);
   }
 
   #streamOf(managerId: string): RemoteStream {

@@ -21,22 +21,22 @@ import { SubscriptionChanges } from './subscription-changes.ts';
 import { stopOrder, type TaskRead } from './task-read.ts';
 
 export interface RemoteStreamParts {
-  /** The way to the manager; undefined while it is none of the cluster. */
+  /** Returns the RPC channel to the other manager; undefined if it has left the cluster. */
   readonly channel: () => RpcChannel | undefined;
   readonly clock: Clock;
   readonly sink: LogSink;
 }
 
 /**
- * What one reader has through one other manager. Each read is ordered under a name of its own, so that what is still on its way for an earlier
- * order of the same log counts no more.
+ * One reader's log stream from one other manager. Each subscription gets a new id whenever it is
+ * sent, so lines still in flight for an earlier subscription to the same log are ignored.
  */
 export class RemoteStream {
   readonly #parts: RemoteStreamParts;
-  /** By the names that they are ordered by now. */
+  /** The log subscriptions, by their current id on this stream. */
   readonly #reads = new Map<string, TaskRead>();
   readonly #names = new Map<TaskRead, string>();
-  /** Nodes that hear orders of the manager. */
+  /** Nodes that have a log subscription stream open to the other manager. */
   readonly #listening = new Set<NodeId>();
   readonly #changed = new Wakeup();
   #changes = new SubscriptionChanges();
@@ -50,13 +50,13 @@ export class RemoteStream {
     return this.#listening.has(nodeId);
   }
 
-  /** The read goes this way from now on, from where it has come to. */
+  /** Routes a log subscription through this stream, resuming at its current position. */
   start(read: TaskRead): void {
     this.#name(read);
     this.#changed.notify();
   }
 
-  /** Nothing of it is taken from here any more. */
+  /** Cancels a log subscription on this stream and ignores its further lines. */
   stop(read: TaskRead): void {
     const name = this.#names.get(read);
     if (name === undefined) return;
@@ -67,7 +67,7 @@ export class RemoteStream {
       this.#listening.delete(read.nodeId);
   }
 
-  /** Reads, and begins again when the manager was away, until `signal` aborts. */
+  /** Reads logs from the other manager, reconnecting after failures, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       while (this.#reads.size === 0 && !signal.aborted) await this.#changed.wait(signal);
@@ -94,7 +94,7 @@ export class RemoteStream {
           group.spawn('orders', (both) => this.#order(client, batch.value, both));
         else await this.#take(batch, inner);
       }
-      throw new ShoalError('unavailable', 'the manager reads no more logs');
+      throw new ShoalError('unavailable', 'the other manager closed the log stream');
     });
     await group.settle();
   }
@@ -135,7 +135,7 @@ export class RemoteStream {
     }
   }
 
-  /** While there is no room nothing more is taken from the stream. */
+  /** Passes lines to the reader. While its queue is full the stream is not read (backpressure). */
   async #publish(request: PublishLogsRequest, signal: AbortSignal): Promise<void> {
     const { sink } = this.#parts;
     const question = newPublishLogsRequest();
@@ -168,7 +168,7 @@ export class RemoteStream {
     if (this.#isOrdered(nodeId)) this.#parts.sink.nodeWent(nodeId);
   }
 
-  /** A new stream knows nothing of what an earlier one was told. */
+  /** Resends all log subscriptions under new ids, because a new stream starts with none. */
   #nameAgain(): void {
     const reads = [...this.#names.keys()];
     this.#reads.clear();

@@ -1,8 +1,8 @@
 import { Wakeup } from '../../common/run/wakeup.ts';
 
 /**
- * Reads that one node has to be told of: names only, each once. One that ends before the node heard of it is never told, so a node that does
- * not listen costs no more than there are reads.
+ * Log subscriptions to start and stop that are not yet sent to one node, by id. A stop cancels an
+ * unsent start, so a node that does not read its stream costs at most one id per subscription.
  */
 export class SubscriptionChanges {
   readonly #starts = new Set<string>();
@@ -19,7 +19,7 @@ export class SubscriptionChanges {
     this.#changed.notify();
   }
 
-  /** What begins and what ends since the last call. */
+  /** Returns and clears the pending subscription starts and stops. */
   take(): { readonly starts: readonly string[]; readonly stops: readonly string[] } {
     const taken = { starts: [...this.#starts], stops: [...this.#stops] };
     this.#starts.clear();
@@ -27,7 +27,7 @@ export class SubscriptionChanges {
     return taken;
   }
 
-  /** Resolves when there is something to tell, or `signal` aborts. */
+  /** Resolves when a start or stop is pending, or `signal` aborts. */
   async wait(signal: AbortSignal): Promise<void> {
     while (this.#starts.size + this.#stops.size === 0 && !signal.aborted) {
       await this.#changed.wait(signal);

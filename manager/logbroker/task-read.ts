@@ -7,11 +7,14 @@ interface TaskReadFields {
   readonly id: string;
   readonly serviceId: ServiceId;
   readonly nodeId: NodeId;
-  /** What is to be read, and from where. */
+  /** The subscription: which task's log to read, and from which position. */
   readonly order: LogRead;
 }
 
-/** One task's log on its way from its node: what was taken of it, so that it can go on after the node was away. */
+/**
+ * A subscription to one task's log. It tracks the position received so far, so that reading can
+ * resume after the node reconnects.
+ */
 export class TaskRead {
   readonly id: string;
   readonly taskId: TaskId;
@@ -31,25 +34,25 @@ export class TaskRead {
     this.#after = order.after;
   }
 
-  /** What its node has to do. */
+  /** Builds the message that tells the node to read the log from the current position. */
   order(): LogOrder {
     const value = newLogRead({ ...this.#order, after: this.#after, sequence: this.#sequence });
     return newLogOrder({ readId: this.id, order: { kind: 'start', value } });
   }
 
-  /** True for a batch that was taken before: its answer was lost. */
+  /** True if the batch is a duplicate, resent because its acknowledgement was lost. */
   hasTaken(sequence: number): boolean {
     return sequence < this.#sequence;
   }
 
-  /** Notes that these lines were taken. */
+  /** Advances the position past a received batch of lines. */
   take(sequence: number, lines: readonly LogLine[]): void {
     this.#sequence = sequence + 1;
     this.#after = lines.at(-1)?.timestamp ?? this.#after;
   }
 }
 
-/** Ends what the node reads under this name. */
+/** Builds the message that tells a node to stop the log subscription `readId`. */
 export function stopOrder(readId: string): LogOrder {
   return newLogOrder({ readId, order: { kind: 'stop', value: newLogStop() } });
 }

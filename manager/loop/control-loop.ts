@@ -3,8 +3,9 @@ import { LeaderTerm } from './leader-term.ts';
 import type { LoopPorts } from './ports.ts';
 
 /**
- * The one loop that runs every decider while this manager leads: level-triggered, keyed, each key once, with a slow pass
- * over everything. It decides on a pending view and proposes without waiting.
+ * The reconciliation loop that runs all deciders (controllers) while this manager is the leader. It
+ * is level-triggered, with a deduplicating work queue and a slow periodic resync. Deciders see the
+ * store plus the change sets in flight, so the loop does not wait for commits.
  */
 export class ControlLoop {
   readonly #ports: LoopPorts;
@@ -14,9 +15,10 @@ export class ControlLoop {
   }
 
   /**
-   * Runs the controllers of one leadership until `signal` aborts, then resolves; what is in flight is left to the fence
-   * of its term. Nothing of an earlier leadership is known here: all is read from the store.
-   * @throws what a decider throws: a bug.
+   * Runs the controllers for one Raft term until `signal` aborts. Change sets still in flight are
+   * then fenced by their term. No state carries over from earlier terms: all is read from the
+   * store.
+   * @throws whatever a decider throws, which is a bug.
    */
   async lead(term: number, signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);

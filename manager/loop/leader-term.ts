@@ -29,40 +29,48 @@ import { AdaptiveBudget } from './row-budget.ts';
 import { stampIds } from './stamp.ts';
 import { WorkQueue, type WorkItem } from './work-queue.ts';
 
-/** Decisions and proposals after which others get a turn though no time has passed, as on a virtual clock. */
+/**
+ * Decisions and proposals after which the control loop yields even if no time has passed, as on a
+ * virtual clock.
+ */
 const sliceStepsMax = 64;
-/** With more than so many scopes queued, a pass over everything waits. */
+/** The resync pauses while the work queue holds more items than this. */
 const queuedMax = 256;
 
-/** A decider with its place and what its decisions cost. */
+/** A decider and its adaptive budget of rows per decision. */
 interface Seat {
   readonly decider: Decider;
   readonly budget: AdaptiveBudget;
 }
 
-/** One leadership's run of the control loop. Everything here dies with it. */
+/**
+ * The control loop's state and work for one term as leader. All of it is discarded when the term
+ * ends.
+ */
 export class LeaderTerm {
   readonly #ports: LoopPorts;
   readonly #term: number;
   readonly #group: TaskGroup;
   readonly #seats: readonly Seat[];
-  /** One for all deciders: the store with our own sets in flight done to it. */
+  /** The view that all deciders share: the store with this loop's in-flight change sets applied. */
   readonly #view: PendingView;
   readonly #queue = new WorkQueue();
   readonly #wakeup = new Wakeup();
-  /** A stream for each term: ids of one leadership never meet those of another, whoever makes the loop. */
+  /** Random source forked per term, so that ids generated in different terms never collide. */
   readonly #random: Random;
   readonly #retries: Retries;
   #time: ClusterTime;
   #resync: Resync | undefined;
-  /** Indexes that are being read anew. */
+  /** The deciders' derived indexes that are still being rebuilt. */
   #restarts: Iterator<undefined, undefined>[] = [];
   #resyncAtMs = 0;
   #passStartMs = 0;
-  /** Times at which the loop is going to be woken; each is nearer than those that were there before it. */
+  /**
+   * Times of the pending wake-up timers. A timer is added only if it is earlier than all others.
+   */
   readonly #alarmsMs = new Set<number>();
   #inFlight = 0;
-  /** Scopes by the set in flight whose outcome they wait for. */
+  /** Work items that wait for the outcome of an in-flight change set, by the set's id. */
   readonly #waiting = new Map<string, WorkItem[]>();
   #sliceStartMs = 0;
   #sliceSteps = 0;
@@ -81,7 +89,7 @@ export class LeaderTerm {
     this.#time = new ClusterTime(0, ports.clock.nowMs());
   }
 
-  /** Runs until `signal` aborts. */
+  /** Runs the control loop until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     await this.#catchUp(signal);
     const watcher = this.#ports.watch(() => {
@@ -91,7 +99,7 @@ export class LeaderTerm {
       this.#startOver();
       while (!signal.aborted) {
         await this.#takeEvents(watcher, signal);
-        if (this.#restarts.length > 0) await this.#restartFollowers(signal);
+        if (this.#restarts.length > 0) await this.#rebuildIndexes(signal);
         else await this.#step(signal);
       }
     } finally {
@@ -99,12 +107,12 @@ export class LeaderTerm {
     }
   }
 
-  /** Ends the views; what is in flight is left to the fence of its term. */
+  /** Closes the pending view. Change sets still in flight are fenced by their term. */
   close(): void {
     this.#view.close();
   }
 
-  /** Waits until the store holds everything that earlier leaders had acknowledged. */
+  /** Waits until the store holds every write that earlier leaders acknowledged. */
   async #catchUp(signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -112,13 +120,18 @@ export class LeaderTerm {
         return;
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
-        this.#ports.log.at('debug', 'controllers wait for the log', { error });
+        this.#ports.log.at('debug', 'controllers are waiting for a read barrier; retrying', {
+          error,
+        });
         await this.#ports.clock.sleep(limits.loopRetryMsMax, signal);
       }
     }
   }
 
-  /** Reads everything again: at the start, and after the watch lost its place. */
+  /**
+   * Rebuilds the derived indexes and starts a resync: at the start of the term, and after the store
+   * watch missed events.
+   */
   #startOver(): void {
     const { clock } = this.#ports;
     this.#time = new ClusterTime(this.#view.clusterMs, clock.nowMs());
@@ -126,7 +139,7 @@ export class LeaderTerm {
     this.#restarts = this.#seats.flatMap(
       ({ decider }) => decider.derivedIndex?.restart(this.#view) ?? [],
     );
-    // Nothing else tells of what an earlier leader left undone.
+    // Only a resync finds the work that an earlier leader left unfinished.
     this.#beginPass(0);
   }
 
@@ -135,31 +148,36 @@ export class LeaderTerm {
     this.#passStartMs = this.#ports.clock.nowMs();
   }
 
-  /** Reads on with the indexes that are not whole yet, for one slice; nothing is decided before. */
-  async #restartFollowers(signal: AbortSignal): Promise<void> {
+  /**
+   * Continues rebuilding the derived indexes for one time slice. No decision is made until they are
+   * complete.
+   */
+  async #rebuildIndexes(signal: AbortSignal): Promise<void> {
     while (this.#restarts.length > 0) {
       if (this.#restarts[0]?.next().done !== false) this.#restarts.shift();
       if (this.#isSliceOver()) break;
     }
-    await this.#giveTurn(signal);
+    await this.#yield(signal);
   }
 
-  /** Follows the store to where it is now; many events, as of a large service, take several turns. */
+  /** Processes pending store events, yielding between time slices if there are many. */
   async #takeEvents(watcher: Watcher, signal: AbortSignal): Promise<void> {
     for (let take = watcher.take(); take.kind !== 'empty'; take = watcher.take()) {
       if (take.kind === 'resync') this.#startOver();
       else {
         for (const event of take.events) {
-          // While the indexes are read nothing is queued: the pass that comes then finds all of it.
+          // Queue nothing while the indexes are rebuilt: the resync that follows covers every key.
           if (this.#restarts.length > 0) this.#follow(event);
           else this.#notify([event]);
-          if (this.#isTimeOver) await this.#giveTurn(signal);
+          if (this.#isTimeOver) await this.#yield(signal);
         }
       }
     }
   }
 
-  /** Brings the indexes in step with changes of the view, and queues the scopes that they may concern. */
+  /**
+   * Updates the derived indexes for these store events, and queues the keys that they may affect.
+   */
   #notify(events: readonly StoreEvent[]): void {
     for (const event of events) {
       this.#follow(event);
@@ -181,7 +199,7 @@ export class LeaderTerm {
     this.#refill();
     const item = this.#inFlight < limits.loopSetsInFlight ? this.#queue.take() : undefined;
     if (item === undefined && this.#isPassing) {
-      if (this.#isSliceOver()) await this.#giveTurn(signal);
+      if (this.#isSliceOver()) await this.#yield(signal);
       return;
     }
     if (item === undefined) {
@@ -192,10 +210,10 @@ export class LeaderTerm {
       return;
     }
     await this.#decide(item, signal);
-    if (this.#isSliceOver()) await this.#giveTurn(signal);
+    if (this.#isSliceOver()) await this.#yield(signal);
   }
 
-  async #giveTurn(signal: AbortSignal): Promise<void> {
+  async #yield(signal: AbortSignal): Promise<void> {
     this.#endSlice();
     await this.#ports.turn(signal);
     this.#beginSlice();
@@ -219,19 +237,22 @@ export class LeaderTerm {
     return this.#ports.clock.nowMs() - this.#sliceStartMs >= limits.loopSliceMs;
   }
 
-  /** True while the pass over everything can go on. */
+  /** True if a resync is in progress and is neither resting nor paused by a long work queue. */
   get #isPassing(): boolean {
     const { restsUntilMs = Infinity } = this.#resync ?? {};
     return restsUntilMs <= this.#ports.clock.nowMs() && this.#queue.readyCount <= queuedMax;
   }
 
-  /** When the pass over everything goes on, or the next one begins; one that waits for sets in flight goes on when they have their outcome. */
+  /**
+   * When to wake up to continue the resync or start the next. At the limit of change sets in
+   * flight, their outcomes wake the loop instead.
+   */
   get #passAtMs(): number {
     const isWaiting = this.#inFlight >= limits.loopSetsInFlight;
     return isWaiting ? this.#resyncAtMs : (this.#resync?.restsUntilMs ?? this.#resyncAtMs);
   }
 
-  /** Queues the next portion of the pass over everything, when there is little else to do. */
+  /** Queues the next page of the periodic resync, if the work queue is short. */
   #refill(): void {
     const nowMs = this.#ports.clock.nowMs();
     if (this.#resync === undefined) {
@@ -248,7 +269,7 @@ export class LeaderTerm {
     this.#ports.metrics.passed(nowMs - this.#passStartMs);
   }
 
-  /** Wakes the loop at `atMs`, unless it will be woken earlier. */
+  /** Sets a timer to wake the control loop at `atMs`, unless an earlier one is pending. */
   #arm(atMs: number): void {
     if (Math.min(...this.#alarmsMs) <= atMs) return;
     this.#alarmsMs.add(atMs);
@@ -259,7 +280,10 @@ export class LeaderTerm {
     });
   }
 
-  /** Decides about one scope, and proposes what comes of it set by set, in as many turns as that takes. */
+  /**
+   * Runs a decider for one key and proposes the resulting change sets, yielding between time
+   * slices.
+   */
   async #decide(item: WorkItem, signal: AbortSignal): Promise<void> {
     const seat = this.#seats[item.decider];
     if (seat === undefined) return;
@@ -275,17 +299,20 @@ export class LeaderTerm {
     metrics.decided(seat.decider.name, tookMs, decision.sets.length);
     for (const draft of stampIds(decision.sets, this.#random)) {
       const minLevel = minLevelOf(draft);
-      // The pass that follows a rise of the level decides it again.
+      // The cluster level is too low for this change set. Raising the level triggers a resync.
       if (minLevel > view.level) continue;
       if (this.#waitsFor(item, draft)) return;
       this.#propose(item, seat.decider, { ...draft, minLevel });
-      if (this.#isSliceOver()) await this.#giveTurn(signal);
+      if (this.#isSliceOver()) await this.#yield(signal);
     }
     if (decision.wakeAtMs !== undefined) this.#queue.addAt(item, decision.wakeAtMs);
     if (decision.more) this.#queue.add(item);
   }
 
-  /** True when the draft relies on what is in flight: its scope, with all that was to follow, is decided again when the outcome is known. */
+  /**
+   * True if the draft depends on a change set in flight. Its work item is then requeued when that
+   * set's outcome is known.
+   */
   #waitsFor(item: WorkItem, draft: Draft): boolean {
     const setId = this.#view.awaitedBy(draft.reads);
     if (setId === undefined) return false;
@@ -316,7 +343,10 @@ export class LeaderTerm {
     this.#group.spawn(`set of ${decider.name}`, (signal) => this.#settle(flight, signal));
   }
 
-  /** Sees one set through to a certain outcome; a set whose outcome is unknown is proposed again under its own id. */
+  /**
+   * Submits a change set and handles its outcome. While the outcome is `unknown`, it is resubmitted
+   * under the same id.
+   */
   async #settle(flight: Flight, signal: AbortSignal): Promise<void> {
     const { proposer, metrics, clock } = this.#ports;
     const { request } = flight;
@@ -341,13 +371,16 @@ export class LeaderTerm {
     this.#wakeup.notify();
   }
 
-  /** The set certainly takes no effect: what was decided on top of it is looked at again, and its own scope. */
+  /**
+   * Handles a refused or dropped change set: removes it from the pending view, requeues the keys
+   * that it affected, and retries its own key with backoff.
+   */
   #giveUp(flight: Flight, outcome: Exclude<SetOutcome, { kind: 'done' | 'unknown' }>): void {
     const { item, request, touched, pending } = flight;
     const { log, metrics, clock } = this.#ports;
     const { actor, reason } = request;
     metrics.settled(actorName(actor), outcome.kind);
-    log.at('debug', 'set of a controller came to nothing', { actor, reason, outcome });
+    log.at('debug', 'change set of a controller was not applied', { actor, reason, outcome });
     this.#view.remove(request.id);
     this.#notify(eventsSince(this.#view, touched, pending));
     this.#notify(holderEvents(this.#view, request.claims));
@@ -355,12 +388,14 @@ export class LeaderTerm {
   }
 }
 
-/** A set on its way. */
+/** A change set that was proposed and has no outcome yet. */
 interface Flight {
   readonly item: WorkItem;
   readonly request: SetRequest;
   readonly touched: readonly TouchedRow[];
-  /** The rows that it touches, as the pending view had them with it. */
+  /**
+   * The rows that the change set touches, as they were in the pending view with the set applied.
+   */
   readonly pending: readonly (AnyRow | undefined)[];
 }
 

@@ -9,37 +9,39 @@ const decisionSeconds: HistogramSpec = {
 
 const sets: MetricSpec = {
   name: 'shoal_loop_sets_total',
-  help: 'Change sets of the controllers, by what became of them.',
+  help: 'Change sets proposed by controllers, by outcome.',
   label: 'outcome',
 };
 
 const sliceSeconds: HistogramSpec = {
   name: 'shoal_loop_slice_seconds',
-  help: 'How long the control loop kept the thread at a time.',
+  help: 'How long the control loop ran before yielding to the event loop.',
   buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1],
 };
 
 const passSeconds: HistogramSpec = {
   name: 'shoal_loop_pass_seconds',
-  help: 'How long one pass over every scope took, from its start to its last scope.',
+  help: 'Duration of one full resync of the control loop.',
   buckets: [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300],
 };
 
 const outcomes = ['done', 'refused', 'dropped', 'unknown'] as const;
 
-/** What the control loop counts; who shows it comes in by constructor. Names of deciders are a small closed set. */
+/**
+ * Records the control loop's metrics. Decider names are a small fixed set, so they can be labels.
+ */
 export interface LoopMetrics {
-  /** One decision: how long it took, and how many sets came of it. */
+  /** Records a decision's duration and the number of change sets that it produced. */
   decided(decider: string, tookMs: number, sets: number): void;
-  /** What became of one set of `controller:<name>`. */
+  /** Records the outcome of a change set proposed by `controller:<name>`. */
   settled(actor: string, outcome: (typeof outcomes)[number]): void;
-  /** The loop gives the thread away, which it had for `tookMs`. */
+  /** Records that the control loop yielded after running for `tookMs`. */
   sliced(tookMs: number): void;
-  /** A pass over every scope is over. */
+  /** Records the duration of a completed resync. */
   passed(tookMs: number): void;
 }
 
-/** @param deciders names of all that decide. */
+/** Registers the control loop's metrics. @param deciders the names of all deciders. */
 export function loopMetrics(metrics: Metrics, deciders: readonly string[]): LoopMetrics {
   const observeDecision = new Map(
     deciders.map((name) => [name, metrics.histogram(decisionSeconds, name)]),

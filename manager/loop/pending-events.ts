@@ -6,14 +6,14 @@ import { storeEvent, type StoreEvent } from '../store/events.ts';
 import type { AnyRow, StoredTable } from '../store/tables.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** One row that an operation is about. */
+/** Identifies the row and facet that a store operation writes. */
 export interface TouchedRow {
   readonly table: StoredTable;
   readonly key: string;
   readonly facet: Facet;
 }
 
-/** The rows that operations touch, in their order. */
+/** Returns the rows that `ops` write, in order. */
 export function touchedRows(ops: readonly Op[]): readonly TouchedRow[] {
   return ops.map(touchedBy).filter((row) => row !== undefined);
 }
@@ -23,12 +23,14 @@ function touchedBy(op: Op): TouchedRow | undefined {
   return target && { ...target, facet: op.op?.kind === 'put' ? op.op.value.facet : Facet.row };
 }
 
-/** The rows as the view has them now, undefined for those that are not there. */
+/** Looks up the current value of each row in the view; undefined for a row that does not exist. */
 export function rowsIn(view: StoreView, touched: readonly TouchedRow[]): (AnyRow | undefined)[] {
   return touched.map(({ table, key }) => view.row(table, key));
 }
 
-/** What changed in the view for `touched` rows that were `rows`. Rows that are as they were give no event. */
+/**
+ * Returns a store event for each `touched` row whose value in the view differs from that in `rows`.
+ */
 export function eventsSince(
   view: StoreView,
   touched: readonly TouchedRow[],
@@ -43,8 +45,9 @@ export function eventsSince(
 }
 
 /**
- * Tells of the tasks that hold what `claims` were about: a set in flight hid that, and their rows do not show it. Without a word about them
- * nobody would look at them again.
+ * Returns synthetic update events for the tasks that own what a failed change set claimed. The set
+ * hid their ownership while it was in flight. Their rows are unchanged, so nothing else would
+ * reconcile them again.
  */
 export function holderEvents(view: StoreView, claims: readonly Claim[]): readonly StoreEvent[] {
   const owners = new Set(claims.map(({ space, key }) => view.claimOwner(space, key)));

@@ -8,19 +8,25 @@ import type { Watcher } from '../store/watch.ts';
 import type { LoopMetrics } from './metrics.ts';
 
 export interface LoopOptions {
-  /** Rows of every decision's budget, for runs that must repeat exactly; undefined = adapt to the time they take. */
+  /**
+   * A fixed row budget per decision, for deterministic runs. If undefined, the budget adapts to how
+   * long decisions take.
+   */
   readonly fixedBudgetRows: number | undefined;
 }
 
 export interface LoopPorts {
-  /** In the order in which they are asked about one event. Each belongs to this loop alone: its index follows the loop. */
+  /**
+   * The deciders, in the order in which they see each event. They must not be shared with another
+   * loop, because this one updates their derived indexes.
+   */
   readonly deciders: readonly Decider[];
   readonly proposer: ProposerPort;
-  /** A fresh view of the proposer's store with nothing in flight; the loop closes it. */
+  /** Creates a pending view of the store with no change sets in flight. The loop closes it. */
   readonly pendingView: () => PendingView;
-  /** Watches the store from now on; `wake` is called when there is something to take. */
+  /** Starts watching the store. `wake` is called when events are available. */
   readonly watch: (wake: () => void) => Watcher;
-  /** Lets others have the thread; resolves when it is this one's turn again. */
+  /** Yields to the event loop, and resolves when the control loop may continue. */
   readonly turn: (signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;

@@ -2,39 +2,44 @@ import type { Decider } from '../store/decider.ts';
 import type { StoreView } from '../store/view.ts';
 import type { WorkItem } from './work-queue.ts';
 
-/** Portions between two rests: a pass over a small store has hardly more. */
-const portionsAtATime = 8;
+/** Pages of keys that a resync processes between two rests. A small store has hardly more. */
+const pagesPerRest = 8;
 
 /**
- * A pass over every scope of every decider, in portions: keys are made as they are asked for, so that a portion costs the same however
- * many rows there are. What comes into the view meanwhile may be passed over: it is news, and queued as that.
+ * A resync: one pass over every key of every decider. Keys are generated lazily in pages, so a
+ * page's cost does not depend on the store's size. Rows added meanwhile may be skipped, since their
+ * events queue them anyway.
  */
 export class Resync {
-  readonly #portions: Iterator<readonly WorkItem[], undefined>;
+  readonly #pages: Iterator<readonly WorkItem[], undefined>;
   readonly #restMs: number;
   #taken = 0;
   #restsUntilMs = 0;
 
-  /** @param restMs how long it rests every few portions, so that it leaves the thread to others; 0 when others wait for the pass. */
+  /**
+   * @param restMs pause after every few pages, to leave CPU for other work; 0 for an urgent resync.
+   */
   constructor(deciders: readonly Decider[], view: StoreView, restMs: number) {
-    this.#portions = portionsOf(deciders, view);
+    this.#pages = pagesOf(deciders, view);
     this.#restMs = restMs;
   }
 
-  /** When it is to go on. */
+  /** The time at which the resync's current rest ends. */
   get restsUntilMs(): number {
     return this.#restsUntilMs;
   }
 
-  /** More scopes, or none when nothing is to do in the rows that were looked at; undefined when the pass is over. */
+  /**
+   * Returns the next page of work items, which may be empty; undefined when the resync is complete.
+   */
   next(nowMs: number): readonly WorkItem[] | undefined {
     this.#taken += 1;
-    if (this.#taken % portionsAtATime === 0) this.#restsUntilMs = nowMs + this.#restMs;
-    return this.#portions.next().value;
+    if (this.#taken % pagesPerRest === 0) this.#restsUntilMs = nowMs + this.#restMs;
+    return this.#pages.next().value;
   }
 }
 
-function* portionsOf(
+function* pagesOf(
   deciders: readonly Decider[],
   view: StoreView,
 ): Generator<readonly WorkItem[], undefined> {

@@ -1,7 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 
-/** How long a scope whose sets are refused again and again waits before it is decided again. */
+/** Per-key backoff for deciders whose change sets are refused repeatedly. */
 export class Retries {
   readonly #random: Random;
   readonly #failures = new Map<string, number>();
@@ -10,7 +10,10 @@ export class Retries {
     this.#random = random;
   }
 
-  /** Counts one more failure of `name`; 0 for the first, then ever longer, with jitter. */
+  /**
+   * Counts a failure of `name` and returns its delay: 0 the first time, then exponential with
+   * jitter.
+   */
   nextDelayMs(name: string): number {
     const failures = this.#failures.get(name) ?? 0;
     this.#failures.set(name, failures + 1);
@@ -19,12 +22,15 @@ export class Retries {
     return Math.ceil(delayMs * (0.5 + this.#random.unit() / 2));
   }
 
-  /** `name` succeeded. That it has nothing to decide says nothing: its set may be in flight. */
+  /**
+   * Resets the backoff of `name` after a change set succeeds. An empty decision must not reset it,
+   * since a set may still be in flight.
+   */
   clear(name: string): void {
     this.#failures.delete(name);
   }
 
-  /** Forgets all, so that scopes that are gone do not pile up. */
+  /** Resets all backoffs, so that entries for deleted objects do not accumulate. */
   clearAll(): void {
     this.#failures.clear();
   }

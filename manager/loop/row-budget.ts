@@ -1,7 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
 import type { Budget } from '../store/decider.ts';
 
-/** Rows that one decision may look at. */
+/** Limits the number of store rows that one decision may examine. */
 export class RowBudget implements Budget {
   #left: number;
   #spent = 0;
@@ -14,7 +14,7 @@ export class RowBudget implements Budget {
     return this.#spent;
   }
 
-  /** True when a decision was told to stop. */
+  /** True if the decision has exhausted its row budget. */
   get isUsedUp(): boolean {
     return this.#left <= 0;
   }
@@ -27,14 +27,15 @@ export class RowBudget implements Budget {
 }
 
 /**
- * How many rows a decision may look at so that it stays within a slice of time: halved after one that took longer,
- * raised after one that used its rows up in less than half of it. Deciders count rows, so only this knows time.
+ * Sizes the row budget so that a decision fits in one time slice. It halves after a decision that
+ * overran, and doubles after one that used all its rows in under half a slice. Deciders have no
+ * clock and only count rows.
  */
 export class AdaptiveBudget {
   #rows: number;
   readonly #isFixed: boolean;
 
-  /** @param fixedRows the budget of every decision, for runs that must repeat exactly; undefined = adapt. */
+  /** @param fixedRows a constant budget, for deterministic runs; undefined to adapt. */
   constructor(fixedRows: number | undefined) {
     this.#rows = fixedRows ?? limits.loopBudgetRowsMin * 16;
     this.#isFixed = fixedRows !== undefined;
@@ -44,7 +45,7 @@ export class AdaptiveBudget {
     return new RowBudget(this.#rows);
   }
 
-  /** Learns from a decision that took `tookMs`. */
+  /** Adjusts the row budget after a decision that took `tookMs`. */
   learn(budget: RowBudget, tookMs: number): void {
     if (this.#isFixed) return;
     if (tookMs > limits.loopSliceMs) {

@@ -3,9 +3,9 @@ import type { Random } from '../../common/pure/random.ts';
 import { placeholderPrefix, type Draft } from '../store/decider.ts';
 
 /**
- * Replaces every placeholder in the drafts of one decision by a fresh id, the same one for the same placeholder,
- * wherever it stands in a set that creates rows: rows, keys, claims, owners. What holds none is left as it is. Each comes when it is asked for,
- * because there may be many.
+ * Replaces the id placeholders in one decision's draft change sets with new ids, wherever they
+ * occur: rows, keys, claims and owners. Equal placeholders get the same id. Drafts are yielded
+ * lazily, because there may be many.
  */
 export function* stampIds(drafts: readonly Draft[], random: Random): Generator<Draft, undefined> {
   const ids = new Map<string, string>();
@@ -20,7 +20,7 @@ export function* stampIds(drafts: readonly Draft[], random: Random): Generator<D
   return undefined;
 }
 
-/** An id that is new is that of a row which the same set creates: other sets need no search. */
+/** True if the draft creates a row. Only such a draft can contain id placeholders. */
 function createsRows(draft: Draft): boolean {
   return draft.ops.some(({ op }) => op?.kind === 'create');
 }

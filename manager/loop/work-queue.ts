@@ -1,6 +1,6 @@
-/** One scope for one decider. */
+/** A unit of work for the control loop: one key for one decider to reconcile. */
 export interface WorkItem {
-  /** Place of the decider in the loop's list. */
+  /** Index of the decider in the control loop's list. */
   readonly decider: number;
   readonly key: string;
 }
@@ -11,27 +11,27 @@ interface Wake {
 }
 
 /**
- * What the loop has to look at: first in, first out, each item once however often it is asked for, and items that
- * become due at a time of their own. Of several times for one item the earliest counts.
+ * The control loop's work queue: FIFO and deduplicating, with support for delayed items. If an item
+ * is scheduled for several times, the earliest wins.
  */
 export class WorkQueue {
   readonly #ready = new Map<string, WorkItem>();
   readonly #dueAtMs = new Map<string, number>();
   readonly #wakes: Wake[] = [];
-  /** Items that must not come before a time, whoever asks for them. */
+  /** Items in backoff, with the time before which they must not run even if added again. */
   readonly #heldUntilMs = new Map<string, number>();
 
   get readyCount(): number {
     return this.#ready.size;
   }
 
-  /** Adds `item`, unless it is there; one that is held comes when its time has come. */
+  /** Queues `item` unless it is already queued or in backoff. */
   add(item: WorkItem): void {
     const name = nameOf(item);
     if (!this.#ready.has(name) && !this.#heldUntilMs.has(name)) this.#ready.set(name, item);
   }
 
-  /** Lets `item` come at `untilMs` and, whatever happens, not earlier. */
+  /** Puts `item` in backoff: it is queued at `untilMs`, and never earlier. */
   hold(item: WorkItem, untilMs: number): void {
     const name = nameOf(item);
     this.#ready.delete(name);
@@ -40,7 +40,7 @@ export class WorkQueue {
     this.#push({ atMs: untilMs, item });
   }
 
-  /** Adds `item` when `atMs` has come, unless it is already to come earlier. */
+  /** Schedules `item` for `atMs`, unless it is already scheduled earlier or is in backoff. */
   addAt(item: WorkItem, atMs: number): void {
     const name = nameOf(item);
     const known = this.#dueAtMs.get(name);
@@ -49,13 +49,13 @@ export class WorkQueue {
     this.#push({ atMs, item });
   }
 
-  /** When the next item becomes due; undefined when none waits for a time. */
+  /** The time at which the next delayed item is due; undefined if there is none. */
   nextDueMs(): number | undefined {
     this.#dropOutdated();
     return this.#wakes[0]?.atMs;
   }
 
-  /** Moves what is due by `nowMs` among what is ready. */
+  /** Moves the delayed items that are due by `nowMs` to the ready queue. */
   wakeDue(nowMs: number): void {
     for (
       let dueMs = this.nextDueMs();
@@ -70,7 +70,7 @@ export class WorkQueue {
     }
   }
 
-  /** The item that has waited longest. */
+  /** Dequeues the oldest ready item. */
   take(): WorkItem | undefined {
     for (const [name, item] of this.#ready) {
       this.#ready.delete(name);
@@ -79,7 +79,9 @@ export class WorkQueue {
     return undefined;
   }
 
-  /** A wake-up that was replaced by an earlier one, or has happened by it, means nothing any more. */
+  /**
+   * Pops stale timers off the heap: those whose item was rescheduled or has already been queued.
+   */
   #dropOutdated(): void {
     for (;;) {
       const first = this.#wakes[0];
@@ -88,7 +90,7 @@ export class WorkQueue {
     }
   }
 
-  /** Adds to a binary heap whose first element is due first. */
+  /** Inserts a timer into the binary min-heap ordered by due time. */
   #push(wake: Wake): void {
     const heap = this.#wakes;
     let at = heap.length;

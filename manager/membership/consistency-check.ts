@@ -11,31 +11,32 @@ const remedy =
 
 export interface ConsistencyCheckParts {
   readonly selfNodeId: string;
-  /** Node ids of all managers, this one among them. */
+  /** Returns the node ids of all managers, including this one. */
   readonly managers: () => readonly string[];
   readonly clock: Clock;
   readonly log: Log;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
-  /** This manager is the one whose state is wrong. */
+  /** Called when this manager's state is the one that has diverged. */
   readonly failed: (error: ShoalError) => void;
 }
 
 /**
- * Who is wrong when managers made different things of one log.
+ * Decides which manager is wrong when applying the same log has produced different states.
  *
- * At each check in the log every manager tells every other one what it has. Whoever has something else than most of them is wrong, also
- * when it leads. Where there is no such majority, because there are two managers or too few answer, the leader is believed after
- * `limits.stateVotesMs`: it is what users were answered from. But not on the word of the log alone, which is read again at each start and
- * keeps the checks of a leader that was wrong itself: some manager has to say that it has something else.
+ * At each check in the log, all managers exchange their state checksums. A manager that disagrees
+ * with the majority is wrong, even the leader. Without a majority (two managers, or too few
+ * respond), the leader wins after `limits.stateVotesMs`, because clients were served from its
+ * state. A live manager must still report a different checksum: the log alone is not enough, since
+ * it is replayed at each start and may hold checks from a leader that had itself diverged.
  */
 export class ConsistencyCheck {
   readonly #parts: ConsistencyCheckParts;
-  /** What this manager has, at the last checks; oldest first. */
+  /** This manager's state checksums at the most recent checks, oldest first. */
   #own: readonly StateCheck[] = [];
-  /** What others have told last, by node id; oldest first. */
+  /** The other managers' most recent state checksums, by node id, oldest first. */
   readonly #told = new Map<string, readonly StateCheck[]>();
   readonly #streams = new Set<Wakeup>();
-  /** The last entry at which most managers had what this one has. */
+  /** The highest log index at which a majority agreed with this manager's checksum. */
   #sharedIndex = 0;
   #isInDoubt = false;
 
@@ -43,7 +44,10 @@ export class ConsistencyCheck {
     this.#parts = parts;
   }
 
-  /** A check in the log was applied. @param own what this manager had at its entry. @param leader what the check says of it. */
+  /**
+   * Handles a consistency check in the log, given the local and the leader's checksum for its
+   * index.
+   */
   applied(own: StateCheck, leader: StateCheck): void {
     this.#own = [...this.#own, own].slice(-limits.stateChecksKept);
     for (const stream of this.#streams) stream.notify();
@@ -51,7 +55,7 @@ export class ConsistencyCheck {
     if (!agrees(own, leader) && own.index > this.#sharedIndex) this.#doubt(own.index);
   }
 
-  /** Takes what another manager tells, until it tells no more. */
+  /** Consumes another manager's stream of state checksums until it ends. */
   async follow(managerId: string, checks: AsyncIterable<StateCheck>): Promise<void> {
     try {
       for await (const check of checks) {
@@ -65,7 +69,7 @@ export class ConsistencyCheck {
     }
   }
 
-  /** What this manager has, at the last checks and each that comes, until `signal` aborts. */
+  /** Streams this manager's recent and future state checksums until `signal` aborts. */
   async *tell(signal: AbortSignal): AsyncIterable<StateCheck> {
     const more = new Wakeup();
     this.#streams.add(more);
@@ -83,7 +87,7 @@ export class ConsistencyCheck {
     }
   }
 
-  /** Most have what this one has, or something else that they agree on, or neither is known. */
+  /** Compares the local checksum with the majority's, if there is one, and fails on a mismatch. */
   #judge(own: StateCheck): void {
     const managers = this.#parts.managers();
     const votes = managers.flatMap((id) => this.#voteOf(id, own) ?? []);
@@ -100,7 +104,10 @@ export class ConsistencyCheck {
     return this.#told.get(managerId)?.findLast(({ index }) => index === own.index);
   }
 
-  /** Waits for the others to say who is wrong: this manager, or the one that leads. */
+  /**
+   * After a mismatch with the leader, waits for the other managers' checksums to show which is
+   * wrong.
+   */
   #doubt(index: number): void {
     if (this.#isInDoubt) return;
     this.#isInDoubt = true;
@@ -125,12 +132,15 @@ export class ConsistencyCheck {
   }
 }
 
-/** Says that the state of this manager is wrong, and what a person can do. */
+/**
+ * Creates the error for a manager whose state has diverged. Its message includes the recovery
+ * steps.
+ */
 export function divergence(what: string, fields: ErrorFields = {}): ShoalError {
   return new ShoalError('corrupt', `${what}: ${remedy}`, { fields: { ...fields, diverged: true } });
 }
 
-/** True for what `divergence` makes. */
+/** True for an error created by `divergence`. */
 export function isDivergence(error: unknown): boolean {
   return isShoalError(error, 'corrupt') && error.fields['diverged'] === true;
 }

@@ -3,16 +3,22 @@ import { managersClient } from '../../proto/rpc/managers.ts';
 import type { LeaderLink } from '../proposer/port.ts';
 import type { ManagerLinks } from './manager-links.ts';
 
-/** How long the leader may take over a batch of sets, milliseconds: longer than any of them waits. */
+/**
+ * Deadline for forwarding a batch of change sets. It is longer than any set's own timeout on the
+ * leader.
+ */
 const submitMs = 25_000;
 
-/** The way to whoever leads, over the links to the other managers. */
+/**
+ * Creates the client that forwards change sets to the leader, over the channels to the other
+ * managers.
+ */
 export function leaderLink(links: ManagerLinks): LeaderLink {
   return {
     submit: async (leader, request, signal) => {
       const link = links.byRaftId(leader);
       if (link === undefined)
-        throw new ShoalError('unavailable', 'it is not known where the leader is', {
+        throw new ShoalError('unavailable', 'the address of the leader is unknown', {
           fields: { leader, unsent: true },
         });
       const options = { signal, deadlineMs: submitMs };
@@ -20,7 +26,7 @@ export function leaderLink(links: ManagerLinks): LeaderLink {
         return await managersClient(link.channel).submit(request, options);
       } catch (error) {
         if (!isShoalError(error) || error.fields['refused'] !== true) throw error;
-        // Where nobody takes the connection nothing has gone out.
+        // The connection was refused, so the request was certainly not sent.
         const fields = { ...error.fields, leader, unsent: true };
         throw new ShoalError(error.code, error.message, { fields, cause: error });
       }

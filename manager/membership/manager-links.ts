@@ -1,13 +1,13 @@
 import type { DialedChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import type { ManagerAddress } from '../../proto/gen/dispatcher.ts';
 
-/** The way to one other manager. */
+/** An RPC channel to another manager, with that manager's identity. */
 export interface ManagerLink {
   readonly nodeId: string;
   readonly raftId: number;
   readonly address: string;
   readonly channel: DialedChannel;
-  /** Aborts when the manager is none of the cluster any more, or is somewhere else. */
+  /** Aborts when the manager leaves the cluster or changes its address. */
   readonly signal: AbortSignal;
 }
 
@@ -15,7 +15,7 @@ interface OpenLink extends ManagerLink {
   readonly ended: AbortController;
 }
 
-/** Channels to all other managers, kept in step with what the cluster says of them. */
+/** Maintains an RPC channel to every other manager as the list of managers changes. */
 export class ManagerLinks implements AsyncDisposable {
   readonly #dialer: RpcDialer;
   readonly #selfNodeId: string;
@@ -24,7 +24,7 @@ export class ManagerLinks implements AsyncDisposable {
   #closing: Promise<void> = Promise.resolve();
   #isDisposed = false;
 
-  /** @param opened hears of each link once; it must not throw. */
+  /** @param opened called once for each new link; it must not throw. */
   constructor(
     dialer: RpcDialer,
     { selfNodeId, opened }: { selfNodeId: string; opened: (link: ManagerLink) => void },
@@ -34,17 +34,19 @@ export class ManagerLinks implements AsyncDisposable {
     this.#opened = opened;
   }
 
-  /** The manager with this raft id, if it is another one of the cluster. */
+  /** Returns the link to the other manager with this Raft id, if there is one. */
   byRaftId(raftId: number): ManagerLink | undefined {
     return [...this.#links.values()].find((link) => link.raftId === raftId);
   }
 
-  /** The manager of that node, if it is another one of the cluster. */
+  /** Returns the link to the other manager with this node id, if there is one. */
   byNodeId(nodeId: string): ManagerLink | undefined {
     return [...this.#links.values()].find((link) => link.nodeId === nodeId);
   }
 
-  /** These, and no others, are the managers now. Nothing is opened any more once this is disposed. */
+  /**
+   * Opens and closes channels to match the full list of `managers`. Does nothing after disposal.
+   */
   update(managers: readonly ManagerAddress[]): void {
     if (this.#isDisposed) return;
     const others = managers.filter(
@@ -71,7 +73,7 @@ export class ManagerLinks implements AsyncDisposable {
 
   #close(name: string, { ended, channel }: OpenLink): void {
     this.#links.delete(name);
-    ended.abort(new Error('the manager is not there any more'));
+    ended.abort(new Error('the manager was removed or has moved'));
     const closed = channel[Symbol.asyncDispose]();
     this.#closing = Promise.allSettled([this.#closing, closed]).then(() => undefined);
   }

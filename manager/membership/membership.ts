@@ -14,7 +14,7 @@ import { canGo, planMembers, type MemberStep } from './plan-members.ts';
 import { newRaftId } from './raft-ids.ts';
 import { planRole } from './roles.ts';
 
-/** Wait before what did not come about is decided anew, milliseconds. */
+/** Delay before retrying a role or membership change that failed. */
 const retryMs = 500;
 
 const changeTypes: Readonly<Record<'add' | 'promote' | 'remove', ChangeType>> = {
@@ -25,7 +25,7 @@ const changeTypes: Readonly<Record<'add' | 'promote' | 'remove', ChangeType>> = 
 
 export interface MembershipParts {
   readonly raftId: number;
-  /** That this version can apply. */
+  /** The highest cluster level that this version supports. */
   readonly newestLevel: number;
   readonly proposer: ProposerPort;
   readonly changeMembers: (
@@ -41,10 +41,12 @@ export interface MembershipParts {
 }
 
 /**
- * Keeps the group of managers as the cluster wants it, while this member leads: who is one by its row votes, once it has caught up; who is
- * none by its row goes. Raises the cluster's level once all managers can apply the next.
+ * The leader's controller that reconciles Raft membership with node roles. A manager node becomes a
+ * voter once it has caught up, and any other member is removed. It also raises the cluster level
+ * once all managers support the next one.
  *
- * Level-triggered: whatever was under way when a leader died is taken up by the next from what the rows and the group say.
+ * It is level-triggered: a new leader resumes unfinished changes from the store and the Raft
+ * configuration.
  */
 export class Membership {
   readonly #parts: MembershipParts;
@@ -57,7 +59,7 @@ export class Membership {
     this.#parts = parts;
   }
 
-  /** Takes what consensus says of the group. */
+  /** Handles a membership or replication-progress report from the consensus thread. */
   hear(message: Extract<FromConsensus, { kind: 'members' | 'progress' }>): void {
     if (message.kind === 'members') this.#confState = message.confState;
     else {
@@ -67,24 +69,27 @@ export class Membership {
     this.#changed.notify();
   }
 
-  /** Nodes may have changed. */
+  /** Triggers a reconcile pass because nodes may have changed. */
   look(): void {
     this.#changed.notify();
   }
 
-  /** True when there is another member. */
+  /** True if the Raft group has a member other than this one. */
   get hasOthers(): boolean {
     const { voters, learners } = this.#confState;
     return [...voters, ...learners].some((id) => id !== this.#parts.raftId);
   }
 
-  /** True when the managers that are left without this one, and answer, are a quorum. For the leader, who knows best. */
+  /**
+   * True if the active voters still form a quorum after `raftId` is removed. Uses replication
+   * progress, so call it on the leader.
+   */
   canGo(raftId: number): boolean {
     const [confState, peers, self] = [this.#confState, this.#peers, this.#parts.raftId];
     return !confState.voters.includes(raftId) || canGo({ confState, peers, self }, raftId);
   }
 
-  /** The same as a follower sees it, by who answers it. */
+  /** Like `canGo`, for a follower: `isAnswering` says which voters are reachable. */
   canGoBy(isAnswering: (raftId: number) => boolean, raftId: number): boolean {
     const [confState, self] = [this.#confState, this.#parts.raftId];
     const answering = confState.voters.filter((id) => isAnswering(id));
@@ -92,7 +97,7 @@ export class Membership {
     return !confState.voters.includes(raftId) || canGo({ confState, peers, self }, raftId);
   }
 
-  /** Works for the leadership of `term` until `signal` aborts. */
+  /** Reconciles membership as the leader of `term` until `signal` aborts. */
   async lead(term: number, signal: AbortSignal): Promise<void> {
     this.#peers = [];
     while (!signal.aborted) {
@@ -101,7 +106,7 @@ export class Membership {
     }
   }
 
-  /** False when something was to be done and did not come about. */
+  /** Runs one reconcile pass. Returns false if a needed change did not succeed. */
   async #step(term: number, signal: AbortSignal): Promise<boolean> {
     const { view } = this.#parts.proposer;
     const change =
@@ -133,7 +138,7 @@ export class Membership {
   async #change(term: number, step: MemberStep, signal: AbortSignal): Promise<boolean> {
     const { log, post, changeMembers } = this.#parts;
     if (step.kind === 'transfer') {
-      log.at('info', 'this manager is to go and hands leadership over');
+      log.at('info', 'this manager is being demoted; transferring leadership');
       post({ kind: 'transfer', to: 0 });
       return false;
     }
@@ -141,12 +146,12 @@ export class Membership {
     const changes = [{ type: changeTypes[kind], nodeId: raftId }];
     const change = { transition: 'ConfChangeTransitionAuto', changes } as const;
     const outcome = await changeMembers(term, change, signal);
-    log.at('info', 'the group of managers changes', { kind, raftId, outcome });
+    log.at('info', 'proposed a Raft membership change', { kind, raftId, outcome });
     return outcome === 'committed';
   }
 }
 
-/** Raft ids of the nodes that are managers and are to stay so. */
+/** Raft ids of the nodes that are managers and are not being demoted. */
 function wantedMembers(view: StoreView): ReadonlySet<number> {
   const managers = view
     .nodes()

@@ -5,7 +5,7 @@ import { canManage } from '../store/levels.ts';
 import { homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** What is to be written for a decision. */
+/** The content of a change set that the membership controller has decided to propose. */
 export interface PlannedWrite {
   readonly reason: string;
   readonly reads: readonly Read[];
@@ -13,7 +13,10 @@ export interface PlannedWrite {
   readonly ops: readonly Op[];
 }
 
-/** The next level, once every manager has said that it can apply it. @param newest that this version can apply */
+/**
+ * Plans raising the cluster level by one, if every manager reports that it supports that level.
+ * @param newest the highest level that this version supports.
+ */
 export function planLevel(view: StoreView, newest: number): PlannedWrite | undefined {
   const cluster = view.cluster();
   if (cluster === undefined || view.level >= newest) return undefined;
@@ -25,7 +28,7 @@ export function planLevel(view: StoreView, newest: number): PlannedWrite | undef
   const value = { ...cluster.lifecycle, level };
   return {
     reason: `level ${level}`,
-    // An older manager may join meanwhile.
+    // Also depend on the set of nodes, because an older manager may join meanwhile.
     reads: [
       readOf(facet, cluster.lifecycleVersion),
       readBucket(nodesBucket, view.bucketVersion(nodesBucket)),

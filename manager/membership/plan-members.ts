@@ -1,33 +1,34 @@
 import type { PeerProgress } from '../consensus/port.ts';
 import type { ConfState } from '../raft/snapshot.ts';
 
-/** Entries that a learner may lack of the log when it becomes a voter: it has them within a moment. */
+/** A learner is promoted to voter once it lags by at most this many entries. */
 const caughtUpEntries = 1000;
 
-/** What the leader knows when it decides. */
+/** The leader's input for planning a Raft membership change. */
 export interface MembersView {
-  /** Raft ids of the managers that the cluster wants. */
+  /** Raft ids of the nodes that should be voters. */
   readonly wanted: ReadonlySet<number>;
   readonly confState: ConfState;
   readonly peers: readonly PeerProgress[];
   readonly lastIndex: number;
-  /** Raft id of the leader. */
+  /** Raft id of the leader, which is this member. */
   readonly self: number;
 }
 
 export type MemberStep =
-  /** As a learner, which has no vote until it has caught up. */
+  /** Add the member as a learner, which has no vote until it has caught up. */
   | { readonly kind: 'add'; readonly raftId: number }
   | { readonly kind: 'promote'; readonly raftId: number }
   | { readonly kind: 'remove'; readonly raftId: number }
-  /** This member is to go: somebody else has to lead first. */
+  /** The leader itself must be removed, so it first transfers leadership. */
   | { readonly kind: 'transfer' };
 
 /**
- * Decides the next change of who belongs to the group, so that in the end all that are wanted vote and nobody else.
+ * Plans the next Raft membership change towards a group whose voters are exactly `wanted`.
  *
- * One at a time, and none while one is under way. A voter goes only where those that are left and answer are a quorum. Pure and idempotent:
- * with the group as wanted there is nothing to do.
+ * It plans one change at a time, and none during a joint configuration. A voter is removed only if
+ * the remaining active voters form a quorum. The function is pure, and returns undefined when there
+ * is nothing to do.
  */
 export function planMembers(view: MembersView): MemberStep | undefined {
   const { wanted, confState, self } = view;
@@ -44,7 +45,7 @@ export function planMembers(view: MembersView): MemberStep | undefined {
   return goes === self ? { kind: 'transfer' } : { kind: 'remove', raftId: goes };
 }
 
-/** True when those voters that are left without `raftId`, and answer now, are a quorum of them. */
+/** True if the active voters still form a quorum after `raftId` is removed. */
 export function canGo(
   { confState, peers, self }: Pick<MembersView, 'confState' | 'peers' | 'self'>,
   raftId: number,

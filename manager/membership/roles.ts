@@ -10,10 +10,10 @@ import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** Port of a manager's cluster services unless it says another. */
+/** The default port of a manager's cluster services. */
 const defaultManagerPort = 2377;
 
-/** What a change set does to a node's role. */
+/** The content of a change set that changes a node's role or Raft id. */
 export interface RoleChange {
   readonly nodeId: NodeId;
   readonly reason: string;
@@ -23,10 +23,10 @@ export interface RoleChange {
 }
 
 /**
- * Decides the next role to give to a node, so that in the end each has the role that its spec asks for: a manager-to-be gets its raft id;
- * a manager that is to be none loses it once it belongs to the group no more.
+ * Plans the next change that brings a node's actual role in line with its spec. A promoted node
+ * gets a Raft id. A demoted one loses its id once it has left the Raft group.
  *
- * @param freshRaftId one that nobody ever had.
+ * @param freshRaftId a Raft id that has never been used.
  */
 export function planRole(
   view: StoreView,
@@ -49,7 +49,7 @@ export function planRole(
   return undefined;
 }
 
-/** Gives a manager another raft id, because what it had under the old one is lost. */
+/** Plans a new Raft id for a manager that has lost its log. */
 export function renumber(
   row: NodeRow,
   clusterId: ClusterId | undefined,

@@ -1,7 +1,10 @@
 import type { NodeId } from '../../common/pure/ids.ts';
 import type { EndpointAcksPort } from './port.ts';
 
-/** Up to which version of the endpoint sets each node serves: what a drain waits for. Leader-local. */
+/**
+ * The version of the service endpoints that each node has acknowledged routing to. Draining a task
+ * waits for it. Kept only in the leader's memory.
+ */
 export class EndpointAcks implements EndpointAcksPort {
   readonly #versions = new Map<NodeId, number>();
 
@@ -9,7 +12,7 @@ export class EndpointAcks implements EndpointAcksPort {
     if (version > this.version(nodeId)) this.#versions.set(nodeId, version);
   }
 
-  /** 0 while the node has acknowledged nothing. */
+  /** Returns the endpoint version that the node last acknowledged; 0 if none. */
   version(nodeId: NodeId): number {
     return this.#versions.get(nodeId) ?? 0;
   }

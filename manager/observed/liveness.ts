@@ -3,16 +3,18 @@ import type { LivenessPort } from './port.ts';
 
 /** How many heartbeat periods a node may stay silent (swarm mode's grace multiplier). */
 const graceHeartbeats = 3;
-/** How long a node stays trusted after its connection closed, milliseconds: time enough to dial again. */
+/** Grace period for a node to reconnect after its connection closes. */
 const suspectGraceMs = 3_000;
 
 /**
- * Which nodes live, as this manager sees it: never replicated. Every manager keeps one, so that a new leader does not begin in the dark.
+ * Heartbeat deadlines of the nodes, as this manager sees them; not replicated. Every manager keeps
+ * the table, so that a new leader already knows which nodes are alive.
  *
- * A closed connection makes a node suspect at once; silence does so after the grace. A leader that was itself late forgives everybody by as much.
+ * A closed connection shortens a node's grace period. If the leader itself stalls, it extends all
+ * deadlines by the length of the stall.
  */
 export class LivenessTable implements LivenessPort {
-  /** When the grace of each node ends. */
+  /** The time at which each node's grace period ends. */
   readonly #deadlinesMs = new Map<NodeId, number>();
   readonly #returning = new Set<NodeId>();
 

@@ -1,34 +1,44 @@
 import type { NodeId } from '../../common/pure/ids.ts';
 
-/** Which nodes live, as this manager sees it: from their sessions, and from what other managers say of theirs. Never replicated; times are on the monotonic clock, milliseconds. */
+/**
+ * Tracks which nodes are alive, from their sessions and from other managers' reports. It is not
+ * replicated. Times are milliseconds on the monotonic clock.
+ */
 export interface LivenessPort {
-  /** A node has said something and owes the next sign of life after `periodMs`. */
+  /** Records a sign of life from a node, whose next heartbeat is due after `periodMs`. */
   seen(nodeId: NodeId, nowMs: number, periodMs: number): void;
   /**
-   * This manager begins to lead: a node that it knows nothing of has full grace, and any other at least time to dial again.
-   * @param returnMs that time, where it is longer than usual
+   * Sets a node's deadline when this manager becomes the leader. An unknown node gets the full
+   * grace period, and a known one at least enough time to reconnect.
+   * @param returnMs overrides the default time to reconnect.
    */
   grant(nodeId: NodeId, nowMs: number, periodMs: number, returnMs?: number): void;
-  /** The node's connection has closed. */
+  /** Shortens a node's grace period because its connection closed. */
   disconnected(nodeId: NodeId, nowMs: number): void;
-  /** The node will close its connection and come back: until it is seen again that does not shorten its grace. */
+  /**
+   * Records that a node has announced a reconnect, so its next disconnect does not shorten its
+   * grace period.
+   */
   awaitReturn(nodeId: NodeId): void;
-  /** True for a node that has said so, and was not seen again. */
+  /** True if the node has announced a reconnect and has not been seen since. */
   isReturning(nodeId: NodeId): boolean;
   forget(nodeId: NodeId): void;
-  /** True when the grace of a node that is watched has ended. */
+  /** True if the node is tracked and its grace period has ended. */
   isOverdue(nodeId: NodeId, nowMs: number): boolean;
-  /** This process was late by `lateMs`: nobody's silence in that time counts. */
+  /** Extends all deadlines because this process stalled for `lateMs`. */
   forgive(lateMs: number): void;
-  /** Nodes whose grace has ended; each is told of once, until it is seen again. */
+  /**
+   * Returns the nodes whose grace period has ended, and stops tracking them until they are seen
+   * again.
+   */
   takeExpired(nowMs: number): NodeId[];
 }
 
-/** Up to which version of the endpoint sets each node serves. */
+/** Tracks the version of the service endpoints that each node has acknowledged routing to. */
 export interface EndpointAcksPort {
   acknowledge(nodeId: NodeId, version: number): void;
-  /** 0 while the node has acknowledged nothing. */
+  /** Returns the endpoint version that the node last acknowledged; 0 if none. */
   version(nodeId: NodeId): number;
-  /** The node begins anew: what it acknowledged before counts no more. */
+  /** Discards a node's acknowledged endpoint version, because the node starts over. */
   forget(nodeId: NodeId): void;
 }

@@ -6,46 +6,55 @@ import type { LogStorage } from './log/storage.ts';
 import type { Trace } from './trace.ts';
 
 /**
- * How reads are made linearizable. Safe: a quorum confirms the leader for each batch of reads. Lease-based reads are not
- * offered, since a paused process breaks them; the name stays only for what a leader-forgetting follower must refuse.
+ * How reads are made linearizable. With `safe`, a quorum confirms the leader for each batch of
+ * reads. Lease-based reads are not implemented, because a paused process breaks them; `lease-based`
+ * only makes a follower ignore `MsgForgetLeader`.
  */
 export type ReadOnlyOption = 'safe' | 'lease-based';
 
-/** Sizes are in bytes and may be Infinity; ticks are of the driver's clock. */
+/**
+ * Settings of one Raft member. Sizes are in bytes and may be Infinity; the driver sets the tick
+ * length.
+ */
 export interface RaftOptions {
   readonly id: MemberId;
   readonly storage: LogStorage;
   readonly randomness: Randomness;
   readonly trace: Trace;
-  /** A follower that hears nothing for this long, and up to twice as long by chance, starts an election. */
+  /**
+   * The election timeout in ticks. Each follower randomizes it to between once and twice this
+   * value.
+   */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** The state machine has this much already; 0: as much as the storage's snapshot. */
+  /** The state machine's applied index at startup; 0 means the index of the stored snapshot. */
   readonly applied: number;
-  /** Entries in one message. At least one entry is always sent. */
+  /** Size limit of the entries in one `MsgApp`. At least one entry is always sent. */
   readonly messageBytesMax: number;
-  /** Entries handed out to be applied and not applied yet. */
+  /** Size limit of the entries handed to the state machine and not yet applied. */
   readonly applyingBytesMax: number;
-  /** Payload that a leader takes before it is committed; beyond it proposals are dropped. */
+  /** Limit on a leader's uncommitted payload bytes. Proposals beyond it are dropped. */
   readonly uncommittedBytesMax: number;
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
-  /** Writing the log and applying are jobs that run beside the core, and answer by message. */
+  /** If true, log writes and applying run asynchronously and report completion with messages. */
   readonly asyncStorageWrites: boolean;
-  /** A leader that does not hear a quorum for an election timeout steps down. */
+  /** If true, a leader steps down after an election timeout without contact with a quorum. */
   readonly checkQuorum: boolean;
-  /** Asks whether an election could be won before it disturbs anyone. */
+  /** If true, a member checks that it could win an election before it increments its term. */
   readonly preVote: boolean;
   readonly readOnly: ReadOnlyOption;
-  /** Followers refuse proposals instead of sending them to the leader. */
+  /** If true, followers drop proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding: boolean;
-  /** Leaves it to the proposer that changes of the configuration are proposed one at a time. */
+  /** If true, the caller must ensure that configuration changes are proposed one at a time. */
   readonly disableConfChangeValidation: boolean;
-  /** A leader that is no voter any more steps down as soon as that is applied. */
+  /** If true, a leader steps down as soon as it applies its own removal from the voters. */
   readonly stepDownOnRemoval: boolean;
 }
 
-/** @throws RaftInvariantError if the options contradict each other: they are written by programmers. */
+/**
+ * Validates Raft options. @throws RaftInvariantError, since bad options are a programming error.
+ */
 export function checkOptions(options: RaftOptions): void {
   invariant(isMemberId(options.id), 'a member has an id');
   const { electionTicks, heartbeatTicks } = options;

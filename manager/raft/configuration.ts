@@ -17,8 +17,8 @@ import { confStateOf, type Config } from './tracker/config.ts';
 import type { ProgressMap } from './tracker/tracker.ts';
 
 /**
- * Makes a committed change. One that cannot be made is none, on every member alike: the log may hold anything that a
- * proposer ever put into it, and must stay applicable.
+ * Applies a committed configuration change. An invalid one is a no-op on every member alike,
+ * because the log must stay applicable whatever was proposed.
  */
 export function makeConfChange(core: RaftCore, change: ConfChange): ConfState {
   const { config, progress } = core.tracker;
@@ -45,7 +45,7 @@ export function inflightLimits(core: RaftCore): {
   };
 }
 
-/** Puts a configuration in force, with all that follows from it. */
+/** Switches to a new configuration and, on the leader, acts on the changed quorum. */
 export function switchConfig(core: RaftCore, config: Config, progress: ProgressMap): ConfState {
   core.tracker.use(config, progress);
   core.options.trace.info(
@@ -55,29 +55,29 @@ export function switchConfig(core: RaftCore, config: Config, progress: ProgressM
   if (core.role !== 'StateLeader') return confState;
   const own = progress.get(core.id);
   if (own === undefined || own.isLearner) {
-    // It led until the change was committed, without counting itself (thesis, §4.2.2); now it is done.
+    // A removed leader leads until the change commits, without counting itself (thesis, §4.2.2).
     if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, none);
     return confState;
   }
   if (confState.voters.length === 0) return confState;
   if (core.maybeCommit()) {
-    // A smaller quorum may have all that it takes.
+    // The new quorum may be smaller and so may already have committed more entries.
     broadcastAppend(core);
   } else {
-    // New members are told at once instead of at the next heartbeat.
+    // Probe new members now instead of at the next heartbeat.
     for (const id of core.tracker.ids) {
       if (id !== core.id) maybeSendAppend(core, id, { evenIfEmpty: false });
     }
   }
-  // Whoever is still asked for may be no voter any more.
+  // Pending reads may be waiting for a member that is no longer a voter.
   releaseReads(core);
   if (core.transferee !== none && !isVoter(config.voters, core.transferee)) core.transferee = none;
   return confState;
 }
 
 /**
- * A leader looks at what it is about to append. A change that may not be made now becomes an entry without effect, so
- * that its proposer sees it committed and its place taken.
+ * Screens a leader's proposals for configuration changes. One that is not allowed now is replaced
+ * by an empty entry, from which the proposer can see that it was rejected.
  */
 export function admitProposals(
   core: RaftCore,

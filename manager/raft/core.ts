@@ -18,13 +18,13 @@ import { isHardState, type HardState } from './snapshot.ts';
 import { Progress } from './tracker/progress.ts';
 import { Tracker } from './tracker/tracker.ts';
 
-/** Named as etcd's raft names them. */
+/** A Raft member's role. The names are those of etcd's raft. */
 export type Role = 'StateFollower' | 'StatePreCandidate' | 'StateCandidate' | 'StateLeader';
 
 /**
- * The state of one member, and the few moves from which everything else is made: to send, to append, to change roles.
+ * The state of one Raft member and its primitive operations: send, append and change role.
  *
- * Its fields are the library's own: whoever uses the library sees a `RawNode`.
+ * It is internal to the library. Callers use `RawNode`.
  */
 export class RaftCore {
   readonly options: RaftOptions;
@@ -33,34 +33,40 @@ export class RaftCore {
   tracker: Tracker = new Tracker();
 
   term = 0;
-  /** Whom this member voted for in `term`. */
+  /** The candidate that this member voted for in the current term. */
   vote: MemberId = none;
   role: Role = 'StateFollower';
   leader: MemberId = none;
 
-  /** Ticks since an election began, or since the leader (or, as a leader, a quorum) was last heard. */
+  /**
+   * Ticks since the last election started or leader message arrived; on a leader, since the last
+   * quorum check.
+   */
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** Drawn anew with each term and role, so that members do not start elections at once for ever (paper, §5.2). */
+  /**
+   * The election timeout, randomized on each term or role change to avoid repeated split votes
+   * (paper, §5.2).
+   */
   randomizedElectionTicks = 0;
 
-  /** To whom the leader is handing over; it takes no proposals meanwhile. */
+  /** The target of a leadership transfer in progress. The leader drops proposals meanwhile. */
   transferee: MemberId = none;
-  /** As a leader: no change of the configuration is taken before this index is applied. */
+  /** On a leader: no configuration change is accepted until this index is applied. */
   pendingConfIndex = 0;
-  /** As a leader: payload that was taken and is not applied. */
+  /** On a leader: payload bytes that were accepted and are not yet applied. */
   uncommittedBytes = 0;
 
-  /** May leave at once. */
+  /** Outgoing messages that may be sent immediately. */
   outbox: Message[] = [];
-  /** May leave once all that `Ready` hands out is durable. */
+  /** Outgoing messages that may be sent only once the current `Ready` is durable. */
   outboxAfterAppend: Message[] = [];
 
-  /** As a leader: reads that wait for a quorum. */
+  /** On a leader: ReadIndex requests that wait for confirmation by a quorum. */
   reads: ReadQueue = new ReadQueue();
-  /** As a leader: reads that came before an entry of its own term was committed. */
+  /** On a leader: ReadIndex requests that arrived before it committed an entry in its term. */
   earlyReads: ReadRequest[] = [];
-  /** Reads of this member that may be served. */
+  /** This member's completed ReadIndex requests, to be returned in the next `Ready`. */
   readStates: ReadState[] = [];
 
   constructor(options: RaftOptions, log?: RaftLog) {
@@ -80,9 +86,10 @@ export class RaftCore {
   }
 
   /**
-   * Takes over what was durable when the process ended. The hard state is written last, and a commit index alone need
-   * not be synced, so snapshot, state and entries may be ahead of it: what they contain is committed, and of a term of
-   * which only entries are known nothing was promised.
+   * Loads the persisted hard state at startup. The snapshot, applied index and entries may be ahead
+   * of it, because it is written last and a commit index alone is not synced. That is safe: the
+   * snapshot and applied entries are committed, and no promise was made in a term known only from
+   * entries.
    */
   loadState(state: HardState): void {
     const first = this.log.firstIndex();
@@ -102,7 +109,7 @@ export class RaftCore {
     this.vote = state.vote;
   }
 
-  /** Queues a message, as coming from this member in its term. */
+  /** Queues an outgoing message, filling in this member's id and term. */
   send(fields: MessageFields): void {
     const isElection = isElectionMessage(fields.type);
     invariant(
@@ -113,24 +120,29 @@ export class RaftCore {
     const term = isElection ? (fields.term ?? 0) : isForwarded ? 0 : this.term;
     const sent = stamped(fields, fields.from ?? this.id, term);
     if (waitsForAppend(sent.type) || this.#claimsUnwritten(sent.type)) {
-      // What a member promises, to others and to itself, is true only once it is durable.
+      // A vote or acknowledgement, even one to this member itself, must be durable before it is
+      // sent.
       this.outboxAfterAppend.push(sent);
     } else {
-      invariant(sent.to !== this.id, 'a member tells itself only what waits for its storage');
+      invariant(sent.to !== this.id, 'a member sends itself only messages that wait for storage');
       this.outbox.push(sent);
     }
   }
 
   /**
-   * A candidate claims the end of its log. Were it to crash before that is durable, it could stand again in the same term
-   * with less, and count votes that were given to more. (etcd's raft lets such requests leave at once.)
+   * True for a vote request that advertises log entries that are not yet durable, so it must wait.
+   * After a crash the candidate could otherwise campaign in the same term with a shorter log, and
+   * count votes granted to the longer one. (etcd's raft sends such requests immediately.)
    */
   #claimsUnwritten(type: MessageType): boolean {
     if (type !== 'MsgVote' || !this.options.asyncStorageWrites) return false;
     return this.log.hasUnstableEntries || this.log.unstable.snapshot !== undefined;
   }
 
-  /** Appends as the leader. False: it would be too much that is not committed, and nothing was appended. */
+  /**
+   * Appends entries as the leader. Returns false, appending nothing, if they exceed the uncommitted
+   * size limit.
+   */
   appendEntries(proposed: readonly ProposedEntry[]): boolean {
     if (!this.#takeUncommitted(payloadBytes(proposed))) {
       this.options.trace.warn(
@@ -146,7 +158,10 @@ export class RaftCore {
     return true;
   }
 
-  /** Always takes what has no payload, and always takes something if nothing waits: a limit must not stop the group. */
+  /**
+   * Counts `bytes` against the uncommitted size limit. Empty entries always pass, as does anything
+   * when nothing is pending, so the limit cannot stall the group.
+   */
   #takeUncommitted(bytes: number): boolean {
     const total = this.uncommittedBytes + bytes;
     if (this.uncommittedBytes > 0 && bytes > 0 && total > this.options.uncommittedBytesMax) {
@@ -156,12 +171,18 @@ export class RaftCore {
     return true;
   }
 
-  /** Entries appended by an earlier leader are not counted, so this may take off more than was put on. */
+  /**
+   * Subtracts applied bytes from the uncommitted size. It clamps at 0, since an earlier leader's
+   * entries were never counted.
+   */
   releaseUncommitted(bytes: number): void {
     this.uncommittedBytes = Math.max(0, this.uncommittedBytes - bytes);
   }
 
-  /** Commits what a quorum has, but only from this leader's own term on (paper, §5.4.2). True: something new. */
+  /**
+   * Advances the commit index to what a quorum has, if that entry is from the leader's term (paper,
+   * §5.4.2). Returns true if it advanced.
+   */
   maybeCommit(): boolean {
     return this.log.maybeCommit({ term: this.term, index: this.tracker.committed() });
   }
@@ -170,7 +191,7 @@ export class RaftCore {
     return this.log.termOrZero(this.log.committed) === this.term;
   }
 
-  /** May stand for election: a voter that is not about to be replaced by a snapshot. */
+  /** True if this member may campaign: it is a voter and has no snapshot pending. */
   isPromotable(): boolean {
     const own = this.tracker.progress.get(this.id);
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
@@ -183,7 +204,7 @@ export class RaftCore {
     this.options.trace.info(() => `${hexId(this.id)} became follower at term ${this.term}`);
   }
 
-  /** Neither term nor vote change: whoever only asks has promised nothing. */
+  /** Becomes a pre-candidate. Term and vote stay unchanged, since a pre-vote promises nothing. */
   becomePreCandidate(): void {
     invariant(this.role !== 'StateLeader', 'a leader does not stand for election');
     this.tracker.resetVotes();
@@ -209,7 +230,8 @@ export class RaftCore {
     invariant(own !== undefined, 'a leader is a member');
     own.becomeReplicate();
     own.recentActive = true;
-    // There may be a change among the entries that are not committed yet; finding out would cost more than waiting.
+    // Assume that the uncommitted entries hold a configuration change: waiting is cheaper than
+    // scanning them.
     this.pendingConfIndex = this.log.lastIndex();
     const isAppended = this.appendEntries([{ type: 'EntryNormal', data: noData }]);
     invariant(isAppended, 'an entry without payload is always taken');
@@ -239,7 +261,7 @@ export class RaftCore {
     this.earlyReads = [];
   }
 
-  /** What an earlier leader knew of the others says nothing about them now. */
+  /** Resets all replication progress, which is stale after a change of term or role. */
   #resetProgress(): void {
     const last = this.log.lastIndex();
     const progress = new Map<MemberId, Progress>();
@@ -257,7 +279,7 @@ export class RaftCore {
     this.tracker.use(this.tracker.config, progress);
   }
 
-  /** An independent copy over `storage`, for those who explore what could happen. */
+  /** Returns a deep copy that uses `storage`, for state-space search in tests. */
   clone(storage: LogStorage): RaftCore {
     const options = { ...this.options, storage };
     const copy = new RaftCore(options, this.log.clone(storage, options.trace));

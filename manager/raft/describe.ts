@@ -7,7 +7,10 @@ import type { Config } from './tracker/config.ts';
 import type { Progress } from './tracker/progress.ts';
 import type { ProgressMap } from './tracker/tracker.ts';
 
-/** Texts in the form of etcd's raft, which is what its scripts compare. */
+/**
+ * Formats Raft state and messages as etcd's raft does, because its test scripts compare these
+ * texts.
+ */
 
 export function hexId(id: MemberId): string {
   return id.toString(16);
@@ -44,7 +47,7 @@ export function describeProgress(progress: Progress): string {
   return text;
 }
 
-/** One line for each member, ascending. */
+/** Formats replication progress with one line per member, in order of id. */
 export function describeProgressMap(progress: ProgressMap): string {
   return sortedIds(progress.keys())
     .map((id) => {
@@ -61,12 +64,12 @@ const changeLetters: Readonly<Record<ChangeType, string>> = {
   ConfChangeUpdateNode: 'u',
 };
 
-/** As the scripts write changes: `v1 l2 r3 u4`. */
+/** Formats configuration changes in the test scripts' notation: `v1 l2 r3 u4`. */
 function describeChanges(change: ConfChange): string {
   return change.changes.map(({ type, nodeId }) => `${changeLetters[type]}${nodeId}`).join(' ');
 }
 
-/** As the log of a refused change shows it. */
+/** Formats a configuration change for the trace line that reports its rejection. */
 export function describeConfChange(change: ConfChange): string {
   const changes = change.changes.map(
     ({ type, nodeId }) => ` changes:{type:${type} node_id:${nodeId}}`,
@@ -101,7 +104,7 @@ export function describeHardState(state: HardState): string {
   return `Term:${state.term}${vote} Commit:${state.commit}`;
 }
 
-/** One message; what does not fit on a line follows below, indented by `indent` more. */
+/** Formats a message. Details that need their own lines follow below it, indented by `indent`. */
 export function describeMessage(message: Message, indent = ''): string {
   let text = `${indent}${describeTarget(message.from)}->${describeTarget(message.to)} ${message.type}`;
   text += ` Term:${message.term} Log:${message.logTerm}/${message.index}`;
@@ -139,7 +142,7 @@ const escapes: Readonly<Record<number, string>> = {
   92: String.raw`\\`,
 };
 
-/** Between quotes; whatever is no printable ASCII is written as an escape, byte by byte. */
+/** Formats bytes as a quoted string, escaping each byte that is not printable ASCII. */
 function quoted(data: Uint8Array): string {
   let text = '';
   for (const byte of data) {

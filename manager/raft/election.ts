@@ -6,13 +6,16 @@ import type { Message, MessageType } from './message.ts';
 import { voterIds } from './quorum/joint.ts';
 import type { Tally } from './tracker/tracker.ts';
 
-/** Pre: asks whether an election could be won. Transfer: told to by the leader, and so not to be put off. */
+/**
+ * The kind of campaign. `pre-election` is the pre-vote round; `transfer` is ordered by the leader
+ * and overrides its lease.
+ */
 export type CampaignKind = 'pre-election' | 'election' | 'transfer';
 
-/** How far back a look for changes of the configuration reads at a time. */
+/** Page size in bytes when scanning the log for unapplied configuration changes. */
 const scanBytes = 1 << 20;
 
-/** Time is up, or the leader has asked for it: stands for election if that is possible. */
+/** Starts a campaign after an election timeout or on request, if this member is eligible. */
 export function startElection(core: RaftCore, kind: CampaignKind): void {
   const { trace } = core.options;
   const id = hexId(core.id);
@@ -36,13 +39,16 @@ export function startElection(core: RaftCore, kind: CampaignKind): void {
   campaign(core, kind);
 }
 
-/** A member that has not made a committed change yet could win by a quorum that does not count any more. */
+/**
+ * True if a committed configuration change is unapplied. Campaigning then could win with an
+ * outdated quorum.
+ */
 function hasUnappliedConfChange(core: RaftCore): boolean {
   const { log } = core;
   let next = log.applied + 1;
   while (next <= log.committed) {
     const entries = log.slice(next, log.committed + 1, scanBytes);
-    // What a snapshot replaced is in its configuration, which is in force.
+    // The entries were replaced by a snapshot, whose configuration is already in effect.
     if (typeof entries === 'string') return false;
     if (entries.some(({ type }) => type !== 'EntryNormal')) return true;
     next += entries.length;
@@ -55,13 +61,13 @@ export function campaign(core: RaftCore, kind: CampaignKind): void {
   else core.becomeCandidate();
   const isPre = kind === 'pre-election';
   const type = isPre ? 'MsgPreVote' : 'MsgVote';
-  // A pre-vote asks about the term that would come next, without entering it.
+  // A pre-vote is for the next term, but does not increment the member's own.
   const term = isPre ? core.term + 1 : core.term;
   const last = core.log.lastId();
   const committed = committedId(core);
   for (const to of voterIds(core.tracker.config.voters)) {
     if (to === core.id) {
-      // Its own vote counts once it is durable, like any other.
+      // The candidate's own vote counts only once it is durable, like any other.
       core.send({ type: responseTo(type), to, term });
       continue;
     }
@@ -79,7 +85,7 @@ function responseTo(type: 'MsgVote' | 'MsgPreVote'): 'MsgVoteResp' | 'MsgPreVote
   return type === 'MsgVote' ? 'MsgVoteResp' : 'MsgPreVoteResp';
 }
 
-/** A voter's answer has come. */
+/** Records a vote response and returns the election's tally so far. */
 export function countVote(
   core: RaftCore,
   { from, type, reject }: Pick<Message, 'from' | 'type' | 'reject'>,
@@ -93,7 +99,7 @@ export function countVote(
   return core.tracker.tally();
 }
 
-/** Somebody asks for a vote, in this member's term or (a pre-vote) in a later one. */
+/** Handles a `MsgVote` for the current term, or a `MsgPreVote` for the current or a later term. */
 export function answerVoteRequest(core: RaftCore, asked: Message): void {
   const type = asked.type === 'MsgPreVote' ? 'MsgPreVote' : 'MsgVote';
   const mayVote =
@@ -107,7 +113,7 @@ export function answerVoteRequest(core: RaftCore, asked: Message): void {
     learnCommitted(core, asked);
     return;
   }
-  // The term that was asked about: what a granted pre-vote promises is for that one.
+  // Respond with the request's term, since a granted pre-vote is for that future term.
   core.send({ type: responseTo(type), to: asked.from, term: asked.term });
   if (type === 'MsgVote') {
     core.electionElapsed = 0;
@@ -116,15 +122,15 @@ export function answerVoteRequest(core: RaftCore, asked: Message): void {
 }
 
 /**
- * Says no in our own term, so that a pre-candidate that has fallen behind learns of it, and says what is committed: see
- * `learnCommitted`.
+ * Rejects a vote request. The response carries this member's term, so that a stale pre-candidate
+ * catches up, and its commit index; see `learnCommitted`.
  */
 export function refuseVote(
   core: RaftCore,
   to: MemberId,
   type: 'MsgVoteResp' | 'MsgPreVoteResp',
 ): void {
-  // Before its first term a member knows no more than the configuration that it was made with.
+  // A member in term 0 knows only its initial configuration, so it has nothing to report.
   if (core.term === 0) return;
   core.send({ type, to, term: core.term, reject: true, committed: committedId(core) });
 }
@@ -134,22 +140,27 @@ function committedId({ log }: RaftCore): EntryId {
 }
 
 /**
- * A member that was made a learner, or removed, may have the longest log, and be the only one to know that the change
- * is committed: it does not stand for election, and without its vote nobody wins who still counts it. What it knows to
- * be committed lets the candidate make the change, and count anew. Or it is a voter again and does not know, and learns
- * so from a candidate that it has to refuse. What is committed is so whatever the term in which it is said. (etcd's raft
- * has no answer to this.)
+ * Advances the commit index from a vote request or rejection, to avoid election deadlocks that
+ * etcd's raft does not resolve. A committed entry is committed whatever the message's term.
+ *
+ * A demoted or removed member may have the longest log and alone know that the change committed. It
+ * does not campaign, and it rejects candidates that still need its vote. Its commit index lets them
+ * apply the change and use the new quorum. Likewise, a member may learn from a candidate that it is
+ * a voter again.
  */
 export function learnCommitted(core: RaftCore, { committed }: Message): void {
-  // A leader counts itself.
+  // A leader derives its commit index from its followers' acknowledgements.
   if (core.role === 'StateLeader') return;
   if (committed === undefined || !core.log.maybeCommit(committed)) return;
-  // The quorum that this election is about may not be the one that counts.
+  // A candidate steps down if a newly committed configuration change may have altered the quorum.
   if (core.role === 'StateFollower') return;
   if (hasUnappliedConfChange(core)) core.becomeFollower(core.term, none);
 }
 
-/** A leader was heard within an election timeout, so nobody may disturb it (thesis, §4.2.3). */
+/**
+ * True if the leader made contact within the election timeout, so vote requests are ignored
+ * (thesis, §4.2.3).
+ */
 export function isInLease(core: RaftCore): boolean {
   return (
     core.options.checkQuorum &&
@@ -184,7 +195,7 @@ export function isVoteRequest(type: MessageType): boolean {
   return type === 'MsgVote' || type === 'MsgPreVote';
 }
 
-/** Whose answers a candidate counts. */
+/** The type of vote response that the current candidate or pre-candidate counts. */
 export function awaitedResponse(core: RaftCore): MessageType {
   return core.role === 'StatePreCandidate' ? 'MsgPreVoteResp' : 'MsgVoteResp';
 }

@@ -1,39 +1,44 @@
 /**
- * What the data of an entry means: a command of the state machine, or a change of the configuration in one of the two
- * forms of `confchange/change.ts`.
+ * What an entry's data is: a state machine command, or a configuration change in one of the two
+ * encodings of `confchange/change.ts`.
  */
 export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
 
-/** One entry of the log. Its data is never changed once the entry exists: log, wire and state machine share it. */
+/**
+ * A Raft log entry. Its data is immutable, because the log, the transport and the state machine
+ * share it.
+ */
 export interface Entry {
   readonly type: EntryType;
-  /** The leader's term when it appended the entry; 0 until it did. */
+  /** The term in which the leader appended the entry; 0 in a proposal. */
   readonly term: number;
-  /** Position in the log, from 1; 0 until the leader appended the entry. */
+  /** The entry's log index, counting from 1; 0 in a proposal. */
   readonly index: number;
   readonly data: Uint8Array;
 }
 
-/** What a proposal hands in: the leader gives it its place. */
+/** A proposed entry, to which the leader has yet to assign a term and index. */
 export type ProposedEntry = Pick<Entry, 'type' | 'data'>;
 
-/** Names a position of the log and the entry that stands there: two logs that share it share all before it. */
+/**
+ * Identifies a log entry by term and index. Two logs that share it also share all earlier entries.
+ */
 export interface EntryId {
   readonly term: number;
   readonly index: number;
 }
 
-/** Terms and indexes stay far below where numbers cease to be exact, so that the next one always is another. */
+/** Upper bound on terms and indexes, low enough that incrementing one is always exact. */
 const countMax = 2 ** 52;
 
-/** Can be a term or an index, or none yet. */
+/** True if `value` is a valid term or index, or 0. */
 export function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0 && value <= countMax;
 }
 
 export const noData: Uint8Array = new Uint8Array(0);
 
-/** A proposal is an entry that has no place in the log yet. */
+/** Converts a proposal to an entry whose term and index are still 0. */
 export function unplaced(proposed: ProposedEntry): Entry {
   return { type: proposed.type, term: 0, index: 0, data: proposed.data };
 }
@@ -42,7 +47,10 @@ export function placed(proposed: ProposedEntry, term: number, index: number): En
   return { type: proposed.type, term, index, data: proposed.data };
 }
 
-/** Bytes of the entry in the protocol buffer of etcd's raft, by which all limits but two are counted. */
+/**
+ * Size of the entry in etcd raft's protobuf encoding. All size limits use it, except those on
+ * inflight and uncommitted bytes.
+ */
 function entryBytes(entry: Entry): number {
   const length = entry.data.length;
   const fixed = 2 + 1 + varintBytes(entry.term) + 1 + varintBytes(entry.index);
@@ -55,20 +63,25 @@ export function entriesBytes(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** Bytes of the commands alone, by which what is in flight and what is uncommitted is counted. */
+/** Total payload size of the entries, which the limits on inflight and uncommitted bytes use. */
 export function payloadBytes(entries: readonly ProposedEntry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.length;
   return bytes;
 }
 
-/** The longest prefix whose size is at most `maxBytes`, but never fewer than one entry if there is one. */
+/**
+ * Returns the longest prefix of `entries` that fits in `maxBytes`, but at least one entry if there
+ * is any.
+ */
 export function limitBytes(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   const count = countWithin(entries, { start: 0, end: entries.length }, maxBytes);
   return count < entries.length ? entries.slice(0, count) : entries;
 }
 
-/** How many entries `limitBytes` would leave of those at `start` to before `end`; the rest is not even looked at. */
+/**
+ * Counts the entries in [`start`, `end`) that `limitBytes` would keep, without examining the rest.
+ */
 export function countWithin(
   entries: readonly Entry[],
   { start, end }: { readonly start: number; readonly end: number },

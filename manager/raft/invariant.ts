@@ -1,4 +1,7 @@
-/** A bug in this library or in what drives it: state that no execution of Raft can reach. Nobody catches it. */
+/**
+ * Signals a state that Raft cannot reach, and so a bug in this library or its driver. It is not
+ * recoverable.
+ */
 export class RaftInvariantError extends Error {
   constructor(message: string) {
     super(`raft invariant broken: ${message}`);
@@ -6,7 +9,7 @@ export class RaftInvariantError extends Error {
   }
 }
 
-/** Holds that `condition` is true, as `message` states it. */
+/** Asserts `condition`. `message` states the invariant that should hold. */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new RaftInvariantError(message);
 }

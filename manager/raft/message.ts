@@ -2,7 +2,10 @@ import type { Entry, EntryId } from './entry.ts';
 import { none, type MemberId } from './member.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** Named as etcd's raft names them, because logs, scripts and literature do. */
+/**
+ * The Raft message types. The names are those of etcd's raft, which the traces and test scripts
+ * use.
+ */
 export type MessageType =
   | 'MsgHup'
   | 'MsgBeat'
@@ -30,37 +33,48 @@ export type MessageType =
   | 'MsgForgetLeader';
 
 /**
- * All that members, and a member and its own storage, tell each other. Which fields count depends on the type; a field
- * that does not has its empty value, so that every message has the same shape.
+ * A Raft message between members, or between a member and its storage. Fields that a type does not
+ * use hold their zero value, so that all messages have the same object shape.
  */
 export interface Message {
   readonly type: MessageType;
   readonly to: MemberId;
   readonly from: MemberId;
-  /** The sender's term; 0 for what never leaves a member, and for forwarded proposals and reads. */
+  /** The sender's term; 0 for local messages and for forwarded proposals and reads. */
   readonly term: number;
-  /** Term of the entry at `index`; in a rejected `MsgAppResp` the one at `rejectHint`. */
+  /** Term of the entry at `index`. In a rejecting `MsgAppResp`, of the entry at `rejectHint`. */
   readonly logTerm: number;
   readonly index: number;
   readonly entries: readonly Entry[];
   readonly commit: number;
-  /** Only in `MsgStorageAppend`: part of the hard state. */
+  /** In `MsgStorageAppend` only: the vote to persist in the hard state. */
   readonly vote: MemberId;
   readonly snapshot: Snapshot | undefined;
   readonly reject: boolean;
-  /** Where the leader may probe next; see `RaftLog.findConflictByTerm`. */
+  /**
+   * In a rejecting `MsgAppResp`: the index for the leader to probe next; see
+   * `RaftLog.findConflictByTerm`.
+   */
   readonly rejectHint: number;
-  /** In a vote asked for or refused: an entry that the sender knows to be committed. */
+  /** In a vote request or rejection: an entry that the sender knows to be committed. */
   readonly committed: EntryId | undefined;
-  /** A vote asked for by a transfer of leadership: granted even while a leader is heard. */
+  /**
+   * Marks a vote request from a leadership transfer, which overrides the current leader's lease.
+   */
   readonly force: boolean;
-  /** Heartbeats: position in the leader's queue of reads. Reads: the id that the asker gave. 0: none. */
+  /**
+   * In a heartbeat, the position in the leader's read queue. In a ReadIndex message, the caller's
+   * request id. 0 means none.
+   */
   readonly context: number;
-  /** Only in what goes to the two local threads: delivered once the work is durable or applied. */
+  /** In storage messages only: responses to deliver once the work is durable or applied. */
   readonly responses: readonly Message[];
 }
 
-/** What must be given for a message; the rest is empty unless given. */
+/**
+ * The fields for building a message. `type` and `to` are required; the others default to zero
+ * values.
+ */
 export type MessageFields = Partial<Message> & Pick<Message, 'type' | 'to'>;
 
 const nothing: readonly never[] = [];
@@ -69,7 +83,10 @@ export function message(fields: MessageFields): Message {
   return stamped(fields, fields.from ?? none, fields.term ?? 0);
 }
 
-/** As `message`, from this sender and in this term. Made once for each message: it copies no fields first. */
+/**
+ * Builds a message with the given sender and term. It is on the hot path, so it makes no
+ * intermediate copy.
+ */
 export function stamped(fields: MessageFields, from: MemberId, term: number): Message {
   return {
     type: fields.type,
@@ -127,22 +144,28 @@ const afterAppend: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgPreVoteResp',
 ]);
 
-/** Arises inside a member; one that comes from outside is refused. */
+/** True for message types that originate within a member and are rejected from peers. */
 export function isLocalMessage(type: MessageType): boolean {
   return fromNobodyElse.has(type);
 }
 
-/** Answers something that this member sent, so its sender must be known to it. */
+/** True for response types, which are accepted only from known members. */
 export function isResponse(type: MessageType): boolean {
   return responses.has(type);
 }
 
-/** Carries a term of its own choosing: a pre-vote asks about a term that its sender is not in. */
+/**
+ * True for vote and pre-vote messages. They set their term explicitly, since a pre-vote uses a
+ * future term.
+ */
 export function isElectionMessage(type: MessageType): boolean {
   return ofElections.has(type);
 }
 
-/** Promises something about the log or the vote, so it may leave only when all before it is durable. */
+/**
+ * True for votes and append acknowledgements, which may be sent only after all earlier writes are
+ * durable.
+ */
 export function waitsForAppend(type: MessageType): boolean {
   return afterAppend.has(type);
 }

@@ -1,16 +1,22 @@
-/** Why a message or a call had no effect. The texts are those of etcd's raft. */
+/**
+ * Reasons for which the Raft library rejects a message or call. The texts are those of etcd's raft.
+ */
 export const refusals = {
-  /** There is no leader, or the leader does not take it now: certainly not in the log, and never will be. */
+  /**
+   * There is no leader, or it is not accepting proposals. The proposal will never be in the log.
+   */
   proposalDropped: 'raft proposal dropped',
-  /** A message that only the member itself may make came from outside. */
+  /** A message type that is local to a member arrived from outside. */
   localMessage: 'raft: cannot step raft local message',
-  /** An answer from somebody who is no member. */
+  /** A response came from a sender that is not a member. */
   unknownPeer: 'raft: cannot step as peer not found',
-  /** The message contradicts itself; whoever made it does not follow the protocol. */
+  /** The message is inconsistent, so its sender does not follow the protocol. */
   malformed: 'raft: cannot step malformed message',
 } as const;
 
 export type RaftRefusal = (typeof refusals)[keyof typeof refusals];
 
-/** Undefined: done. */
+/**
+ * The result of a call into the Raft library: the reason for a rejection, or undefined on success.
+ */
 export type Outcome = RaftRefusal | undefined;

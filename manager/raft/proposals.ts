@@ -6,7 +6,10 @@ import { none } from './member.ts';
 import { refusals, type Outcome } from './outcome.ts';
 import { broadcastAppend } from './replication.ts';
 
-/** A leader appends and sends, or refuses: then nothing of it is in the log, and never will be. */
+/**
+ * Appends and replicates a proposal on the leader. If it is rejected, none of its entries is ever
+ * in the log.
+ */
 export function proposeAsLeader(core: RaftCore, proposed: readonly ProposedEntry[]): Outcome {
   if (proposed.length === 0) return refusals.malformed;
   const isRemoved = !core.tracker.progress.has(core.id);
@@ -21,7 +24,7 @@ export function proposeAsLeader(core: RaftCore, proposed: readonly ProposedEntry
   }
   const { pendingConfIndex } = core;
   if (!core.appendEntries(admitProposals(core, proposed))) {
-    // A change that was dropped is nothing to wait for.
+    // The proposal was dropped, so no configuration change in it is pending.
     core.pendingConfIndex = pendingConfIndex;
     return refusals.proposalDropped;
   }
@@ -29,14 +32,16 @@ export function proposeAsLeader(core: RaftCore, proposed: readonly ProposedEntry
   return undefined;
 }
 
-/** The state machine has everything up to `index`; `bytes` of what was handed out are done with. */
+/**
+ * Records that the state machine has applied up to `index`, and frees `bytes` of the apply limit.
+ */
 export function entriesApplied(core: RaftCore, index: number, bytes: number): void {
   const applied = Math.max(index, core.log.applied);
   core.log.appliedTo(applied, bytes);
   const mustLeave = core.tracker.config.autoLeave && applied >= core.pendingConfIndex;
   if (!mustLeave || core.role !== 'StateLeader') return;
-  // Whoever began the joint configuration is committed by now, so its end may begin (thesis, §4.3). If it is dropped,
-  // the next entry that is applied tries again.
+  // The joint configuration is committed, so propose leaving it (thesis, §4.3). If that is dropped,
+  // the next applied entry retries.
   const outcome = proposeAsLeader(core, [leaveJointProposal()]);
   const config = describeConfig(core.tracker.config);
   if (outcome === undefined) {

@@ -1,5 +1,5 @@
-/** Where the spread of election timeouts comes from. */
+/** The source of randomness for election timeouts. */
 export interface Randomness {
-  /** A whole number from 0 to `bound` - 1, evenly. `bound` is at least 1. */
+  /** Returns a uniformly distributed integer in [0, `bound`). `bound` is at least 1. */
   below(bound: number): number;
 }

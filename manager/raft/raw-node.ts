@@ -18,7 +18,7 @@ import type { Config } from './tracker/config.ts';
 import type { ProgressMap } from './tracker/tracker.ts';
 import { isWellFormed } from './well-formed.ts';
 
-/** What can be asked of a member at any time. */
+/** A Raft member's current state, as returned by `RawNode.status`. */
 export interface RaftStatus {
   readonly id: MemberId;
   readonly hardState: HardState;
@@ -26,45 +26,52 @@ export interface RaftStatus {
   readonly applied: number;
   readonly lastIndex: number;
   readonly config: Config;
-  /** What a leader knows of the members; empty on others. */
+  /** The replication progress of each member; empty unless this member is the leader. */
   readonly progress: ProgressMap;
   readonly transferee: MemberId;
 }
 
-/** What the two local threads say when they are done; undefined if they have nothing to do. */
+/**
+ * The completion messages of the log writer and the state machine; each is undefined if it has no
+ * work.
+ */
 interface StorageResponses {
   readonly append: Message | undefined;
   readonly apply: Message | undefined;
 }
 
-/** Two members with equal storage that agree in all of this do the same, whatever comes. */
+/**
+ * A member's full state, for state-space search in tests. Members with equal state and storage
+ * behave identically.
+ */
 export interface ExploredMember {
   readonly core: RaftCore;
-  /** What the driver was told last. */
+  /** The soft and hard state most recently reported to the driver. */
   readonly knownSoftState: SoftState;
   readonly knownHardState: HardState;
-  /** What the member tells itself when the `Ready` that was handed out is dealt with. */
+  /** Messages that the member steps into itself on `advance`. */
   readonly onAdvance: readonly Message[];
 }
 
 /**
- * One member of a group: fed with messages, proposals and ticks, asked for what is `Ready`.
+ * The public API of one Raft member. The driver feeds it messages, proposals and ticks, and polls
+ * it for a `Ready`.
  *
- * Nothing here waits, and nothing is called back. One `ready` is dealt with at a time: it is followed by `advance`, or,
- * with asynchronous writes, by the responses that its messages carry.
+ * It never blocks or calls back. Each `ready` must be followed by `advance` or, with asynchronous
+ * storage writes, by the responses attached to its messages.
  */
 export class RawNode {
   readonly #core: RaftCore;
   readonly #isAsync: boolean;
   #knownSoftState: SoftState;
   #knownHardState: HardState;
-  /** Synchronous writes only: what this member tells itself when `ready` is dealt with. */
+  /** With synchronous writes: messages that the member steps into itself on `advance`. */
   #onAdvance: readonly Message[] = [];
 
   /**
-   * Starts from what the storage has.
+   * Starts a member from the state in `options.storage`.
    *
-   * @throws RaftInvariantError if what is stored contradicts itself, or the options do.
+   * @throws RaftInvariantError if the stored state or the options are inconsistent.
    */
   constructor(options: RaftOptions, core?: RaftCore) {
     this.#isAsync = options.asyncStorageWrites;
@@ -92,7 +99,7 @@ export class RawNode {
     };
   }
 
-  /** The term of an entry of the log, durable or not. */
+  /** Returns the term of the log entry at `index`, whether it is durable or not. */
   termAt(index: number): number | Gap {
     return this.#core.log.term(index);
   }
@@ -101,37 +108,49 @@ export class RawNode {
     tick(this.#core);
   }
 
-  /** Overrides the chance of the election timeout, until the next change of term or role. */
+  /** Overrides the randomized election timeout until the next change of term or role. */
   setRandomizedElectionTicks(ticks: number): void {
     this.#core.randomizedElectionTicks = ticks;
   }
 
-  /** Stands for election now. */
+  /** Starts an election now. */
   campaign(): Outcome {
     return this.#stepLocal({ type: 'MsgHup', to: this.#core.id });
   }
 
-  /** Asks for a command to be appended. Undefined: the leader, here or elsewhere, was asked; it may still be lost. */
+  /**
+   * Proposes a command for the log. Success means that it was appended or forwarded to the leader;
+   * it may still be lost.
+   */
   propose(data: Uint8Array): Outcome {
     return this.#proposeEntry({ type: 'EntryNormal', data });
   }
 
-  /** As `propose`, for several commands that get places in a row: all of them, or none. */
+  /**
+   * Like `propose`, for several commands. Either all get consecutive log indexes, or none is
+   * appended.
+   */
   proposeAll(commands: readonly Uint8Array[]): Outcome {
     return this.#stepProposals(commands.map((data) => unplaced({ type: 'EntryNormal', data })));
   }
 
-  /** As `propose`, for a change of the configuration; `EntryConfChange` only for one single change without transition. */
+  /**
+   * Proposes a configuration change. The type `EntryConfChange` supports only a single change
+   * without joint consensus.
+   */
   proposeConfChange(type: Exclude<EntryType, 'EntryNormal'>, change: ConfChange): Outcome {
     return this.#proposeEntry(encodeConfChange(type, change));
   }
 
-  /** Makes a committed change; called for each, in order, when it is applied. The configuration then in force. */
+  /**
+   * Applies a committed configuration change and returns the new configuration. Call it for each
+   * one, in log order.
+   */
   applyConfChange(change: ConfChange): ConfState {
     return makeConfChange(this.#core, change);
   }
 
-  /** Takes a message from outside. */
+  /** Validates and processes a message from a peer or from local storage. */
   step(received: Message): Outcome {
     if (isLocalMessage(received.type) && !isLocalThread(received.from)) {
       return refusals.localMessage;
@@ -144,34 +163,38 @@ export class RawNode {
     return step(this.#core, received);
   }
 
-  /** Something sent to `id` was lost for certain. */
+  /** Reports that a message sent to member `id` was lost. */
   reportUnreachable(id: MemberId): void {
     this.#stepLocal({ type: 'MsgUnreachable', to: this.#core.id, from: id });
   }
 
-  /** A snapshot sent to `id` has arrived, or will not. Must be called once for each. */
+  /** Reports whether a snapshot sent to member `id` arrived. Call it once for each snapshot. */
   reportSnapshot(id: MemberId, arrived: boolean): void {
     this.#stepLocal({ type: 'MsgSnapStatus', to: this.#core.id, from: id, reject: !arrived });
   }
 
-  /** Asks the leader to hand over to `id`. Whether it happened is seen by who leads. */
+  /**
+   * Asks the leader to transfer leadership to member `id`. Success shows only as a change of
+   * leader.
+   */
   transferLeader(id: MemberId): void {
     this.#stepLocal({ type: 'MsgTransferLeader', to: this.#core.id, from: id });
   }
 
-  /** A leader leads no more, as when too few answer it; nobody else changes. */
+  /** Makes a leader step down, as if it had lost its quorum. Does nothing in other roles. */
   stepDown(): void {
     if (this.#core.role === 'StateLeader') this.#core.becomeFollower(this.#core.term, none);
   }
 
-  /** A follower behaves as if it had no leader, until it hears one. */
+  /** Makes a follower forget its leader until it next receives a message from one. */
   forgetLeader(): Outcome {
     return this.#stepLocal({ type: 'MsgForgetLeader', to: this.#core.id });
   }
 
   /**
-   * Asks for an index that covers all that is committed now; it comes with a later `Ready`, or never. `context` names the
-   * request, and must never be used again: a repeated question needs a new one.
+   * Sends a ReadIndex request. Unless it is lost, a later `Ready` returns an index that covers
+   * everything committed now. `context` identifies the request and must never be reused, not even
+   * for a retry.
    */
   readIndex(context: number): void {
     this.#stepLocal({ type: 'MsgReadIndex', to: this.#core.id, from: this.#core.id, context });
@@ -191,7 +214,9 @@ export class RawNode {
     );
   }
 
-  /** All that makes up this member besides its storage, for those who explore what could happen; only to be read. */
+  /**
+   * A read-only view of this member's state apart from storage, for state-space search in tests.
+   */
   get explored(): ExploredMember {
     return {
       core: this.#core,
@@ -201,7 +226,7 @@ export class RawNode {
     };
   }
 
-  /** Everything there is to do. It counts as under way from now on. */
+  /** Returns all pending work for the driver, and marks it as in progress. */
   ready(): Ready {
     invariant(this.#onAdvance.length === 0, 'the last ready was dealt with');
     const core = this.#core;
@@ -226,7 +251,7 @@ export class RawNode {
     return withWork;
   }
 
-  /** Synchronous writes: all that `ready` handed out is done. */
+  /** With synchronous writes: reports that the driver has finished processing the last `Ready`. */
   advance(): void {
     invariant(!this.#isAsync, 'asynchronous writes are answered by message');
     const own = this.#onAdvance;
@@ -234,7 +259,7 @@ export class RawNode {
     for (const one of own) step(this.#core, one);
   }
 
-  /** An independent copy over `storage`, for those who explore what could happen. */
+  /** Returns a deep copy that uses `storage`, for state-space search in tests. */
   clone(storage: LogStorage): RawNode {
     const core = this.#core.clone(storage);
     const copy = new RawNode(core.options, core);
@@ -244,7 +269,9 @@ export class RawNode {
     return copy;
   }
 
-  /** Where writes are synchronous, entries are written before they are applied. */
+  /**
+   * With synchronous writes, unstable entries may be applied, because the driver writes them first.
+   */
   get #applyRule(): ApplyRule {
     return { allowUnstable: !this.#isAsync };
   }
@@ -260,7 +287,7 @@ export class RawNode {
     return isKnown ? undefined : hardState;
   }
 
-  /** What the storage says when it has done what `ready` asks of it. */
+  /** Builds the messages with which storage reports that it has written and applied `ready`. */
   #storageResponses(ready: Ready): StorageResponses {
     const { id, term, log } = this.#core;
     const { snapshot, committedEntries: entries } = ready;
@@ -285,7 +312,10 @@ export class RawNode {
     };
   }
 
-  /** The messages that go out behind those that may go at once. */
+  /**
+   * Returns the messages that follow the immediate ones in a `Ready`: storage work, and responses
+   * that need a write first.
+   */
   #work(ready: Ready, responses: StorageResponses): readonly Message[] {
     const { id, outboxAfterAppend } = this.#core;
     if (!this.#isAsync) return outboxAfterAppend.filter(({ to }) => to !== id);

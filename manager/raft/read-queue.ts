@@ -1,15 +1,15 @@
 import { none, type MemberId } from './member.ts';
 import type { AckedIndex } from './quorum/majority.ts';
 
-/** Somebody wants to read what was committed when it asked. */
+/** A ReadIndex request: a member asks for an index that covers everything committed so far. */
 export interface ReadRequest {
-  /** `none`: this member itself. */
+  /** The requesting member; `none` means this member. */
   readonly from: MemberId;
-  /** Chosen by who asks; given back. */
+  /** The requester's id for the request, echoed in the response. */
   readonly context: number;
 }
 
-/** A read may be served once everything up to `index` is applied. */
+/** A completed ReadIndex request. The read may be served once the log is applied up to `index`. */
 export interface ReadState {
   readonly index: number;
   readonly context: number;
@@ -17,24 +17,25 @@ export interface ReadState {
 
 export interface WaitingRead {
   readonly request: ReadRequest;
-  /** The commit index when the request came. */
+  /** The leader's commit index when the request arrived. */
   readonly index: number;
 }
 
 /**
- * Reads that wait until a quorum has confirmed that this member still leads (thesis, §6.4).
+ * ReadIndex requests that wait for a quorum to confirm that this member is still the leader
+ * (thesis, §6.4).
  *
- * Requests stand in line and have consecutive positions. Each heartbeat carries the position of the last one, each
- * answer brings it back: what a quorum has answered confirms all before it. A position is never used again in the life
- * of a leader, so an answer to an earlier heartbeat can never confirm a later read.
+ * Requests get consecutive positions. Each heartbeat carries the latest position and its response
+ * echoes it, so a quorum of responses confirms all requests up to there. A leader never reuses a
+ * position, so a response to an old heartbeat cannot confirm a later read.
  */
 export class ReadQueue {
   #waiting: WaitingRead[] = [];
-  /** Of the last request that was taken; 0 before the first. */
+  /** Position of the most recent read request; 0 before the first. */
   #lastPosition = 0;
   #acked = new Map<MemberId, number>();
 
-  /** The position that a heartbeat carries; 0 if nothing waits. */
+  /** The read position for the next heartbeat to carry; 0 if no read is pending. */
   get position(): number {
     return this.#waiting.length === 0 ? 0 : this.#lastPosition;
   }
@@ -44,7 +45,7 @@ export class ReadQueue {
     this.#waiting.push({ request, index: commit });
   }
 
-  /** A member answered a heartbeat that carried `position`. */
+  /** Records that member `id` responded to a heartbeat that carried `position`. */
   ack(id: MemberId, position: number): void {
     if (position > this.#lastPosition) return;
     this.#acked.set(id, Math.max(position, this.#acked.get(id) ?? 0));
@@ -52,7 +53,7 @@ export class ReadQueue {
 
   readonly acked: AckedIndex = (id) => this.#acked.get(id);
 
-  /** Takes out all requests up to `position`, in the order in which they came. */
+  /** Removes and returns the read requests up to `position`, in order of arrival. */
   releaseUpTo(position: number): readonly (ReadState & { readonly from: MemberId })[] {
     const firstPosition = this.#lastPosition - this.#waiting.length + 1;
     const count = Math.max(0, Math.min(position, this.#lastPosition) - firstPosition + 1);
@@ -65,7 +66,7 @@ export class ReadQueue {
     }));
   }
 
-  /** All of it, for those who explore what could happen. */
+  /** The queue's full state, for state-space search in tests. */
   get explored(): {
     readonly waiting: readonly WaitingRead[];
     readonly lastPosition: number;

@@ -5,15 +5,15 @@ import { committedByBoth } from './quorum/joint.ts';
 import { isFromSelf, type ReadRequest, type ReadState } from './read-queue.ts';
 import { broadcastHeartbeat } from './replication.ts';
 
-/** A leader takes a request to read. */
+/** Handles a ReadIndex request on the leader. */
 export function takeRead(core: RaftCore, request: ReadRequest): void {
   if (core.hasCommittedInTerm()) startReads(core, [request]);
-  // Until then it cannot know what its predecessors committed (thesis, §6.4); not even when it was the only one, as its
-  // commit index need not be durable.
+  // A leader knows the true commit index only after it commits an entry in its own term (thesis,
+  // §6.4). This holds for a sole voter too, whose commit index may not be durable.
   else core.earlyReads.push(request);
 }
 
-/** The first entry of the leader's term is committed: what waited for that goes on. */
+/** Starts the deferred ReadIndex requests once the leader has committed an entry in its term. */
 export function releaseEarlyReads(core: RaftCore): void {
   if (core.earlyReads.length === 0 || !core.hasCommittedInTerm()) return;
   const requests = core.earlyReads;
@@ -31,13 +31,13 @@ function startReads(core: RaftCore, requests: readonly ReadRequest[]): void {
   confirmReads(core);
 }
 
-/** Asks all, once for everything that waits. */
+/** Broadcasts one round of heartbeats to confirm leadership for all pending reads. */
 function confirmReads(core: RaftCore): void {
   core.reads.ack(core.id, core.reads.position);
   broadcastHeartbeat(core);
 }
 
-/** Answers all reads that a quorum has confirmed. */
+/** Responds to all ReadIndex requests that a quorum has confirmed. */
 export function releaseReads(core: RaftCore): void {
   const position = committedByBoth(core.tracker.config.voters, core.reads.acked);
   for (const { from, ...state } of core.reads.releaseUpTo(position)) {

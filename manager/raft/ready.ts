@@ -6,32 +6,40 @@ import type { Message } from './message.ts';
 import type { ReadState } from './read-queue.ts';
 import type { HardState, Snapshot } from './snapshot.ts';
 
-/** What is not durable, and what others like to know. */
+/** A member's volatile state, which is never persisted: its role and the current leader. */
 export interface SoftState {
   readonly leader: MemberId;
   readonly role: Role;
 }
 
 /**
- * What a member wants done, in this order: write the snapshot, the entries and the hard state, with one sync if there is
- * a snapshot or `mustSync`; send the messages; apply the committed entries; then say so.
+ * Work for the driver, in this order: write the snapshot, entries and hard state, with one sync if
+ * there is a snapshot or `mustSync`; send the messages; apply the committed entries; call
+ * `advance`.
  *
- * With asynchronous writes the first and the third are messages among the others, to the two local threads.
+ * With asynchronous storage writes, writing and applying are requested as messages to the two local
+ * threads.
  */
 export interface Ready {
-  /** Only when it changed. */
+  /** The new role and leader; undefined if unchanged. */
   readonly softState: SoftState | undefined;
-  /** Only when it changed. */
+  /** The new term, vote and commit index; undefined if unchanged. */
   readonly hardState: HardState | undefined;
   readonly readStates: readonly ReadState[];
-  /** To be written before the messages are sent. They replace whatever stands at their indexes and behind. */
+  /**
+   * Entries to write before the messages are sent. They replace existing entries from their first
+   * index on.
+   */
   readonly entries: readonly Entry[];
-  /** To be written, and given to the state machine, before the entries. */
+  /** A snapshot to write, and to load into the state machine, before the entries. */
   readonly snapshot: Snapshot | undefined;
-  /** Written before, here or elsewhere: to be given to the state machine, in order, each once. */
+  /** Committed entries to apply to the state machine, in order and exactly once. */
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** Entries, term or vote must be durable before the messages leave. A snapshot must be in any case. */
+  /**
+   * True if entries, term or vote must be synced before the messages are sent. A snapshot always
+   * must be.
+   */
   readonly mustSync: boolean;
 }
 

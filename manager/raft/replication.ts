@@ -5,13 +5,13 @@ import { invariant } from './invariant.ts';
 import type { MemberId } from './member.ts';
 import type { Progress } from './tracker/progress.ts';
 
-/** Sends what `to` lacks, or, if nothing, where the log ends and what is committed. */
+/** Sends a follower the entries it lacks or, if none, an empty append with the commit index. */
 export function sendAppend(core: RaftCore, to: MemberId): void {
   maybeSendAppend(core, to, { evenIfEmpty: true });
 }
 
 /**
- * Sends as much as one message takes, if the follower can take it now. True: something was sent, and there may be more.
+ * Sends one append or snapshot unless the follower is paused. Returns true if a message was sent.
  */
 export function maybeSendAppend(
   core: RaftCore,
@@ -24,7 +24,7 @@ export function maybeSendAppend(
   const previous = progress.next - 1;
   const logTerm = log.term(previous);
   if (typeof logTerm !== 'number') return maybeSendSnapshot(core, to, progress);
-  // With a full window an empty message still goes out: the answer to it may be what frees the window.
+  // With a full inflight window, still send an empty append: its response may free the window.
   const isWindowFull = progress.state === 'StateReplicate' && progress.inflights.isFull;
   const entries = isWindowFull ? [] : log.entriesFrom(progress.next, core.options.messageBytesMax);
   if (typeof entries === 'string') return maybeSendSnapshot(core, to, progress);
@@ -72,8 +72,8 @@ export function broadcastAppend(core: RaftCore): void {
 }
 
 /**
- * Heartbeats never tell a follower more than what it is known to have: they may overtake the entries, and its own may
- * differ beyond that (paper, §5.3).
+ * Sends heartbeats to all followers. Each commit index is capped at the follower's match index,
+ * because its log may differ beyond that and a heartbeat may overtake appends (paper, §5.3).
  */
 export function broadcastHeartbeat(core: RaftCore): void {
   const context = core.reads.position;

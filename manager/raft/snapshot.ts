@@ -1,15 +1,15 @@
 import { isCount } from './entry.ts';
 import { isMemberId, none, type MemberId } from './member.ts';
 
-/** The configuration as a snapshot and the storage keep it; lists ascend. */
+/** A Raft configuration as stored in snapshots. Each list of ids is in ascending order. */
 export interface ConfState {
   readonly voters: readonly MemberId[];
   readonly learners: readonly MemberId[];
-  /** Voters of the configuration that a joint one is leaving; empty when it is not joint. */
+  /** The old voters during joint consensus; empty otherwise. */
   readonly votersOutgoing: readonly MemberId[];
-  /** Become learners when the joint configuration is left; voters until then. */
+  /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: readonly MemberId[];
-  /** The leader leaves the joint configuration by itself as soon as it is applied. */
+  /** If true, the leader proposes leaving the joint configuration as soon as it is applied. */
   readonly autoLeave: boolean;
 }
 
@@ -21,7 +21,10 @@ export const emptyConfState: ConfState = {
   autoLeave: false,
 };
 
-/** The state machine after `index`, or a handle to it: the library never looks into `data`. */
+/**
+ * A snapshot of the state machine at `index`. `data` is opaque to the library and may be just a
+ * handle.
+ */
 export interface Snapshot {
   readonly data: Uint8Array;
   readonly index: number;
@@ -29,7 +32,7 @@ export interface Snapshot {
   readonly confState: ConfState;
 }
 
-/** What must be durable before any message that depends on it is sent. */
+/** Raft's persistent state, which must be durable before any message that depends on it is sent. */
 export interface HardState {
   readonly term: number;
   readonly vote: MemberId;
@@ -42,7 +45,10 @@ export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === 0 && state.commit === 0;
 }
 
-/** Numbers are counts, votes are for members, and nobody votes before the first term. */
+/**
+ * Validates a hard state: term and commit are in range, and a vote is for a valid id in a term
+ * above 0.
+ */
 export function isHardState({ term, vote, commit }: HardState): boolean {
   const isVote = vote === none || (isMemberId(vote) && term > 0);
   return isCount(term) && isCount(commit) && isVote;

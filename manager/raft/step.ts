@@ -19,7 +19,7 @@ import { stepCandidate } from './roles/candidate.ts';
 import { stepFollower } from './roles/follower.ts';
 import { stepLeader } from './roles/leader.ts';
 
-/** What is the same in every role. */
+/** Handlers for the messages that every role treats alike. */
 const handlers: Partial<Record<MessageType, (core: RaftCore, received: Message) => void>> = {
   MsgHup: (core) => startElection(core, core.options.preVote ? 'pre-election' : 'election'),
   MsgStorageAppendResp: appendStored,
@@ -28,7 +28,7 @@ const handlers: Partial<Record<MessageType, (core: RaftCore, received: Message) 
   MsgPreVote: answerVoteRequest,
 };
 
-/** Feeds one message, of whatever term, to a member. */
+/** Processes one message: first compares terms, then dispatches by message type and role. */
 export function step(core: RaftCore, received: Message): Outcome {
   if (received.term > core.term) {
     if (!enterHigherTerm(core, received)) return undefined;
@@ -48,13 +48,16 @@ function stepRole(core: RaftCore, received: Message): Outcome {
   return stepCandidate(core, received);
 }
 
-/** Follows into the sender's term where that is right. False: the message is not to be answered at all. */
+/**
+ * Handles a message with a higher term, usually by becoming a follower. Returns false if the
+ * message must be ignored.
+ */
 function enterHigherTerm(core: RaftCore, received: Message): boolean {
   if (isVoteRequest(received.type) && !received.force && isInLease(core)) {
     traceIgnoredVote(core, received);
     return false;
   }
-  // Neither a question about a term to come nor consent to it makes that term exist.
+  // A pre-vote request or grant carries a future term, which must not be adopted.
   const isOfTermToCome =
     received.type === 'MsgPreVote' || (received.type === 'MsgPreVoteResp' && !received.reject);
   if (isOfTermToCome) return true;
@@ -65,19 +68,24 @@ function enterHigherTerm(core: RaftCore, received: Message): boolean {
   return true;
 }
 
-/** The sender is behind: most of what it says is void, but it must be able to find out. */
+/**
+ * Handles a message with a lower term. Most are ignored, but some get a response that reveals the
+ * newer term.
+ */
 function answerLowerTerm(core: RaftCore, received: Message): void {
   const { checkQuorum, preVote } = core.options;
   const isFromLeader = received.type === 'MsgHeartbeat' || received.type === 'MsgApp';
   if ((checkQuorum || preVote || isCutOff(core)) && isFromLeader) {
-    // A member with a higher term that nobody's vote request reaches would else never get together with the leader.
+    // Send the stale leader the higher term. If its vote requests cannot spread that term, this
+    // member could otherwise never rejoin.
     core.send({ type: 'MsgAppResp', to: received.from });
   } else if (received.type === 'MsgPreVote') {
     traceVote(core, received, 'rejected');
     refuseVote(core, received.from, 'MsgPreVoteResp');
   } else if (received.type === 'MsgStorageAppendResp') {
     if (received.index !== 0) {
-      // Since then another leader may have replaced those entries, and may have replaced them back.
+      // Ignore the write: other leaders may have overwritten those entries and then restored them
+      // (ABA).
       core.options.trace.info(
         () =>
           `${hexId(core.id)} [term: ${core.term}] ignored entry appends from a ` +
@@ -92,8 +100,9 @@ function answerLowerTerm(core: RaftCore, received: Message): void {
 }
 
 /**
- * Nobody hears of this member's term from itself: it does not stand for election, or does in vain, because those whom it
- * takes for the voters are none any more. (In etcd's raft such a member is lost without check-quorum and pre-vote.)
+ * True if this member cannot spread its term by campaigning: it may not campaign, or it asks
+ * members that are no longer voters. (In etcd's raft such a member never rejoins without
+ * check-quorum or pre-vote.)
  */
 function isCutOff(core: RaftCore): boolean {
   const { role, vote, id, electionElapsed, options } = core;
@@ -121,7 +130,10 @@ function appendStored(core: RaftCore, received: Message): void {
   snapshotStored(core, received);
 }
 
-/** Committed state is the same in every term, so a snapshot counts whenever it was written. */
+/**
+ * Marks a snapshot as stored. This is valid in any term, because a snapshot holds only committed
+ * state.
+ */
 function snapshotStored(core: RaftCore, received: Message): void {
   if (received.snapshot === undefined) return;
   core.log.unstable.stableSnapshotTo(received.snapshot.index);
@@ -135,7 +147,7 @@ function applyDone(core: RaftCore, received: Message): void {
   core.releaseUncommitted(payloadBytes(received.entries));
 }
 
-/** One tick of the driver's clock. */
+/** Advances the election and heartbeat timers by one tick. */
 export function tick(core: RaftCore): void {
   if (core.role === 'StateLeader') tickLeader(core);
   else tickElection(core);
@@ -154,7 +166,7 @@ function tickLeader(core: RaftCore): void {
   if (core.electionElapsed >= core.options.electionTicks) {
     core.electionElapsed = 0;
     if (core.options.checkQuorum) stepLocally(core, 'MsgCheckQuorum');
-    // The transfer took too long: proposals are taken again.
+    // Abort a leadership transfer that has timed out, so that proposals are accepted again.
     if (isLeader(core)) core.transferee = none;
   }
   if (!isLeader(core) || core.heartbeatElapsed < core.options.heartbeatTicks) return;

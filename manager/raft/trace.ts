@@ -1,7 +1,7 @@
-/** Builds the line, so that nobody pays for one that is not wanted. */
+/** A lazily built trace line, so that disabled tracing costs no formatting. */
 export type Line = () => string;
 
-/** What the core tells whoever watches it. Nothing it does depends on it. */
+/** The Raft library's logger. It has no effect on the library's behaviour. */
 export interface Trace {
   debug(line: Line): void;
   info(line: Line): void;

@@ -11,29 +11,29 @@ import {
 import type { ConfState, Snapshot } from './snapshot.ts';
 
 /**
- * Terms that a member may have missed: more than a group gets through in a century of nothing but elections. Whoever
- * believed in a term further away would take the group to where there is no next one.
+ * The largest accepted jump in term: more than a century of continuous elections. Adopting a term
+ * further ahead could exhaust the range of terms.
  */
 const missedTermsMax = 2 ** 32;
 
-/** What must hold of a message of one type. Others may say anything. */
+/** Validation rules by message type. Types that are not listed have no extra rule. */
 const rules: Partial<Record<MessageType, (received: Message, core: RaftCore) => boolean>> = {
   MsgApp: (received) => entriesFollow(received),
-  // A leader tells a follower to commit only what that follower has acknowledged.
+  // A leader sends a commit index only up to what the follower has acknowledged.
   MsgHeartbeat: (received, core) => received.commit <= core.log.lastIndex(),
   MsgSnap: ({ snapshot, term }) => snapshot !== undefined && isOfTerm(snapshot, term),
-  // Only the leader of the message's term believes what an answer claims; to others it says no more than its term.
+  // Only the leader of the message's term uses the acknowledged index. Others use just the term.
   MsgAppResp: (received, core) =>
     received.reject ||
     received.index <= core.log.lastIndex() ||
     core.role !== 'StateLeader' ||
     received.term !== core.term,
-  // The leader gives entries their place, and their term.
+  // A proposal carries no term, because the leader assigns index and term.
   MsgProp: ({ entries, term }) => entries.length > 0 && term === 0,
   MsgReadIndex: ({ term }) => term === 0,
 };
 
-/** Made by a member as one of its term. */
+/** Message types that must carry their sender's term. */
 const ofSomeTerm: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgApp',
   'MsgAppResp',
@@ -45,13 +45,13 @@ const ofSomeTerm: ReadonlySet<MessageType> = new Set<MessageType>([
 ]);
 
 /**
- * Whether a message could have been made by a member that follows the protocol: numbers are numbers, entries follow on
- * one another and on what the message says precedes them, and nobody claims more than can be.
+ * Checks that a member following the protocol could have sent this message: numbers are in range,
+ * entries are consecutive, and no index or term is impossible.
  *
- * A message that is not is dropped as a whole; the core behind this line need not ask again.
+ * A message that fails is dropped entirely, so the rest of the library need not validate it.
  */
 export function isWellFormed(received: Message, core: RaftCore): boolean {
-  // What its own storage says is the driver's word, and no message.
+  // Messages from local storage come from the driver and are trusted.
   if (isLocalThread(received.from) && isLocalMessage(received.type)) return true;
   return (
     numbersAreCounts(received) &&
@@ -63,8 +63,9 @@ export function isWellFormed(received: Message, core: RaftCore): boolean {
 }
 
 /**
- * To itself a member says only what waits for its storage, and refuses nothing. Whether the term of a vote's log is
- * beyond the term asked for says nothing: a crash may have come between the entries and the hard state.
+ * Validates the sender and term. A member sends itself only votes and acknowledgements, never
+ * rejections. A vote request's log term may exceed its term, after a crash between writing entries
+ * and hard state.
  */
 function isFromSomebody({ type, from, term, reject }: Message, core: RaftCore): boolean {
   if (!ofSomeTerm.has(type) && !isElectionMessage(type)) return true;

@@ -135,8 +135,8 @@ export const quorumMutants: readonly Mutant[] = [
     },
     {
       name: 'smaller-quorum-not-looked-at',
-      from: '  if (core.maybeCommit()) {\n    // A smaller quorum',
-      to: '  if (core.term < 0) {\n    // A smaller quorum',
+      from: '  if (core.maybeCommit()) {\n    // The new quorum',
+      to: '  if (core.term < 0) {\n    // The new quorum',
       reason: 'etcd, switchToConfig: what has its quorum waits for the next entry',
     },
     {

@@ -208,8 +208,8 @@ export const replicationMutants: readonly Mutant[] = [
     },
     {
       name: 'heartbeat-answer-does-not-wake-a-probe',
-      from: '  progress.isFlowPaused = false;\n  // An empty message',
-      to: '  // An empty message',
+      from: '  progress.isFlowPaused = false;\n  // Appends or their',
+      to: '  // Appends or their',
       reason: 'etcd, heartbeat_resp_recovers_from_probing',
     },
     {

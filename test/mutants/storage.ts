@@ -333,8 +333,8 @@ export const storageMutants: readonly Mutant[] = [
     },
     {
       name: 'snapshot-differs-from-what-the-log-names',
-      from: "        if (!isWhole) throw this.#damaged(mark, 'size or digest differs from the record in the log');\n",
-      to: "        if (bytes < 0 && !isWhole) throw this.#damaged(mark, 'size or digest differs from the record in the log');\n",
+      from: "        if (!isWhole) throw this.#damaged(mark, 'size or digest differs from the log');\n",
+      to: "        if (bytes < 0 && !isWhole) throw this.#damaged(mark, 'size or digest differs from the log');\n",
       reason: 'etcd #18055: two snapshots close together',
     },
     {

@@ -77,7 +77,7 @@ export const sometimes: readonly string[] = [
   'manager unlocked with an earlier key',
   ...ofStacks,
   'log: the log of this manager is gone; rejoining as a new Raft member',
-  'log: this manager is to go and hands leadership over',
+  'log: this manager is being demoted; transferring leadership',
   'log: node is down',
   'log: removing a container without a task',
   'log: node does not follow the endpoints in time',

@@ -14,13 +14,17 @@ import { GrpcTransport } from '../transport/transport.ts';
 import { isThreadConfig, type ThreadConfig } from './thread-config.ts';
 import type { FromConsensus, ToConsensus } from '../port.ts';
 
-/** Entry of the consensus thread: the composition root of one member's consensus. */
+/**
+ * Entry point of the consensus thread. It wires the driver to the disk, the peers and the main
+ * thread.
+ */
 async function main(): Promise<void> {
   const port = parentPort;
   invariant(port !== null, 'runs as a thread only');
   const config: unknown = workerData;
   invariant(isThreadConfig(config), 'the thread is given its configuration');
-  // Others take a leader that is late for a dead one, whatever main and the collector are busy with.
+  // Raise this thread's priority: followers treat a late leader as dead, however busy its main
+  // thread or garbage collector is.
   preferThisThread();
   const batch = new MessageBatch<FromConsensus>('moves', (messages, transfer) => {
     port.postMessage(messages, transfer);
@@ -43,7 +47,8 @@ async function main(): Promise<void> {
     for (const message of messages) driver.post(message);
   });
   const running = driver.run();
-  // Whoever hears of the new incarnation serves no more: nobody does before this member has taken its log over.
+  // In a forced recovery, listen only after the log is rewritten: peers that learn of the new
+  // incarnation stop serving.
   if (recover && (await hasLog.promise) && !(await listen(transport, batch)))
     driver.post({ kind: 'stop' });
   await running;
@@ -52,7 +57,9 @@ async function main(): Promise<void> {
   port.close();
 }
 
-/** @returns false when it cannot: main is told why */
+/**
+ * Starts the Raft listener. On failure it reports the error to the main thread and returns false.
+ */
 async function listen(
   transport: GrpcTransport | undefined,
   batch: MessageBatch<FromConsensus>,

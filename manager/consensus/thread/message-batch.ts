@@ -2,16 +2,20 @@ import type { Transferable } from 'node:worker_threads';
 import { largeBuffers, tightMessage } from '../message.ts';
 import type { FromConsensus, ToConsensus } from '../port.ts';
 
-/** Above this, handing a buffer over costs less than copying it. */
+/** From this size on, transferring a buffer to another thread is cheaper than copying it. */
 const transferBytesMin = 64 * 1024;
 
-/** Rounds of microtasks that a message waits for others: they take no time. */
+/**
+ * Microtask rounds for which a message waits for others to join its batch. This adds no timer
+ * delay.
+ */
 const gatherTicks = 6;
 
 /**
- * Collects the messages of one turn, so that they cross the thread boundary as one.
+ * Batches the messages of one event-loop iteration into a single `postMessage` call.
  *
- * `moves`: large buffers are handed over and are gone here; otherwise all are copied and stay the caller's.
+ * With `moves`, large buffers are transferred and become unusable in the sender. With `copies`, all
+ * buffers are copied.
  */
 export class MessageBatch<Message extends ToConsensus | FromConsensus> {
   readonly #post: (messages: readonly Message[], transfer: Transferable[]) => void;
@@ -26,13 +30,13 @@ export class MessageBatch<Message extends ToConsensus | FromConsensus> {
     this.#post = post;
   }
 
-  /** Takes `message` and its buffers; they leave at the end of this turn. */
+  /** Queues `message` for sending at the end of this event-loop iteration. */
   add(message: Message): void {
     if (this.#messages.length === 0) void this.#flushSoon();
     this.#messages.push(tightMessage(message));
   }
 
-  /** Sends what was collected, now. */
+  /** Sends the queued messages immediately. */
   flush(): void {
     if (this.#messages.length === 0) return;
     const messages = this.#messages;
@@ -40,7 +44,10 @@ export class MessageBatch<Message extends ToConsensus | FromConsensus> {
     this.#post(messages, this.#moves ? movable(messages) : []);
   }
 
-  /** What follows from this turn's work leaves with it: an outcome, say, and the entry that it is of. */
+  /**
+   * Flushes after a few microtasks, so that related messages, such as an outcome and its committed
+   * entry, share a batch.
+   */
   async #flushSoon(): Promise<void> {
     for (let tick = 0; tick < gatherTicks; tick += 1) await Promise.resolve();
     this.flush();

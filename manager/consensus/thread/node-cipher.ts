@@ -19,14 +19,14 @@ const algorithm = 'aes-256-gcm';
 const keyBytes = 32;
 
 /**
- * `LogCipher` over node:crypto. The key becomes a KeyObject once: passing raw bytes each time makes a small seal four times
- * as dear (measured).
+ * Implements `LogCipher` with node:crypto. The key is converted to a `KeyObject` once, because
+ * passing raw bytes makes a small encryption four times as expensive.
  */
 export class NodeLogCipher implements LogCipher {
   readonly keyId: Uint8Array;
   readonly #key: KeyObject;
 
-  /** @param key 32 bytes; copied, so the caller may wipe its own. */
+  /** @param key the 32-byte data key. It is copied, so the caller may wipe its buffer. */
   constructor(key: Uint8Array) {
     invariant(key.length === keyBytes, 'a data key has 32 bytes');
     this.#key = createSecretKey(key);

@@ -1,16 +1,19 @@
 import type { DriverOptions } from '../options.ts';
 import type { TransportConfig } from '../transport/config.ts';
 
-/** What the consensus thread is started with. */
+/** The `workerData` with which the consensus thread is started. */
 export interface ThreadConfig {
   readonly options: DriverOptions;
-  /** The member's data key, 32 bytes; the thread gets a copy and wipes it once the cipher has it. */
+  /** The member's 32-byte data key. The thread wipes its copy once the cipher is created. */
   readonly dataKey: Uint8Array;
-  /** The way to the other members; without it this one has nobody to talk to. */
+  /** Settings of the Raft transport. Without them the member has no peers. */
   readonly transport?: TransportConfig;
 }
 
-/** Checks the outer form only: the thread trusts whoever started it. */
+/**
+ * Checks only the outer shape of the thread's configuration, which comes from the trusted main
+ * thread.
+ */
 export function isThreadConfig(value: unknown): value is ThreadConfig {
   if (typeof value !== 'object' || value === null) return false;
   return 'options' in value && 'dataKey' in value && value.dataKey instanceof Uint8Array;

@@ -5,14 +5,18 @@ import type { ConsensusPort, FromConsensus, ToConsensus } from '../port.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { ThreadConfig } from './thread-config.ts';
 
-/** `main.ts` where TypeScript runs directly, `main.js` in a build. */
+/** The consensus thread's entry file: `main.ts` when run from source, `main.js` in a build. */
 const entry = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
 
-/** A disk that hangs must not keep the daemon from ending, milliseconds. */
+/**
+ * How long shutdown waits for the consensus thread, so that a hung disk cannot block the daemon's
+ * exit.
+ */
 const endMs = 2000;
 
 /**
- * Consensus in its own thread. `stopped` or `failed` is the last message; a thread that ends in any other way is `failed`.
+ * Runs consensus in a worker thread. The last message is `stopped` or `failed`; an unexpected exit
+ * of the thread is reported as `failed`.
  */
 export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   readonly #worker: Worker;
@@ -22,7 +26,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   #handler: ((message: FromConsensus) => void) | undefined;
   #isOver = false;
 
-  /** Starts the thread. `config.dataKey` is copied. */
+  /** Starts the consensus thread. `config.dataKey` is copied. */
   constructor(config: ThreadConfig) {
     this.#worker = new Worker(entry, { workerData: config, name: 'consensus' });
     this.#batch = new MessageBatch('copies', (messages, transfer) => {
@@ -40,7 +44,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
     });
   }
 
-  /** Resolves when the thread is gone. */
+  /** Resolves when the consensus thread has exited. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
@@ -60,8 +64,9 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
   }
 
   /**
-   * Ends the thread; what it would still say is heard by nobody. It closes its connections first: Node.js ends the whole process when a thread is cut short in
-   * the middle of what one of them brings.
+   * Stops the consensus thread and discards its remaining messages. The thread gets time to close
+   * its connections first, because Node.js aborts the process if a thread is terminated while it
+   * handles network input.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.post({ kind: 'stop' });

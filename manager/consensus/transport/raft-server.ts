@@ -101,7 +101,7 @@ export class RaftServer implements AsyncDisposable {
   }
 
   /** True while member `raftId` has an open stream to this server. */
-  hears(raftId: number): boolean {
+  hasStream(raftId: number): boolean {
     return this.#streams.has(raftId);
   }
 
@@ -178,7 +178,7 @@ export class RaftServer implements AsyncDisposable {
     });
     const left = (): boolean => {
       const isLast = leave();
-      if (isLast && from !== undefined && !this.hears(from)) this.#events.left(from);
+      if (isLast && from !== undefined && !this.hasStream(from)) this.#events.left(from);
       return isLast;
     };
     call.on('error', left);

@@ -13,12 +13,12 @@ export interface RefusalCount {
  * as periodic counts.
  */
 export class RefusalTally implements Disposable {
-  readonly #tell: (refused: RefusalCount) => void;
+  readonly #report: (refused: RefusalCount) => void;
   readonly #counts = new Map<string, RefusalCount>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(tell: (refused: RefusalCount) => void) {
-    this.#tell = tell;
+  constructor(report: (refused: RefusalCount) => void) {
+    this.#report = report;
   }
 
   note(by: RefusalCount['by'], reason: PeerRefusal): void {
@@ -40,6 +40,6 @@ export class RefusalTally implements Disposable {
     this.#timer = setTimeout(() => {
       this.#flush();
     }, limits.peerRefusalsMs);
-    for (const refused of counts) this.#tell(refused);
+    for (const refused of counts) this.#report(refused);
   }
 }

@@ -191,7 +191,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
 
   #isParted(id: number): boolean {
     if (performance.now() - this.#renewedAtMs < limits.peerRenewalMs) return false;
-    return !this.#server.hears(id) && this.#senders.get(id)?.isOpen !== true;
+    return !this.#server.hasStream(id) && this.#senders.get(id)?.isOpen !== true;
   }
 
   /**

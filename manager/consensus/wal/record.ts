@@ -172,7 +172,7 @@ function encodeMark(mark: SnapshotMark): PlainFrame {
   payload.set(mark.sha256, 8);
   invariant(
     mark.confState !== undefined || mark.isInstalled !== true,
-    'a snapshot of another member tells who belongs to the group',
+    'an installed snapshot has a configuration',
   );
   if (mark.confState !== undefined) {
     encodeConfState(payload, mark.confState);

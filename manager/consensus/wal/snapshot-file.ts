@@ -131,8 +131,7 @@ export class SnapshotFiles {
       bytes += chunk.data.length;
       if (chunk.last) {
         const isWhole = bytes === mark.bytes && equalBytes(digest.finish(), mark.sha256);
-        if (!isWhole)
-          throw this.#damaged(mark, 'size or digest differs from the record in the log');
+        if (!isWhole) throw this.#damaged(mark, 'size or digest differs from the log');
       }
       yield { data: chunk.data, last: chunk.last };
       if (chunk.last) return;

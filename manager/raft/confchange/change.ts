@@ -8,22 +8,24 @@ export type ChangeType =
   | 'ConfChangeUpdateNode'
   | 'ConfChangeAddLearnerNode';
 
-/** One member's part in a change of the configuration. Id 0 does nothing. */
+/** A configuration change for one member. With id 0 it is a no-op. */
 export interface SingleChange {
   readonly type: ChangeType;
   readonly nodeId: MemberId;
 }
 
 /**
- * Auto: one change at a time is made simply, several through a joint configuration that the leader leaves by itself.
- * Implicit: always joint, left by the leader. Explicit: always joint, left by an empty change that somebody proposes.
+ * How a configuration change uses joint consensus.
+ * - Auto: only for several changes at once; the leader then leaves the joint configuration.
+ * - Implicit: always, and the leader leaves it.
+ * - Explicit: always, and the caller leaves it by proposing an empty change.
  */
 export type Transition =
   | 'ConfChangeTransitionAuto'
   | 'ConfChangeTransitionJointImplicit'
   | 'ConfChangeTransitionJointExplicit';
 
-/** A change of the configuration. No changes at all: leave the joint configuration. */
+/** A Raft configuration change. An empty list of changes means leaving the joint configuration. */
 export interface ConfChange {
   readonly transition: Transition;
   readonly changes: readonly SingleChange[];
@@ -31,12 +33,15 @@ export interface ConfChange {
 
 export const leaveJoint: ConfChange = { transition: 'ConfChangeTransitionAuto', changes: [] };
 
-/** The change asks to leave the joint configuration. */
+/** True if the change is the request to leave the joint configuration. */
 export function leavesJoint(change: ConfChange): boolean {
   return change.transition === 'ConfChangeTransitionAuto' && change.changes.length === 0;
 }
 
-/** Whether the change passes through a joint configuration, and whether the leader leaves that by itself. */
+/**
+ * Returns undefined if the change needs no joint consensus; otherwise whether the leader leaves it
+ * automatically.
+ */
 export function jointEntry(change: ConfChange): { readonly autoLeave: boolean } | undefined {
   if (change.transition === 'ConfChangeTransitionAuto' && change.changes.length <= 1) {
     return undefined;
@@ -57,15 +62,16 @@ const transitions: readonly Transition[] = [
   'ConfChangeTransitionJointExplicit',
 ];
 
-/** Bytes of one change: its type, then the id as six bytes, little end first. */
+/** Encoded size of one change: a type byte, then the id in six bytes, little-endian. */
 const changeBytes = 7;
 const idBytes = 6;
 
 /**
- * Whether the bytes are the first form (exactly one change, no transition, as clusters that know no joint
- * configuration want it) or the second. Leaving a joint configuration is the second form without data.
+ * Encodes a configuration change as a log entry. `EntryConfChange` holds exactly one change and no
+ * joint transition. Leaving a joint configuration is an `EntryConfChangeV2` without data.
  *
- * @throws RaftInvariantError if an id is none that a member can have: cut to its bytes it would be another's.
+ * @throws RaftInvariantError if an id is out of range, since truncating it would name another
+ *   member.
  */
 export function encodeConfChange(type: EntryType, change: ConfChange): ProposedEntry {
   const isEmpty = type === 'EntryConfChangeV2' && leavesJoint(change);
@@ -91,7 +97,10 @@ function encoded(change: ConfChange): Uint8Array {
   return data;
 }
 
-/** Undefined if the bytes are no change of a configuration; every member finds the same. */
+/**
+ * Decodes a configuration change; undefined if the entry is not a valid one. All members get the
+ * same result.
+ */
 export function decodeConfChange(entry: ProposedEntry): ConfChange | undefined {
   const { data } = entry;
   if (entry.type === 'EntryNormal') return undefined;

@@ -7,21 +7,24 @@ import { Progress } from '../tracker/progress.ts';
 import type { ProgressMap } from '../tracker/tracker.ts';
 import { jointEntry, leavesJoint, type ConfChange, type SingleChange } from './change.ts';
 
-/** What a change starts from. */
+/** The configuration and replication progress to which a change is applied. */
 export interface ChangeBase {
   readonly config: Config;
   readonly progress: ProgressMap;
-  /** New members are sent to from here on. */
+  /** The log's last index, at which replication to new members starts. */
   readonly lastIndex: number;
   readonly limits: InflightLimits;
 }
 
-/** The configuration that a change makes, or why it makes none. Nothing given is ever touched. */
+/**
+ * The configuration that results from a change, or why the change is invalid. The input is never
+ * modified.
+ */
 export type ChangeResult =
   | { readonly ok: true; readonly config: Config; readonly progress: ProgressMap }
   | { readonly ok: false; readonly reason: string };
 
-/** The configuration while it is worked on. */
+/** A mutable copy of the configuration, used while a change is applied. */
 interface Draft {
   readonly incoming: Set<MemberId>;
   readonly outgoing: Set<MemberId>;
@@ -31,7 +34,7 @@ interface Draft {
   readonly base: ChangeBase;
 }
 
-/** Makes a change the way that it asks for. */
+/** Applies a configuration change as a simple change, or by entering or leaving joint consensus. */
 export function applyConfChange(base: ChangeBase, change: ConfChange): ChangeResult {
   if (leavesJoint(change)) return leaveJointConfig(base);
   const joint = jointEntry(change);
@@ -39,7 +42,10 @@ export function applyConfChange(base: ChangeBase, change: ConfChange): ChangeRes
   return simpleChange(base, change.changes);
 }
 
-/** Makes changes that alter at most one voter: any majority before and any majority after share a member (thesis, §4.1). */
+/**
+ * Applies changes that alter at most one voter, so that old and new majorities always overlap
+ * (thesis, §4.1).
+ */
 export function simpleChange(base: ChangeBase, changes: readonly SingleChange[]): ChangeResult {
   if (isJoint(base.config.voters)) {
     return refused("can't apply simple config change in joint config");
@@ -53,7 +59,10 @@ export function simpleChange(base: ChangeBase, changes: readonly SingleChange[])
   return finished(draft, base.config.autoLeave);
 }
 
-/** Makes any changes to the incoming half, and keeps the voters until now as the outgoing half (thesis, §4.3). */
+/**
+ * Enters joint consensus: the current voters become the outgoing set, and the changes apply to the
+ * incoming set (thesis, §4.3).
+ */
 export function enterJoint(
   base: ChangeBase,
   changes: readonly SingleChange[],
@@ -69,7 +78,7 @@ export function enterJoint(
   return reason === undefined ? finished(draft, autoLeave) : refused(reason);
 }
 
-/** Lets go of the outgoing half. */
+/** Leaves joint consensus by dropping the outgoing set of voters. */
 export function leaveJointConfig(base: ChangeBase): ChangeResult {
   if (!isJoint(base.config.voters)) return refused("can't leave a non-joint config");
   const draft = draftOf(base);
@@ -113,7 +122,7 @@ function finished(draft: Draft, autoLeave: boolean): ChangeResult {
   };
 }
 
-/** The reason why it cannot be, or undefined. */
+/** Applies changes to the draft. Returns why they are invalid, or undefined. */
 function applyAll(draft: Draft, changes: readonly SingleChange[]): string | undefined {
   for (const { type, nodeId } of changes) {
     if (nodeId === none) continue;
@@ -137,8 +146,8 @@ function makeVoter(draft: Draft, id: MemberId): void {
 }
 
 /**
- * An outgoing voter stays a voter as long as the configuration is joint, and so cannot be a learner yet: it is noted as
- * one to become.
+ * Makes a member a learner. An outgoing voter must keep its vote during joint consensus, so it goes
+ * into `learnersNext` instead.
  */
 function makeLearner(draft: Draft, id: MemberId): void {
   const progress = draft.progress.get(id);
@@ -157,7 +166,7 @@ function makeLearner(draft: Draft, id: MemberId): void {
   }
 }
 
-/** What is known of an outgoing voter is kept until the joint configuration is left. */
+/** Removes a member. An outgoing voter keeps its progress until the joint configuration is left. */
 function removeMember(draft: Draft, id: MemberId): void {
   draft.incoming.delete(id);
   draft.learners.delete(id);
@@ -171,7 +180,7 @@ function addMember(draft: Draft, id: MemberId, isLearner: boolean): void {
     match: 0,
     next: Math.max(draft.base.lastIndex, 1),
     isLearner,
-    // Otherwise a leader that checks its quorum would step down before the new member could say a word.
+    // Start as active, or check-quorum could depose the leader before the new member has responded.
     recentActive: true,
     limits: draft.base.limits,
   });

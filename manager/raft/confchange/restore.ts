@@ -5,7 +5,10 @@ import type { InflightLimits } from '../tracker/inflights.ts';
 import type { ChangeType, SingleChange } from './change.ts';
 import { enterJoint, simpleChange, type ChangeBase, type ChangeResult } from './changer.ts';
 
-/** Makes a stored configuration by changes from an empty one, so that it passes the same checks as any other. */
+/**
+ * Rebuilds a stored configuration by applying changes to an empty one, so that it passes the usual
+ * checks.
+ */
 export function restoreConfig(
   confState: ConfState,
   from: { readonly lastIndex: number; readonly limits: InflightLimits },
@@ -21,7 +24,10 @@ export function restoreConfig(
   return { ok: false, reason: 'contradicts itself' };
 }
 
-/** A voter that is named as a learner too, or twice, would be restored as something that nobody wrote. */
+/**
+ * Compares the rebuilt configuration with the stored one. They differ if an id is listed twice, or
+ * as both voter and learner.
+ */
 function isSame(restored: ConfState, wanted: ConfState): boolean {
   const lists = ['voters', 'learners', 'votersOutgoing', 'learnersNext'] as const;
   const areSame = lists.every(
@@ -44,8 +50,8 @@ function oneByOne(
 }
 
 /**
- * First those that make the outgoing half, then those that turn it into the incoming one: all outgoing voters leave,
- * and come back as what they are.
+ * Returns the changes that build the outgoing voters, and those that then produce the incoming
+ * configuration by removing them all and adding each member in its new role.
  */
 function changesOf(confState: ConfState): {
   readonly outgoing: readonly SingleChange[];

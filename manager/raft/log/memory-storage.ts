@@ -17,14 +17,18 @@ const emptySnapshot: Snapshot = {
 };
 
 /**
- * The written log, in memory: the window that a driver keeps of what is on disk, and the whole storage of tests.
+ * An in-memory `LogStorage`. The driver uses it as a cache of the log on disk, and tests as their
+ * only storage.
  *
- * The entries follow on the snapshot's index, or, after a compaction, on a later one.
+ * Its entries start after the snapshot's index or, once compacted, after a later one.
  */
 export class MemoryStorage implements LogStorage {
   #hardState: HardState = emptyHardState;
   #snapshot: Snapshot = emptySnapshot;
-  /** The entry before the first: compacted, but its term is known. Not one object: read for each entry, it kept V8 optimizing code and giving it up. */
+  /**
+   * Index and term of the last compacted entry. They are two fields because one object, read for
+   * every entry, made V8 deoptimize repeatedly.
+   */
   #indexBefore = 0;
   #termBefore = 0;
   #entries: Entry[] = [];
@@ -63,7 +67,10 @@ export class MemoryStorage implements LogStorage {
     this.#hardState = state;
   }
 
-  /** Replaces everything. False: it is older than the one that is there, and nothing changed. */
+  /**
+   * Replaces the whole log with a snapshot. Returns false, changing nothing, unless it is newer
+   * than the current one.
+   */
   applySnapshot(snapshot: Snapshot): boolean {
     if (snapshot.index <= this.#snapshot.index && this.#snapshot.index > 0) return false;
     this.#snapshot = snapshot;
@@ -73,13 +80,13 @@ export class MemoryStorage implements LogStorage {
     return true;
   }
 
-  /** Notes a snapshot of the state after `index`, which must be in the log; the log stays as it is. */
+  /** Records a snapshot of an index that is in the log, without compacting the log. */
   noteSnapshot(snapshot: Snapshot): void {
     invariant(this.term(snapshot.index) === snapshot.term, 'a snapshot is of a state in the log');
     this.#snapshot = snapshot;
   }
 
-  /** Forgets all entries up to `index`. */
+  /** Discards all entries up to and including `index`. */
   compact(index: number): void {
     invariant(index > this.#indexBefore && index <= this.lastIndex(), 'what is compacted is there');
     const term = this.term(index);
@@ -89,7 +96,7 @@ export class MemoryStorage implements LogStorage {
     this.#termBefore = term;
   }
 
-  /** Writes entries; whatever stood at the index of the first or behind it is gone. */
+  /** Appends entries, overwriting any existing ones from their first index on. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const at = entry.index - this.#indexBefore - 1;
@@ -104,7 +111,7 @@ export class MemoryStorage implements LogStorage {
     return this.copyTo(new MemoryStorage());
   }
 
-  /** Makes `copy` an independent copy; for storages that have more than this one. */
+  /** Copies this storage's state into `copy`, so that subclasses can implement `clone`. */
   protected copyTo<Copy extends MemoryStorage>(copy: Copy): Copy {
     copy.#hardState = this.#hardState;
     copy.#snapshot = this.#snapshot;

@@ -5,35 +5,38 @@ import type { Trace } from '../trace.ts';
 import type { Gap, LogStorage } from './storage.ts';
 import { Unstable } from './unstable.ts';
 
-/** How far a slice of the log may be handed out to be applied. */
+/** Determines which committed entries may be handed to the state machine. */
 export interface ApplyRule {
-  /** Entries that are not durable here yet may be applied: only where `Ready` is written before it is applied. */
+  /**
+   * Allows applying entries that are not yet durable locally. Safe only if each `Ready` is written
+   * before it is applied.
+   */
   readonly allowUnstable: boolean;
 }
 
-/** Entries that a leader sends: they follow on `previous`. */
+/** The entries of a leader's append, and the id of the entry that precedes them. */
 export interface LogSlice {
   readonly previous: EntryId;
   readonly entries: readonly Entry[];
 }
 
 /**
- * The whole log: what storage has, and behind it what it has not got yet.
+ * A member's Raft log: the entries in storage, followed by the unstable ones not yet written.
  *
- * applied ≤ applying ≤ committed ≤ lastIndex, always.
+ * Invariant: applied ≤ applying ≤ committed ≤ lastIndex.
  */
 export class RaftLog {
   readonly storage: LogStorage;
   unstable: Unstable;
-  /** The highest index known to be in the logs of a quorum. */
+  /** The highest log index known to be committed. */
   committed: number;
-  /** The highest index handed out to be applied. */
+  /** The highest log index handed to the state machine. */
   applying: number;
-  /** The highest index that the state machine has. */
+  /** The highest log index that the state machine has applied. */
   applied: number;
   readonly #applyingBytesMax: number;
   #applyingBytes = 0;
-  /** No more is handed out to be applied until some of it was. */
+  /** True while no more entries are handed to the state machine until it has applied some. */
   #isApplyingPaused = false;
   readonly #trace: Trace;
 
@@ -51,7 +54,9 @@ export class RaftLog {
     this.applied = start;
   }
 
-  /** What was handed out to be applied and is not yet, and whether more waits for that. */
+  /**
+   * Bytes handed to the state machine and not yet applied, and whether that pauses further entries.
+   */
   get applyingNow(): { readonly bytes: number; readonly isPaused: boolean } {
     return { bytes: this.#applyingBytes, isPaused: this.#isApplyingPaused };
   }
@@ -72,13 +77,13 @@ export class RaftLog {
   term(index: number): number | Gap {
     const unstable = this.unstable.term(index);
     if (unstable !== undefined) return unstable;
-    // The entry before the first is compacted, but its term is kept: logs are matched by it.
+    // The term of the last compacted entry is kept, because log matching needs it.
     if (index + 1 < this.firstIndex()) return 'compacted';
     if (index > this.lastIndex()) return 'unavailable';
     return this.storage.term(index);
   }
 
-  /** 0 where no term is known. */
+  /** Returns the term of the entry at `index`, or 0 if it is compacted or unavailable. */
   termOrZero(index: number): number {
     const term = this.term(index);
     return typeof term === 'number' ? term : 0;
@@ -88,13 +93,16 @@ export class RaftLog {
     return this.term(id.index) === id.term;
   }
 
-  /** A log that ends at `theirs` has at least what this one has, if it ever comes to that (paper, §5.4.1). */
+  /** True if a log that ends at `theirs` is at least as up to date as this one (paper, §5.4.1). */
   isUpToDate(theirs: EntryId): boolean {
     const ours = this.lastId();
     return theirs.term > ours.term || (theirs.term === ours.term && theirs.index >= ours.index);
   }
 
-  /** Appends what a leader sent, if it fits on. The last index that is the leader's too, or undefined: it does not fit. */
+  /**
+   * Appends a leader's entries if the preceding entry matches. Returns the index of the last of
+   * them, or undefined on a mismatch.
+   */
   maybeAppend(slice: LogSlice, committed: number): number | undefined {
     if (!this.matchesTerm(slice.previous)) return undefined;
     const last = slice.previous.index + slice.entries.length;
@@ -103,12 +111,12 @@ export class RaftLog {
       invariant(conflict > this.committed, 'no leader contradicts a committed entry');
       this.append(slice.entries.slice(conflict - (slice.previous.index + 1)));
     }
-    // What lies behind the leader's last entry may differ from the leader's log.
+    // Commit no further than the append reaches: later local entries may differ from the leader's.
     this.commitTo(Math.min(committed, last));
     return last;
   }
 
-  /** Appends at the index of the first entry; the last index of the log afterwards. */
+  /** Appends entries, overwriting from their first index on. Returns the log's new last index. */
   append(entries: readonly Entry[]): number {
     const first = entries[0];
     if (first !== undefined) {
@@ -118,7 +126,10 @@ export class RaftLog {
     return this.lastIndex();
   }
 
-  /** The first index at which the entries differ from the log, or at which they go on behind it; 0 if neither. */
+  /**
+   * Returns the index of the first entry that conflicts with the log or lies beyond its end; 0 if
+   * none.
+   */
   #findConflict(entries: readonly Entry[]): number {
     for (const entry of entries) {
       if (this.matchesTerm(entry)) continue;
@@ -135,8 +146,9 @@ export class RaftLog {
   }
 
   /**
-   * The highest index up to `index` at which a log that has `term` at `index` may agree with this one, with the term
-   * that stands there (0 if unknown): all above it certainly differ. Spares a message for each entry of a diverged end.
+   * Finds the highest index, at most `index`, at which this log could match one that has `term` at
+   * `index`. Returns it with its term (0 if unknown). This avoids probing a diverged tail one entry
+   * at a time.
    */
   findConflictByTerm(index: number, term: number): EntryId {
     for (let at = index; at > 0; at -= 1) {
@@ -153,7 +165,9 @@ export class RaftLog {
     this.committed = index;
   }
 
-  /** Commits up to this entry if it is new and really stands there. */
+  /**
+   * Commits up to entry `id` if it is beyond the commit index and the log has it with that term.
+   */
   maybeCommit(id: EntryId): boolean {
     if (id.term === 0 || id.index <= this.committed || !this.matchesTerm(id)) return false;
     this.commitTo(id.index);
@@ -169,17 +183,17 @@ export class RaftLog {
     this.#isApplyingPaused = this.#applyingBytes >= this.#applyingBytesMax;
   }
 
-  /** Entries up to `index` were handed out. */
+  /** Records that entries up to `index` were handed to the state machine. */
   acceptApplying(index: number, bytes: number, rule: ApplyRule): void {
     invariant(index <= this.committed, 'only what is committed is handed out');
     this.applying = index;
     this.#applyingBytes += bytes;
-    // A slice that ends early was cut by its size: what remains waits, or the limit would not be one.
+    // If the size limit cut the batch short, pause too; otherwise the rest would bypass the limit.
     this.#isApplyingPaused =
       this.#applyingBytes >= this.#applyingBytesMax || index < this.#maxAppliable(rule);
   }
 
-  /** What may be applied next. */
+  /** Returns the next committed entries to apply, within the size limit. */
   nextCommitted(rule: ApplyRule): readonly Entry[] {
     if (!this.hasNextCommitted(rule)) return [];
     const room = this.#applyingBytesMax - this.#applyingBytes;
@@ -190,7 +204,7 @@ export class RaftLog {
   }
 
   hasNextCommitted(rule: ApplyRule): boolean {
-    // A snapshot comes first: it may contain what would be applied.
+    // A pending snapshot must be applied first, since it may cover these entries.
     if (this.#isApplyingPaused || this.unstable.snapshot !== undefined) return false;
     return this.applying < this.#maxAppliable(rule);
   }
@@ -207,7 +221,7 @@ export class RaftLog {
     return this.unstable.snapshot ?? this.storage.snapshot();
   }
 
-  /** Begins anew behind a snapshot. */
+  /** Resets the log to start after a snapshot. */
   restore(snapshot: Snapshot): void {
     this.#trace.info(
       () =>
@@ -218,12 +232,12 @@ export class RaftLog {
     this.unstable.restore(snapshot);
   }
 
-  /** All entries from `from` on, cut by size. */
+  /** Returns the entries from index `from` to the end of the log, limited to `maxBytes`. */
   entriesFrom(from: number, maxBytes: number): readonly Entry[] | Gap {
     return from > this.lastIndex() ? [] : this.slice(from, this.lastIndex() + 1, maxBytes);
   }
 
-  /** Entries from `from` to before `to`, as many as `maxBytes` allows and at least one. */
+  /** Returns the entries in [`from`, `to`), limited to `maxBytes` but at least one. */
   slice(from: number, to: number, maxBytes: number): readonly Entry[] | Gap {
     invariant(from <= to && to <= this.lastIndex() + 1, 'a slice lies within the log');
     if (from < this.firstIndex()) return 'compacted';

@@ -1,23 +1,26 @@
 import type { Entry } from '../entry.ts';
 import type { ConfState, HardState, Snapshot } from '../snapshot.ts';
 
-/** Why there is nothing at an index: it was compacted away, or it is beyond the end. */
+/** Why the log has no entry at an index: it was compacted, or it lies beyond the end. */
 export type Gap = 'compacted' | 'unavailable';
 
 /**
- * The part of the log that was written, as the core reads it: always at hand, never waiting. What the core hands out to
- * be written appears here only once the driver has written it.
+ * The Raft library's synchronous, read-only view of the persisted log. Entries appear here only
+ * after the driver has written them.
  */
 export interface LogStorage {
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
-  /** The first index whose entry is there; the one before it is that of the snapshot, or 0. */
+  /** Index of the first available entry. Earlier ones were compacted into a snapshot. */
   firstIndex(): number;
-  /** The last index whose entry is there; `firstIndex` - 1 if none is. */
+  /** Index of the last entry; `firstIndex` - 1 if there is none. */
   lastIndex(): number;
-  /** Known from `firstIndex` - 1 to `lastIndex`. */
+  /** Returns an entry's term. It is available from `firstIndex` - 1 to `lastIndex`. */
   term(index: number): number | Gap;
-  /** Entries from `from` to before `to`: as many as `maxBytes` allows, and at least one. */
+  /** Returns the entries in [`from`, `to`), limited to `maxBytes` but at least one. */
   entries(from: number, to: number, maxBytes: number): readonly Entry[] | Gap;
-  /** The newest snapshot; undefined while none can be had, and the core asks again later. */
+  /**
+   * Returns the latest snapshot, or undefined if it is temporarily unavailable. The library retries
+   * later.
+   */
   snapshot(): Snapshot | undefined;
 }

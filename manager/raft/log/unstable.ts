@@ -4,19 +4,25 @@ import type { Snapshot } from '../snapshot.ts';
 import type { Trace } from '../trace.ts';
 
 /**
- * The end of the log that storage has not got yet: perhaps a snapshot, and the entries from `offset` on.
+ * The tail of the log that is not yet in storage: an optional snapshot, and the entries from
+ * `offset` on.
  *
- * Of both, a part may be on its way to storage already (in progress): it is not handed out again, and it stays here
- * until storage says that it is durable.
+ * Parts of it may already be in the process of being written. Those are not handed to the driver
+ * again, but stay here until storage reports them durable.
  */
 export class Unstable {
   snapshot: Snapshot | undefined = undefined;
-  /** Index of the first of `entries`. */
+  /** Log index of the first unstable entry. */
   offset: number;
   isSnapshotInProgress = false;
-  /** Entries before this index are on their way. Never below `offset`. */
+  /**
+   * Entries before this index are being written to storage. Invariant: offset ≤ offsetInProgress.
+   */
   offsetInProgress: number;
-  /** Grows in place: an append costs what it appends, however much waits here. Nobody else holds this array. */
+  /**
+   * The unstable entries. The array is not shared and grows in place, so an append does not copy
+   * it.
+   */
   #entries: Entry[] = [];
   readonly #trace: Trace;
 
@@ -30,18 +36,18 @@ export class Unstable {
     return this.#entries;
   }
 
-  /** The first index of the whole log, if the snapshot here decides it. */
+  /** The log's first index if an unstable snapshot determines it; otherwise undefined. */
   firstIndex(): number | undefined {
     return this.snapshot === undefined ? undefined : this.snapshot.index + 1;
   }
 
-  /** The last index of the whole log, if it is here. */
+  /** The log's last index if there is an unstable entry or snapshot; otherwise undefined. */
   lastIndex(): number | undefined {
     if (this.#entries.length > 0) return this.offset + this.#entries.length - 1;
     return this.snapshot?.index;
   }
 
-  /** Undefined if storage must be asked. */
+  /** Returns the term at `index`; undefined if the unstable log does not have it. */
   term(index: number): number | undefined {
     if (index < this.offset) {
       return this.snapshot?.index === index ? this.snapshot.term : undefined;
@@ -61,15 +67,15 @@ export class Unstable {
     return this.isSnapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** What `nextEntries` and `nextSnapshot` gave is on its way. */
+  /** Marks the results of `nextEntries` and `nextSnapshot` as being written. */
   acceptInProgress(): void {
     this.offsetInProgress = this.offset + this.#entries.length;
     if (this.snapshot !== undefined) this.isSnapshotInProgress = true;
   }
 
   /**
-   * Storage has everything up to this entry. The term must match: an answer to a write that was overtaken by another
-   * leader's entries says nothing about those.
+   * Drops the entries up to `id`, which storage has made durable. The term must match, because
+   * another leader may have overwritten the entries during the write.
    */
   stableTo(id: EntryId): void {
     const term = this.term(id.index);
@@ -100,7 +106,7 @@ export class Unstable {
     this.isSnapshotInProgress = false;
   }
 
-  /** Begins anew behind a snapshot. */
+  /** Replaces the unstable log with a snapshot. */
   restore(snapshot: Snapshot): void {
     this.offset = snapshot.index + 1;
     this.offsetInProgress = this.offset;
@@ -109,7 +115,7 @@ export class Unstable {
     this.isSnapshotInProgress = false;
   }
 
-  /** Appends at the index of the first entry given; what stood there or behind it is gone. */
+  /** Appends entries, overwriting any existing ones from their first index on. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = entries[0]?.index;
     if (from === undefined) return;
@@ -127,7 +133,7 @@ export class Unstable {
     }
   }
 
-  /** Entries from `from` to before `to`, all of which must be here. */
+  /** Returns the entries in [`from`, `to`), all of which must be unstable. */
   slice(from: number, to: number): readonly Entry[] {
     invariant(
       from >= this.offset && from <= to && to <= this.offset + this.#entries.length,

@@ -7,7 +7,9 @@ import {
   type Votes,
 } from './majority.ts';
 
-/** The voters of a configuration. Outside a joint configuration `outgoing` is empty (thesis, §4.3). */
+/**
+ * The voters of a configuration. `outgoing` is empty except during joint consensus (thesis, §4.3).
+ */
 export interface JointVoters {
   readonly incoming: ReadonlySet<MemberId>;
   readonly outgoing: ReadonlySet<MemberId>;
@@ -21,19 +23,21 @@ export function isVoter(voters: JointVoters, id: MemberId): boolean {
   return voters.incoming.has(id) || voters.outgoing.has(id);
 }
 
-/** The voters of both halves, ascending. */
+/** Returns the ids of the incoming and outgoing voters, in ascending order. */
 export function voterIds(voters: JointVoters): MemberId[] {
   return [...new Set([...voters.incoming, ...voters.outgoing])].sort((a, b) => a - b);
 }
 
-/** Committed means committed in both halves. */
+/** Returns the highest index that a majority of both the incoming and the outgoing voters has. */
 export function committedByBoth(voters: JointVoters, acked: AckedIndex): number {
   const incoming = committedByMajority(voters.incoming, acked);
   if (!isJoint(voters)) return incoming;
   return Math.min(incoming, committedByMajority(voters.outgoing, acked));
 }
 
-/** Won means won in both halves; lost in one of them is lost. */
+/**
+ * Tallies a joint election. Winning needs a majority in both voter sets; losing in either loses.
+ */
 export function votedByBoth(voters: JointVoters, votes: Votes): VoteResult {
   const incoming = votedByMajority(voters.incoming, votes);
   const outgoing = votedByMajority(voters.outgoing, votes);

@@ -2,24 +2,24 @@ import type { MemberId } from '../member.ts';
 
 export type VoteResult = 'VoteWon' | 'VoteLost' | 'VotePending';
 
-/** The highest index that each member is known to have; undefined for a member of whom nothing is known. */
+/** Returns the highest index that a member has acknowledged; undefined if unknown. */
 export type AckedIndex = (id: MemberId) => number | undefined;
 
-/** Who has answered, and what. */
+/** The votes received so far, by member: true if granted, false if rejected. */
 export type Votes = ReadonlyMap<MemberId, boolean>;
 
-/** How many of `size` members are more than half of them. */
+/** The smallest majority of `size` members. */
 function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
 /**
- * The highest index that more than half of `voters` have. Infinity without voters, so that the other half of a joint
- * configuration decides alone.
+ * Returns the highest index that a majority of `voters` has. An empty set gives Infinity, so that
+ * the other set of a joint configuration decides alone.
  */
 export function committedByMajority(voters: ReadonlySet<MemberId>, acked: AckedIndex): number {
   if (voters.size === 0) return Infinity;
-  // Voters are few, and this is asked with every answer: put in place one by one, they cost no sort.
+  // Insertion sort: this runs for every acknowledgement, and there are few voters.
   const descending: number[] = [];
   for (const id of voters) insertDescending(descending, acked(id) ?? 0);
   return descending[majorityOf(voters.size) - 1] ?? 0;
@@ -35,7 +35,10 @@ function insertDescending(indexes: number[], index: number): void {
   indexes[at] = index;
 }
 
-/** Won without voters, for the same reason. */
+/**
+ * Tallies the votes of one voter set. An empty set counts as won, so that the other set of a joint
+ * configuration decides alone.
+ */
 export function votedByMajority(voters: ReadonlySet<MemberId>, votes: Votes): VoteResult {
   if (voters.size === 0) return 'VoteWon';
   let granted = 0;

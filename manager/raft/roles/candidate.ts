@@ -16,7 +16,10 @@ const handlers: Partial<Record<MessageType, (core: RaftCore, received: Message) 
   MsgTimeoutNow: ignoreTimeoutNow,
 };
 
-/** Candidates and pre-candidates: they differ only in which answers they count, and in what winning means. */
+/**
+ * Handles a message as a candidate or pre-candidate. The two differ only in which responses they
+ * count and in what follows a win.
+ */
 export function stepCandidate(core: RaftCore, received: Message): Outcome {
   if (received.type === 'MsgProp') {
     core.options.trace.info(
@@ -28,7 +31,7 @@ export function stepCandidate(core: RaftCore, received: Message): Outcome {
   return undefined;
 }
 
-/** Somebody has won this term. */
+/** Steps down because another member has won this term, then handles its message. */
 function leaderFound(core: RaftCore, received: Message): void {
   core.becomeFollower(received.term, received.from);
   receiveFromLeader(core, received);
@@ -43,7 +46,7 @@ function ignoreTimeoutNow(core: RaftCore, received: Message): void {
 }
 
 function voteReceived(core: RaftCore, received: Message): void {
-  // An answer to the other question, from before.
+  // Ignore a late pre-vote response during the real election, and vice versa.
   if (received.type !== awaitedResponse(core)) return;
   learnCommitted(core, received);
   if (core.role === 'StateFollower') return;
@@ -54,13 +57,14 @@ function voteReceived(core: RaftCore, received: Message): void {
       `${rejected} vote rejections`,
   );
   if (result === 'VoteLost') {
-    // The term stays: a lost pre-vote answers for a term that was never entered.
+    // Keep the current term: a pre-vote response may carry a future term that was never entered.
     core.becomeFollower(core.term, none);
   } else if (result === 'VoteWon') {
     if (core.role === 'StatePreCandidate') {
       campaign(core, 'election');
     } else if (core.tracker.votes.get(core.id) === true) {
-      // A leader whose own vote is not durable could crash, forget the term, win it once more and fill it differently.
+      // The candidate's own vote must be durable first. Otherwise it could crash, forget the term,
+      // win it again and write different entries in it.
       core.becomeLeader();
       broadcastAppend(core);
     }

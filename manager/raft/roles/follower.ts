@@ -33,7 +33,7 @@ function readAnswered(core: RaftCore, { index, context }: Message): void {
   core.readStates.push({ index, context });
 }
 
-/** The leader wants it: nobody needs to be asked whether the election could be won. */
+/** Handles `MsgTimeoutNow`. The leader ordered this election, so the pre-vote is skipped. */
 function takeOver(core: RaftCore, received: Message): void {
   core.options.trace.info(
     () =>
@@ -72,7 +72,7 @@ function forward(core: RaftCore, received: Message, what: string): void {
   core.send({ ...received, to: core.leader, term: 0 });
 }
 
-/** Lets a member that has lost sight of the leader vote for another at once. */
+/** Forgets the current leader, so that this follower can grant votes immediately. */
 function forgetLeader(core: RaftCore): void {
   if (core.options.readOnly === 'lease-based') {
     core.options.trace.error(() => 'ignoring MsgForgetLeader due to ReadOnlyLeaseBased');

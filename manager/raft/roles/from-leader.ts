@@ -6,7 +6,7 @@ import type { Message } from '../message.ts';
 import type { ConfState, Snapshot } from '../snapshot.ts';
 import { Tracker } from '../tracker/tracker.ts';
 
-/** What only the leader of this member's term sends: entries, a heartbeat or a snapshot. */
+/** Handles an append, heartbeat or snapshot from the leader of the current term. */
 export function receiveFromLeader(core: RaftCore, received: Message): void {
   if (received.type === 'MsgApp') receiveEntries(core, received);
   else if (received.type === 'MsgHeartbeat') receiveHeartbeat(core, received);
@@ -17,7 +17,8 @@ function receiveEntries(core: RaftCore, received: Message): void {
   const { log } = core;
   const to = received.from;
   if (received.index < log.committed) {
-    // An old message, or a leader that does not know what is there: everything up to here is the same.
+    // The append is stale or starts too early. The logs match up to the commit index, so report
+    // that.
     core.send({ type: 'MsgAppResp', to, index: log.committed });
     return;
   }
@@ -38,7 +39,7 @@ function receiveEntries(core: RaftCore, received: Message): void {
       `rejected MsgApp [logterm: ${received.logTerm}, index: ${received.index}] ` +
       `from ${hexId(to)}`,
   );
-  // All above the hint certainly differs from the leader's log: see `findConflictByTerm`.
+  // Everything above the hint is certain to differ from the leader's log; see `findConflictByTerm`.
   const hint = log.findConflictByTerm(Math.min(received.index, log.lastIndex()), received.logTerm);
   core.send({
     type: 'MsgAppResp',
@@ -66,7 +67,10 @@ function receiveSnapshot(core: RaftCore, received: Message, snapshot: Snapshot):
   core.send({ type: 'MsgAppResp', to: received.from, index });
 }
 
-/** Begins anew behind the snapshot, log and configuration. False: there was no need, or it was not meant for here. */
+/**
+ * Resets the log and configuration to a snapshot. Returns false if the snapshot is not needed or is
+ * invalid for this member.
+ */
 function restore(core: RaftCore, snapshot: Snapshot): boolean {
   const { log } = core;
   const { trace } = core.options;
@@ -81,7 +85,7 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
   }
   const id = { term: snapshot.term, index: snapshot.index };
   if (log.matchesTerm(id)) {
-    // All of it is here: only that it is committed is news.
+    // The log already has the snapshot's entries, so only advance the commit index.
     traceRestore(core, snapshot, 'fast-forwarded commit to');
     log.commitTo(snapshot.index);
     return false;
@@ -104,7 +108,7 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
 }
 
 function isMember(id: number, { voters, learners, votersOutgoing }: ConfState): boolean {
-  // Learners to be are outgoing voters.
+  // `learnersNext` needs no check, since it is a subset of `votersOutgoing`.
   return [voters, learners, votersOutgoing].some((ids) => ids.includes(id));
 }
 

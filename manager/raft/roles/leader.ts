@@ -13,16 +13,16 @@ import {
 } from '../replication.ts';
 import type { Progress } from '../tracker/progress.ts';
 
-/** What needs no knowledge of the sender. */
+/** The leader's handlers for messages that need no progress record of the sender. */
 const handlers: Partial<Record<MessageType, (core: RaftCore, received: Message) => void>> = {
   MsgBeat: broadcastHeartbeat,
   MsgCheckQuorum: checkQuorum,
   MsgReadIndex: (core, { from, context }) => takeRead(core, { from, context }),
-  // A leader knows who leads.
+  // `MsgForgetLeader` is a no-op on the leader itself.
   MsgForgetLeader: () => undefined,
 };
 
-/** What the leader hears from, or about, one member. */
+/** The leader's handlers for messages from or about one member, which get its progress record. */
 const memberHandlers: Partial<
   Record<MessageType, (core: RaftCore, received: Message, progress: Progress) => void>
 > = {
@@ -51,7 +51,10 @@ export function stepLeader(core: RaftCore, received: Message): Outcome {
   return undefined;
 }
 
-/** Heard from too few since it last asked: others may have a leader already (thesis, §6.2). */
+/**
+ * Steps down unless a quorum was active since the last check, because another leader may exist by
+ * now (thesis, §6.2).
+ */
 function checkQuorum(core: RaftCore): void {
   if (!core.tracker.isQuorumActive()) {
     core.options.trace.warn(
@@ -78,8 +81,8 @@ function appendRejected(core: RaftCore, received: Message, progress: Progress): 
       `${hexId(core.id)} received MsgAppResp(rejected, hint: (index ${received.rejectHint}, ` +
       `term ${received.logTerm})) from ${from} for index ${received.index}`,
   );
-  // The follower has an entry of `logTerm` at the hint. Whatever of this log has a greater term differs from it there,
-  // so one answer skips a whole term (a refinement of the paper, end of §5.3).
+  // The follower's entry at the hint has term `logTerm`, so the leader's entries with a higher term
+  // cannot match. One rejection thus skips whole terms (refines the end of §5.3 in the paper).
   const hint =
     received.logTerm > 0
       ? core.log.findConflictByTerm(received.rejectHint, received.logTerm).index
@@ -93,7 +96,7 @@ function appendRejected(core: RaftCore, received: Message, progress: Progress): 
 }
 
 function appendAccepted(core: RaftCore, received: Message, progress: Progress): void {
-  // A probe that was sent only to find the match has found it, even where the match was known.
+  // A successful probe ends the probe state even if it does not advance the match index.
   const isProbeAnswer = progress.match === received.index && progress.state === 'StateProbe';
   if (!progress.maybeUpdate(received.index) && !isProbeAnswer) return;
   leaveWaiting(core, received, progress);
@@ -104,7 +107,7 @@ function appendAccepted(core: RaftCore, received: Message, progress: Progress): 
     sendAppend(core, received.from);
   }
   if (received.from === core.id) return;
-  // The window may have opened for more than one message.
+  // The acknowledgement may have freed room for several messages in the inflight window.
   while (maybeSendAppend(core, received.from, { evenIfEmpty: false }));
   if (received.from === core.transferee && progress.match === core.log.lastIndex()) {
     core.options.trace.info(
@@ -115,14 +118,16 @@ function appendAccepted(core: RaftCore, received: Message, progress: Progress): 
   }
 }
 
-/** The follower is known to match, so it may be sent a stream. */
+/**
+ * Moves a follower whose log is known to match to `StateReplicate`, or frees its inflight window.
+ */
 function leaveWaiting(core: RaftCore, received: Message, progress: Progress): void {
   if (progress.state === 'StateProbe') {
     progress.becomeReplicate();
   } else if (progress.state === 'StateReplicate') {
     progress.inflights.freeUpTo(received.index);
   } else if (progress.match + 1 >= core.log.firstIndex()) {
-    // It caught up by whatever snapshot it got: the one under way need not arrive.
+    // The follower can continue from the log, so stop waiting for the pending snapshot.
     traceProgress(
       core,
       received,
@@ -137,7 +142,8 @@ function leaveWaiting(core: RaftCore, received: Message, progress: Progress): vo
 function heartbeatAnswered(core: RaftCore, received: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.isFlowPaused = false;
-  // An empty message in a probe, or with a full window, makes the follower say what it has: answers may have been lost.
+  // Appends or their responses may have been lost. Even an empty append makes the follower report
+  // its position.
   if (progress.match < core.log.lastIndex() || progress.state === 'StateProbe') {
     sendAppend(core, received.from);
   }
@@ -157,11 +163,11 @@ function snapshotReported(core: RaftCore, received: Message, progress: Progress)
     progress,
     `snapshot ${verdict}, resumed sending replication messages to`,
   );
-  // It answers when it has the snapshot; after a failure, the next heartbeat finds out.
+  // Pause until the follower acknowledges the snapshot or, after a failure, answers a heartbeat.
   progress.isFlowPaused = true;
 }
 
-/** What was sent is probably lost: back to one message at a time, until something is heard. */
+/** Falls back to probing an unreachable follower, since the appends in flight are probably lost. */
 function memberUnreachable(core: RaftCore, received: Message, progress: Progress): void {
   if (progress.state === 'StateReplicate') progress.becomeProbe();
   const why = ' because it is unreachable';
@@ -197,7 +203,7 @@ function transferLeadership(core: RaftCore, received: Message, progress: Progres
     return;
   }
   trace.info(() => `${id} [term ${core.term}] starts to transfer leadership to ${hexId(target)}`);
-  // It must be done within an election timeout, or it is given up.
+  // The transfer is aborted unless it completes within one election timeout.
   core.electionElapsed = 0;
   core.transferee = target;
   if (progress.match === core.log.lastIndex()) {

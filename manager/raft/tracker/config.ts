@@ -2,10 +2,13 @@ import { sortedIds, type MemberId } from '../member.ts';
 import type { JointVoters } from '../quorum/joint.ts';
 import type { ConfState } from '../snapshot.ts';
 
-/** Who belongs to the group, and as what. Never changed in place: a change makes a new one. */
+/**
+ * A Raft configuration: the group's voters and learners. It is immutable; a change creates a new
+ * one.
+ */
 export interface Config {
   readonly voters: JointVoters;
-  /** Receive the log and do not count. */
+  /** Members that receive the log but do not vote or count towards a quorum. */
   readonly learners: ReadonlySet<MemberId>;
   /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: ReadonlySet<MemberId>;

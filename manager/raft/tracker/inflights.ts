@@ -1,23 +1,29 @@
 import { invariant } from '../invariant.ts';
 
-/** Limits of what may be under way to one follower. */
+/** Limits on the unacknowledged appends to one follower. */
 export interface InflightLimits {
-  /** Messages with entries; at least 1. */
+  /** Maximum number of unacknowledged appends that carry entries; at least 1. */
   readonly messagesMax: number;
-  /** Bytes of their payload; the message that passes the limit is still sent. Infinity: no limit. */
+  /**
+   * Limit on their payload bytes; the append that crosses it is still sent. Infinity means no
+   * limit.
+   */
   readonly bytesMax: number;
 }
 
 export interface Sent {
-  /** Of the last entry of the message. */
+  /** Index of the last entry in the append. */
   readonly index: number;
   readonly bytes: number;
 }
 
-/** The sliding window of messages that were sent to one follower and not answered yet, oldest first. */
+/** The sliding window of appends sent to one follower and not yet acknowledged, oldest first. */
 export class Inflights {
   readonly limits: InflightLimits;
-  /** Messages before `#start` are done with; they are cut off when they are the greater part. */
+  /**
+   * Appends before `#start` are acknowledged. They are trimmed once they make up more than half of
+   * the array.
+   */
   #sent: Sent[] = [];
   #start = 0;
   #bytes = 0;
@@ -30,7 +36,7 @@ export class Inflights {
     return this.#sent.length - this.#start;
   }
 
-  /** Oldest first. */
+  /** The unacknowledged appends, oldest first. */
   get sent(): readonly Sent[] {
     return this.#sent.slice(this.#start);
   }
@@ -45,7 +51,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** The follower has everything up to `index`: frees all messages that ended there or before. */
+  /** Frees the appends whose last entry is at or before the acknowledged `index`. */
   freeUpTo(index: number): void {
     let first = this.#sent[this.#start];
     while (first !== undefined && first.index <= index) {

@@ -1,8 +1,10 @@
 import { Inflights, type InflightLimits } from './inflights.ts';
 
 /**
- * How the leader sends to a follower. Probe: one message a heartbeat, until it is known where the logs meet.
- * Replicate: a stream, ahead of the answers. Snapshot: nothing, until the snapshot has arrived.
+ * How the leader replicates to a follower.
+ * - Probe: one append per heartbeat, until the point where the logs match is found.
+ * - Replicate: appends are pipelined without waiting for responses.
+ * - Snapshot: nothing is sent until the snapshot has arrived.
  */
 export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot';
 
@@ -14,20 +16,25 @@ export interface ProgressStart {
   readonly limits: InflightLimits;
 }
 
-/** What a leader knows of one member, itself included. */
+/** The leader's record of one member's replication progress. It keeps one for itself too. */
 export class Progress {
-  /** The highest index at which the follower's log is known to be the leader's. */
+  /** The highest index up to which the follower's log is known to match the leader's. */
   match: number;
-  /** The first index to send next; everything in between is under way. Always above `match`. */
+  /**
+   * The next index to send; entries between `match` and it are in flight. Invariant: match < next.
+   */
   next: number;
-  /** The highest commit index that was sent. */
+  /** The highest commit index sent to the follower. */
   sentCommit = 0;
   state: ProgressState = 'StateProbe';
-  /** In `StateSnapshot`: the index of the snapshot under way. */
+  /** In `StateSnapshot`: the index of the snapshot being sent. */
   pendingSnapshot = 0;
-  /** The member was heard since the leader last asked who is there. */
+  /** True if the member has responded since the leader's last quorum check. */
   recentActive: boolean;
-  /** Sending waits until something is heard: a probe is out, or the window was full. */
+  /**
+   * True while appends wait for a response, because a probe is in flight or the inflight window is
+   * full.
+   */
   isFlowPaused = false;
   isLearner: boolean;
   inflights: Inflights;
@@ -41,7 +48,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // Whatever became of the snapshot, entries behind it are the next thing worth trying.
+    // After sending a snapshot, probe from the entry that follows it.
     const afterSnapshot = this.state === 'StateSnapshot' ? this.pendingSnapshot + 1 : 0;
     this.#enter('StateProbe');
     this.next = Math.max(this.match + 1, afterSnapshot);
@@ -60,7 +67,10 @@ export class Progress {
     this.sentCommit = index;
   }
 
-  /** Says that a message with `entries` entries of `bytes` payload was sent from `next` on. */
+  /**
+   * Records that an append with `entries` entries and `bytes` of payload was sent, starting at
+   * `next`.
+   */
   sentEntries(entries: number, bytes: number): void {
     if (this.state !== 'StateReplicate') {
       this.isFlowPaused ||= entries > 0;
@@ -70,16 +80,19 @@ export class Progress {
       this.next += entries;
       this.inflights.add(this.next - 1, bytes);
     }
-    // With a full window an empty message is a probe too: one until something is heard, not one with each proposal.
+    // Pause on a full window, so that one empty append is sent per response and not one per
+    // proposal.
     this.isFlowPaused = this.inflights.isFull;
   }
 
-  /** Whether a message that only tells the commit index would tell the follower something new that it can use. */
+  /** True if sending commit index `index` on its own would advance the follower's commit index. */
   canBumpCommit(index: number): boolean {
     return index > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** The follower has everything up to `index`. False: that was known. */
+  /**
+   * Records that the follower has acknowledged up to `index`. Returns false if that is not news.
+   */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -89,8 +102,8 @@ export class Progress {
   }
 
   /**
-   * The follower has not got the entry at `rejected`; `matchHint` is where it may agree. Moves `next` back. False: the
-   * answer is an old one and says nothing.
+   * Moves `next` back after the follower rejected the append at `rejected`; `matchHint` is where
+   * its log may match. Returns false for a stale rejection.
    */
   maybeDecreaseTo(rejected: number, matchHint: number): boolean {
     if (this.state === 'StateReplicate') {
@@ -99,7 +112,7 @@ export class Progress {
       this.#capSentCommit();
       return true;
     }
-    // A probe is alone: an answer about another index belongs to an earlier one.
+    // Only one probe is in flight, so a rejection of any other index is stale.
     if (this.next - 1 !== rejected) return false;
     this.next = Math.max(Math.min(rejected, matchHint + 1), this.match + 1);
     this.#capSentCommit();
@@ -134,7 +147,7 @@ export class Progress {
     this.inflights.reset();
   }
 
-  /** What lies at `next` or above it was never sent, or is taken back. */
+  /** Caps `sentCommit` after `next` moves back, because entries from `next` on count as unsent. */
   #capSentCommit(): void {
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
   }

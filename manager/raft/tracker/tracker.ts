@@ -12,37 +12,40 @@ export interface Tally {
   readonly result: VoteResult;
 }
 
-/** The configuration in force, what is known of each member in it, and the votes of the election under way. */
+/**
+ * Tracks the active configuration, each member's replication progress, and the votes of the current
+ * election.
+ */
 export class Tracker {
   config: Config = emptyConfig;
   progress: ProgressMap = new Map();
   #ids: readonly MemberId[] = [];
   #votes = new Map<MemberId, boolean>();
 
-  /** Puts a configuration in force, with one progress for each of its members. */
+  /** Activates a configuration, with one progress record for each of its members. */
   use(config: Config, progress: ProgressMap): void {
     this.config = config;
     this.progress = progress;
     this.#ids = sortedIds(progress.keys());
   }
 
-  /** All members, learners too, ascending: the order in which everything is sent. */
+  /** The ids of all voters and learners in ascending order, which is the order of broadcasts. */
   get ids(): readonly MemberId[] {
     return this.#ids;
   }
 
-  /** `id` is the only voter, so that what it says is decided. A leader that was removed is not. */
+  /** True if `id` is the only voter, and so a quorum by itself. False for a removed leader. */
   isOnlyVoter(id: MemberId): boolean {
     const { incoming, outgoing } = this.config.voters;
     return incoming.size === 1 && outgoing.size === 0 && incoming.has(id);
   }
 
-  /** The highest index that a quorum has. */
+  /** Returns the highest log index that a quorum has acknowledged. */
   committed(): number {
     return committedByBoth(this.config.voters, (id) => this.progress.get(id)?.match);
   }
 
-  /** Enough voters were heard since `recentActive` was last cleared. */
+  /** True if a quorum of voters has responded since `recentActive` was last cleared. */
   isQuorumActive(): boolean {
     const active = new Map<MemberId, boolean>();
     for (const [id, progress] of this.progress) {
@@ -59,7 +62,7 @@ export class Tracker {
     this.#votes = new Map();
   }
 
-  /** A member's first answer counts; what it says later does not. */
+  /** Records a member's vote. Only its first response counts. */
   recordVote(id: MemberId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
