@@ -21,6 +21,7 @@ import type {
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
+import type { TokenApi } from './token-api.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 
@@ -196,6 +197,8 @@ export type LogMessage =
 export interface ClusterApi {
   /** The APIs for secrets and for configs. */
   readonly files: SecretApis;
+  /** Credentials of the remote API. */
+  readonly tokens: TokenApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

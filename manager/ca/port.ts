@@ -15,6 +15,7 @@ export interface CertificateTemplate {
   readonly notAfterMs: number;
   /** True for a CA certificate; false for a node's client and server certificate. */
   readonly isAuthority: boolean;
+  /** Subject alternative names. An IP address is encoded as one. */
   readonly dnsNames: readonly string[];
 }
 

@@ -1,3 +1,4 @@
+import { apiCommonName } from '../../common/pure/api-roles.ts';
 import { certificateBackdateMs } from '../../common/pure/certificate-policy.ts';
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { CertificateTemplate } from './port.ts';
@@ -53,4 +54,22 @@ export function nodeTemplate(request: NodeCertificateRequest): CertificateTempla
 /** The DNS name that binds a raft id to its certificate: `raft-` and 12 hexadecimal digits. */
 function raftName(raftId: number): string {
   return `raft-${raftId.toString(16).padStart(12, '0')}`;
+}
+
+interface ApiServerRequest {
+  /** Host names and IP addresses. */
+  readonly names: readonly string[];
+  readonly nowMs: number;
+  readonly validityMs: number;
+}
+
+/** The certificate of a manager's remote API. Its subject has no role and no cluster id, so no node accepts it as a peer's. */
+export function apiServerTemplate(request: ApiServerRequest): CertificateTemplate {
+  return {
+    subject: { commonName: apiCommonName, organizationalUnit: '', organization: '' },
+    notBeforeMs: request.nowMs - certificateBackdateMs,
+    notAfterMs: request.nowMs + request.validityMs,
+    isAuthority: false,
+    dnsNames: request.names,
+  };
 }

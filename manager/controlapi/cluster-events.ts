@@ -62,6 +62,7 @@ function describe(
     case Table.clusters:
     case Table.authorities:
     case Table.attachments:
+    case Table.apiTokens:
       return undefined;
   }
 }

@@ -20,6 +20,7 @@ import type {
 } from '../../common/ports/cluster-api.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
+import type { TokenApi } from '../../common/ports/token-api.ts';
 import type { SecretApis } from '../../common/ports/secret-api.ts';
 import {
   NodeRole,
@@ -68,6 +69,7 @@ import {
   type ManagersView,
 } from './views.ts';
 import { serviceLabelWarnings } from './service-labels.ts';
+import { TokenControl } from './token-control.ts';
 
 export interface ControlApiParts extends ManagersSeen {
   readonly proposer: ProposerPort;
@@ -97,6 +99,7 @@ export interface ControlApiParts extends ManagersSeen {
  */
 export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
+  readonly tokens: TokenApi;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -108,6 +111,7 @@ export class ControlApi implements ClusterApi {
       secret: new SecretControl('secret', parts, parts.newServiceId),
       config: new SecretControl('config', parts, parts.newServiceId),
     };
+    this.tokens = new TokenControl(parts, parts.newServiceId);
   }
 
   getCluster(context: RequestContext): Promise<ClusterView> {

@@ -1,6 +1,7 @@
 import type { CreateObject } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { BaseRow, FacetDescription, TableDescription } from './table-description.ts';
+import { apiTokens } from './tables/api-tokens.ts';
 import { attachments } from './tables/attachments.ts';
 import { authorities } from './tables/authorities.ts';
 import { clusters } from './tables/clusters.ts';
@@ -21,6 +22,7 @@ interface Registry {
   readonly secrets: typeof secrets;
   readonly configs: typeof configs;
   readonly attachments: typeof attachments;
+  readonly apiTokens: typeof apiTokens;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -34,6 +36,7 @@ const registry: Registry = {
   secrets,
   configs,
   attachments,
+  apiTokens,
   services,
   tasks,
 };

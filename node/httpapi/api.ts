@@ -1,5 +1,6 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { Deadlines } from '../../common/run/deadlines.ts';
+import { requireRole } from './access/require-role.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';
 import { EngineProbe } from './engine-probe.ts';
@@ -25,6 +26,7 @@ import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
 import { swarmRoutes } from './routes/swarm.ts';
 import { taskRoutes } from './routes/tasks.ts';
+import { tokenRoutes } from './routes/tokens.ts';
 import { versionRoutes } from './routes/version.ts';
 import { StartupHold } from './startup-hold.ts';
 import { apiVersionText, isBeyond, negotiateMinor } from './versions.ts';
@@ -54,7 +56,8 @@ export function createApi(parts: ApiParts): Handler {
   };
 }
 
-function allRoutes(parts: ApiParts, engine: EngineCalls, probe: EngineProbe): readonly Route[] {
+/** The route table. */
+export function allRoutes(parts: ApiParts, engine: EngineCalls, probe: EngineProbe): readonly Route[] {
   const registries = new RegistryLookups(engine, parts.clock);
   const lists = new ListReplies(parts.clock);
   return [
@@ -75,8 +78,11 @@ function allRoutes(parts: ApiParts, engine: EngineCalls, probe: EngineProbe): re
     ...distributionRoutes(registries),
     ...doctorRoutes(parts),
     ...backupRoutes(parts),
+    ...tokenRoutes(parts),
   ];
 }
+
+const engineAction = "a request to the node's Docker Engine";
 
 interface Inner {
   readonly engine: EngineCalls;
@@ -98,15 +104,20 @@ async function answer(
     const minor = negotiateMinor(request.version, parts.engine.apiVersion());
     const match = router.find(request.method, request.path);
     if (match === undefined) {
-      return isClusterPath(request.path) ? messageReply(404, 'page not found') : undefined;
+      if (isClusterPath(request.path)) return messageReply(404, 'page not found');
+      requireRole(caller, 'admin', engineAction);
+      return undefined;
     }
     const { route, params } = match;
+    requireRole(caller, route.role, `${route.method} ${route.path}`);
     const held = hold.pending(route, request.signal);
     if (held !== undefined) await held;
     return await withinDeadline(deadlines, request.signal, route, async (signal) => {
       const context = { actor: caller.actor, traceId: caller.traceId, signal };
       const call: Call = { request, caller, params, minor, context };
-      return await route.handle(call);
+      const response = await route.handle(call);
+      if (response === undefined) requireRole(caller, 'admin', engineAction);
+      return response;
     });
   } catch (error) {
     if (!isShoalError(error)) throw error;

@@ -1,3 +1,4 @@
+import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { RequestContext } from '../../common/ports/cluster-api.ts';
 import type { Caller, Request, Response } from './http.ts';
 
@@ -26,6 +27,8 @@ export interface Route {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
   /** The path pattern, such as `/services/:id`. `**:name` matches several segments. */
   readonly path: string;
+  /** The lowest role that may call the route. Whatever passes through to the engine needs `admin` regardless. */
+  readonly role: ApiRole;
   readonly handle: RouteHandler;
   /**
    * Time limit until the response starts, in milliseconds. Undefined: as long as the client waits.

@@ -1,3 +1,4 @@
+import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
 
 /** HTTP headers with lower-case names. The values of a repeated header are joined. */
@@ -31,6 +32,8 @@ export interface Response {
 /** The sender of a request: always an actor, and a peer identity if the connection has one. */
 export interface Caller {
   readonly actor: Actor;
+  /** `admin` on the unix socket; the token's role on the remote API. */
+  readonly role: ApiRole;
   readonly peer: PeerIdentity | undefined;
   readonly traceId: string;
 }

@@ -1,5 +1,6 @@
 // Generated from proto/changeset.proto by `npm run generate`: change that, not this.
 import {
+  type ApiToken,
   type Attachment,
   type Authority,
   type AuthorityKeys,
@@ -12,6 +13,7 @@ import {
   type NodeLifecycle,
   type NodeStatus,
   type NodeTunnel,
+  readApiToken,
   readAttachment,
   readAuthority,
   readAuthorityKeys,
@@ -48,6 +50,7 @@ import {
   type TaskNetwork,
   type TaskPlacement,
   type TaskStatus,
+  writeApiToken,
   writeAttachment,
   writeAuthority,
   writeAuthorityKeys,
@@ -495,7 +498,8 @@ export type CreateObject =
   | { readonly kind: 'authority'; readonly value: Authority }
   | { readonly kind: 'secret'; readonly value: Secret }
   | { readonly kind: 'config'; readonly value: Secret }
-  | { readonly kind: 'attachment'; readonly value: Attachment };
+  | { readonly kind: 'attachment'; readonly value: Attachment }
+  | { readonly kind: 'apiToken'; readonly value: ApiToken };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -579,13 +583,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'apiToken': {
+      const mark = writer.begin(82);
+      writeApiToken(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -646,6 +656,12 @@ export function readCreate(reader: Reader): Create {
       case 74: {
         const outerEnd = reader.enter('attachment');
         value.object = { kind: 'attachment', value: readAttachment(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 82: {
+        const outerEnd = reader.enter('apiToken');
+        value.object = { kind: 'apiToken', value: readApiToken(reader) };
         reader.leave(outerEnd);
         break;
       }

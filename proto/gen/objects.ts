@@ -1,5 +1,6 @@
 // Generated from proto/objects.proto by `npm run generate`: change that, not this.
 import {
+  type ApiTokenSpec,
   type AttachmentSpec,
   type ClusterSpec,
   EndpointMode,
@@ -9,6 +10,7 @@ import {
   type NodeSpec,
   type Platform,
   type PortConfig,
+  readApiTokenSpec,
   readAttachmentSpec,
   readClusterSpec,
   readGenericResource,
@@ -20,6 +22,7 @@ import {
   readServiceSpec,
   type SecretSpec,
   type ServiceSpec,
+  writeApiTokenSpec,
   writeAttachmentSpec,
   writeClusterSpec,
   writeGenericResource,
@@ -43,6 +46,7 @@ export const Table = {
   secrets: 7,
   configs: 8,
   attachments: 9,
+  apiTokens: 10,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -69,6 +73,8 @@ export function tableName(table: number): string {
       return 'configs';
     case 9:
       return 'attachments';
+    case 10:
+      return 'apiTokens';
     default:
       return String(table);
   }
@@ -1936,6 +1942,80 @@ export function readAttachment(reader: Reader): Attachment {
       }
       default:
         unknown = reader.skip(tag, attachmentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A credential of the remote API. */
+export interface ApiToken {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: ApiTokenSpec | undefined;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ApiToken of `fields`, with defaults for the rest. */
+export function newApiToken(fields: Partial<ApiToken> = {}): ApiToken {
+  const value: ApiToken = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeApiToken(value: ApiToken): Uint8Array {
+  const writer = new Writer();
+  writeApiToken(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeApiToken(bytes: Uint8Array): ApiToken {
+  return readApiToken(new Reader(bytes, 'ApiToken'));
+}
+
+export function writeApiToken(writer: Writer, value: ApiToken): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'ApiToken.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeApiTokenSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const apiTokenFields: readonly number[] = [1, 2, 3];
+
+export function readApiToken(reader: Reader): ApiToken {
+  const value: Draft<ApiToken> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readApiTokenSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, apiTokenFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -786,6 +786,89 @@ export function readAttachmentSpec(reader: Reader): AttachmentSpec {
   return value;
 }
 
+export interface ApiTokenSpec {
+  readonly name: string;
+  /** `read-only`, `operator` or `admin`. */
+  readonly role: string;
+  /** SHA-256, in base64, of the bearer token or of the client certificate's DER. */
+  readonly digest: string;
+  readonly isCertificate: boolean;
+  /** Milliseconds since the Unix epoch; 0 = never. */
+  readonly expiresAtMs: number;
+  /** Fields that this version does not know, as they came. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ApiTokenSpec of `fields`, with defaults for the rest. */
+export function newApiTokenSpec(fields: Partial<ApiTokenSpec> = {}): ApiTokenSpec {
+  const value: ApiTokenSpec = {
+    name: fields.name ?? '',
+    role: fields.role ?? '',
+    digest: fields.digest ?? '',
+    isCertificate: fields.isCertificate ?? false,
+    expiresAtMs: fields.expiresAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeApiTokenSpec(value: ApiTokenSpec): Uint8Array {
+  const writer = new Writer();
+  writeApiTokenSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeApiTokenSpec(bytes: Uint8Array): ApiTokenSpec {
+  return readApiTokenSpec(new Reader(bytes, 'ApiTokenSpec'));
+}
+
+export function writeApiTokenSpec(writer: Writer, value: ApiTokenSpec): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.role !== '') writer.string(18, value.role);
+  if (value.digest !== '') writer.string(26, value.digest);
+  if (value.isCertificate) writer.bool(32, value.isCertificate);
+  if (value.expiresAtMs !== 0) writer.uint64(40, value.expiresAtMs, 'ApiTokenSpec.expiresAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const apiTokenSpecFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readApiTokenSpec(reader: Reader): ApiTokenSpec {
+  const value: Draft<ApiTokenSpec> = {
+    name: '',
+    role: '',
+    digest: '',
+    isCertificate: false,
+    expiresAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.role = reader.string('role');
+        break;
+      case 26:
+        value.digest = reader.string('digest');
+        break;
+      case 32:
+        value.isCertificate = reader.bool('isCertificate');
+        break;
+      case 40:
+        value.expiresAtMs = reader.uint64('expiresAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, apiTokenSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface ServiceSpec {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;

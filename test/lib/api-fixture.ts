@@ -80,6 +80,7 @@ export interface AskOptions {
 
 const caller: Caller = {
   actor: { kind: 'user', name: 'test' },
+  role: 'admin',
   peer: undefined,
   traceId: 't1',
 };

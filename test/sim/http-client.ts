@@ -30,7 +30,7 @@ export class HttpClient {
     this.#world = world;
     this.#at = at;
     this.#random = world.random.fork(`ways of ${name}`);
-    this.#caller = { actor: { kind: 'user', name }, peer: undefined, traceId: name };
+    this.#caller = { actor: { kind: 'user', name }, role: 'admin', peer: undefined, traceId: name };
   }
 
   /**

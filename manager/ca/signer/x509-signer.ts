@@ -1,5 +1,6 @@
 import 'reflect-metadata';
 import { createPrivateKey, webcrypto, X509Certificate as PlatformCertificate } from 'node:crypto';
+import { isIP } from 'node:net';
 
 import * as x509 from '@peculiar/x509';
 
@@ -173,7 +174,7 @@ function nodeExtensions(template: CertificateTemplate): x509.Extension[] {
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension(purposes),
     new x509.SubjectAlternativeNameExtension(
-      template.dnsNames.map((value) => ({ type: 'dns', value })),
+      template.dnsNames.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
     ),
   ];
 }

@@ -166,6 +166,7 @@ export class ApiServer implements AsyncDisposable {
   #caller(): Caller {
     return {
       actor: { kind: 'user', name: 'local' },
+      role: 'admin',
       peer: undefined,
       traceId: this.#parts.traceId(),
     };

@@ -41,6 +41,7 @@ export function attachmentRoutes(parts: ApiParts, engine: EngineCalls): readonly
   ): Route => ({
     method,
     path,
+    role: 'admin',
     deadlineMs: undefined,
     handle: async (call) => {
       const attachments = parts.attachments?.();

@@ -16,6 +16,7 @@ export function backupRoutes(parts: ApiParts): readonly Route[] {
     // Not GET: a socket proxy that allows only reads must not hand out secrets and the CA's key.
     {
       method: 'POST',
+      role: 'admin',
       path: '/shoal/backup',
       deadlineMs: limits.backupMs,
       handle: async ({ context }) => ({
@@ -26,6 +27,7 @@ export function backupRoutes(parts: ApiParts): readonly Route[] {
     },
     {
       method: 'POST',
+      role: 'admin',
       path: '/shoal/restore',
       deadlineMs: undefined,
       handle: (call) => restore(parts, call),

@@ -32,6 +32,7 @@ export function containerViewRoutes(parts: ApiParts, engine: EngineCalls): reado
   return ['/containers/json', '/containers/:id/json'].map((path) => ({
     method: 'GET',
     path,
+    role: 'admin',
     handle,
     deadlineMs: undefined,
   }));

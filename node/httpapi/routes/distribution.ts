@@ -10,6 +10,8 @@ export function distributionRoutes(registries: RegistryLookups): readonly Route[
   return [
     {
       method: 'GET',
+      // The docker client calls it before it creates or updates a service.
+      role: 'operator',
       path: '/distribution/**:name/json',
       deadlineMs: undefined,
       handle: async (call) => relayAnswer(await registries.ask(call, call.params['name'] ?? '')),

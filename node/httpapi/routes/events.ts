@@ -49,6 +49,7 @@ export function eventRoutes(parts: ApiParts, engine: EngineCalls): readonly Rout
   return [
     {
       method: 'GET',
+      role: 'read-only',
       path: '/events',
       deadlineMs: undefined,
       handle: async (call) => await streamEvents(parts, engine, call),
@@ -64,7 +65,9 @@ async function streamEvents(
   const filters = filtersParameter(call.request.query, filterKeys);
   const span = eventSpan(call.request.query, clock.wallMs());
   if (isEngineOnly(filters)) return undefined;
-  const ofEngine = isClusterOnly(filters) ? nothing : await tryEngine(engine, call, span);
+  // The engine's events show the command line of every exec, so only an admin gets them.
+  const skipsEngine = isClusterOnly(filters) || call.caller.role !== 'admin';
+  const ofEngine = skipsEngine ? nothing : await tryEngine(engine, call, span);
   // Without the engine, only a manager has events to serve. Other nodes pass the request through.
   if (ofEngine === undefined && !control.facts().controlAvailable) return undefined;
   const { refusal, past = [], live } = ofEngine ?? nothing;

@@ -1,8 +1,9 @@
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
@@ -45,6 +46,7 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
   ): Route => ({
     method,
     path,
+    role: method === 'GET' ? 'read-only' : 'operator',
     handle: async (call) =>
       await handle({ parts, engine, local: new EngineNetworks(engine, call), call }),
     deadlineMs: limits.apiEngineAnswerMs,
@@ -52,7 +54,7 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
   return [
     route('GET', '/networks', listNetworks),
     route('POST', '/networks/create', createNetwork),
-    route('POST', '/networks/prune', async ({ call }) => await pruneNetworks(parts, engine, call)),
+    { ...route('POST', '/networks/prune', ({ call }) => pruneNetworks(parts, engine, call)), role: 'admin' },
     route('GET', '/networks/:id', showNetwork),
     route('DELETE', '/networks/:id', removeNetwork),
   ];
@@ -83,7 +85,8 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
   const networks = await swarmNetworks(scope);
   const shown = networks.filter((network) => isListed(network, filters)).map(writeNetworkResource);
   const scopes = filters.get('scope') ?? [];
-  if (scopes.length > 0 && scopes.every((word) => word === 'swarm')) return jsonReply(200, shown);
+  const isSwarmOnly = scopes.length > 0 && scopes.every((word) => word === 'swarm');
+  if (isSwarmOnly || call.caller.role !== 'admin') return jsonReply(200, shown);
   const answer = await engine.ask(call, limits.apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const local = objectsOf(decodeJson(answer)).filter((network) => !isBridge(network));
@@ -117,10 +120,13 @@ async function createNetwork(scope: Scope): Promise<Response> {
   if (isSwarmScoped(fields)) {
     const api = parts.control.cluster();
     const spec = readNetworkSpec(fields);
+    if (!isOverlay(spec) || spec.ingress)
+      requireRole(call.caller, 'admin', 'creating an ingress network, or one that is no overlay');
     const isReserved = ['bridge', 'host', 'none'].includes(name);
     if (!isReserved && (await local.isKnownToHave(name))) throw nameTaken(name);
     return jsonReply(201, { Id: await api.createNetwork(call.context, spec), Warning: '' });
   }
+  requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
   const bytes = encodeUtf8(JSON.stringify(body));
   return relayAnswer(await engine.ask(call, limits.apiEngineAnswerMs, bytes));
@@ -145,7 +151,7 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
     const containers = bridge === undefined ? none : await local.containers(bridge);
     return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });
   }
-  if (wanted !== 'swarm') return undefined;
+  if (wanted !== 'swarm' && call.caller.role === 'admin') return undefined;
   throw new ShoalError('notFound', 'network not found', {
     fields: { kind: 'network', ref: refOf(call) },
   });
@@ -154,6 +160,7 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
 async function removeNetwork(scope: Scope): Promise<Response | undefined> {
   const network = await findUnlessLocal(scope);
   if (network === undefined) return undefined;
+  if (network.spec.ingress) requireRole(scope.call.caller, 'admin', 'removing the ingress network');
   await scope.parts.control.cluster().removeNetwork(scope.call.context, network.meta.id);
   return emptyReply(204);
 }

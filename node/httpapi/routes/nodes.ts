@@ -1,8 +1,12 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
+import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
-import type { Route, RouteHandler } from '../call.ts';
+import type { Call, Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, flagParameter, versionParameter, withFilterValues } from '../query.ts';
@@ -17,11 +21,14 @@ const filterKeys: ReadonlySet<string> = new Set([
   'role',
 ]);
 
+const roles: Partial<Record<Route['method'], Route['role']>> = { GET: 'read-only', POST: 'operator' };
+
 /** The `/nodes` routes: list, inspect, update and remove. */
 export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path,
+    role: roles[method] ?? 'admin',
     handle,
     deadlineMs: limits.apiRequestMs,
   });
@@ -41,7 +48,8 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
       const spec = readNodeSpec(new JsonFields(await readJsonBody(call)));
       const version = versionParameter(call.request.query, 'node');
       const api = control.cluster();
-      await api.updateNode(call.context, call.params['id'] ?? '', version, spec);
+      const id = await authorizeNodeUpdate(api, call, { version, spec });
+      await api.updateNode(call.context, id, version, spec);
       return emptyReply(200);
     }),
     route('DELETE', '/nodes/:id', async ({ request, params, context }) => {
@@ -50,4 +58,17 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
       return emptyReply(200);
     }),
   ];
+}
+
+/** Only an admin may change a node's role. Returns the reference to update by, which names the node that was checked. */
+async function authorizeNodeUpdate(
+  api: ClusterApi,
+  { caller, context, params }: Call,
+  { version, spec }: { readonly version: number; readonly spec: NodeSpec },
+): Promise<string> {
+  if (caller.role === 'admin') return params['id'] ?? '';
+  const node = await api.getNode(context, params['id'] ?? '');
+  if (node.meta.version !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
+  if (node.spec.role !== spec.role) requireRole(caller, 'admin', "changing a node's role");
+  return node.meta.id;
 }

@@ -26,6 +26,7 @@ function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): re
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path: `/${kind}s${path}`,
+    role: method === 'GET' ? 'read-only' : 'operator',
     handle,
     deadlineMs: limits.apiRequestMs,
   });

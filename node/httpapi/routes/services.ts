@@ -8,6 +8,7 @@ import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
+import { authorizeSpec, authorizeUpdate } from '../access/operator-services.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
@@ -34,6 +35,7 @@ export function serviceRoutes(
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path,
+    role: method === 'GET' ? 'read-only' : 'operator',
     handle,
     deadlineMs: limits.apiRequestMs,
   });
@@ -53,6 +55,7 @@ export function serviceRoutes(
     {
       method: 'GET',
       path: '/services/:id/logs',
+      role: 'read-only',
       deadlineMs: undefined,
       handle: async (call) => await readLogs(parts, call),
     },
@@ -86,6 +89,7 @@ async function createService(
   call: Call,
 ): Promise<Response> {
   const { api, spec } = await readSpec(control.cluster.bind(control), call);
+  await authorizeSpec(api, call, spec);
   const auth = call.request.headers.get(authHeader) ?? '';
   const pinned = await images.pin(call, withAuth(spec, auth));
   const create = async (name: string): ReturnType<ClusterApi['createService']> =>
@@ -124,8 +128,10 @@ async function updateService(
   const rollback = rollbackParameter(request.query.get('rollback') ?? '');
   const ref = params['id'] ?? '';
   const auth = await authForUpdate(api, call, ref);
-  const pinned = await images.pin(call, withAuth(spec, auth));
-  const { warnings } = await api.updateService(context, ref, version, pinned.spec, { rollback });
+  const next = withAuth(spec, auth);
+  const id = await authorizeUpdate(api, call, { ref, version, spec: rollback ? undefined : next });
+  const pinned = await images.pin(call, next);
+  const { warnings } = await api.updateService(context, id, version, pinned.spec, { rollback });
   return jsonReply(200, { Warnings: listOrNull([...pinned.warnings, ...warnings]) });
 }
 

@@ -21,6 +21,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path,
+    role: 'admin',
     handle,
     deadlineMs: limits.apiRequestMs,
   });
@@ -31,6 +32,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
     {
       method: 'POST',
       path: '/swarm/join',
+      role: 'admin',
       deadlineMs: undefined,
       handle: async (call) => await joinSwarm(parts, call),
     },
@@ -38,7 +40,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
       await control.leave(context, flagParameter(request.query, 'force'));
       return emptyReply(200);
     }),
-    route('GET', '/swarm', async (call) => await showSwarm(parts, call)),
+    { ...route('GET', '/swarm', (call) => showSwarm(parts, call)), role: 'read-only' },
     route('POST', '/swarm/update', async (call) => await updateSwarm(parts, call)),
     route('GET', '/swarm/unlockkey', async ({ context }) => {
       return jsonReply(200, { UnlockKey: await control.cluster().getUnlockKey(context) });
@@ -150,8 +152,9 @@ function checkedName(spec: InitRequest['spec']): InitRequest['spec'] {
   throw new ShoalError('invalidArgument', 'swarm spec must be named "default"');
 }
 
-async function showSwarm({ control }: ApiParts, { context }: Call): Promise<Response> {
+async function showSwarm({ control }: ApiParts, { caller, context }: Call): Promise<Response> {
   const api = control.cluster();
+  if (caller.role !== 'admin') return jsonReply(200, writeCluster(await api.getCluster(context)));
   const [cluster, tokens] = await Promise.all([
     api.getCluster(context),
     api.getJoinTokens(context),

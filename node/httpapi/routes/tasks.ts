@@ -44,6 +44,7 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
   const route = (path: string, handle: RouteHandler): Route => ({
     method: 'GET',
     path,
+    role: 'read-only',
     handle,
     deadlineMs: limits.apiRequestMs,
   });
@@ -58,6 +59,7 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
     {
       method: 'GET',
       path: '/tasks/:id/logs',
+      role: 'read-only',
       deadlineMs: undefined,
       handle: async (call) => await readLogs(parts, call),
     },

@@ -14,6 +14,7 @@ export function versionRoutes({ product }: ApiParts, engine: EngineCalls): reado
   return [
     {
       method: 'GET',
+      role: 'read-only',
       path: '/version',
       deadlineMs: undefined,
       handle: async (call) => {

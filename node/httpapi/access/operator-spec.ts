@@ -1,0 +1,155 @@
+import { hostOptionLabels } from '../../../common/pure/host-options.ts';
+import {
+  type ContainerSpec,
+  type Mount,
+  MountType,
+  type Privileges,
+  type ServiceSpec,
+  type TaskSpec,
+} from '../../../proto/gen/specs.ts';
+
+/**
+ * An allow-list with a rule for every field of a message: `true` allows any value, and a function returns what is not allowed about a
+ * value. A new field does not compile until it has a rule.
+ */
+type Rules<Message> = {
+  readonly [Field in Exclude<keyof Message, 'unknown'>]-?:
+    | true
+    | ((value: Message[Field]) => string | undefined);
+};
+
+/** Log drivers that write only where the engine chooses. The others connect to an address or a socket, as root on the host. */
+const localLogDrivers: ReadonlySet<string> = new Set([
+  '',
+  'none',
+  'json-file',
+  'local',
+  'journald',
+]);
+
+const when = (isPrivileged: boolean, what: string): string | undefined =>
+  isPrivileged ? what : undefined;
+
+const hostOptions = (labels: ReadonlyMap<string, string>): string | undefined => {
+  const name = hostOptionLabels.find((label) => labels.has(label));
+  return name === undefined ? undefined : `the label ${name}`;
+};
+
+const fileModes = (files: readonly { readonly mode: number }[]): string | undefined =>
+  when(
+    files.some(({ mode }) => mode > 0o777),
+    'a setuid, setgid or sticky file mode',
+  );
+
+const securityOption = (value: string | boolean): string | undefined =>
+  when(value !== false && value !== '' && value !== 'default', 'a security option');
+
+const selinux = (value: string): string | undefined => when(value !== '', 'an SELinux option');
+
+const privilegeRules: Rules<Privileges> = {
+  selinuxDisable: securityOption,
+  selinuxUser: selinux,
+  selinuxRole: selinux,
+  selinuxType: selinux,
+  selinuxLevel: selinux,
+  seccompMode: securityOption,
+  seccompProfile: (profile) => securityOption(profile.length > 0),
+  apparmorMode: securityOption,
+  noNewPrivileges: true,
+};
+
+const mountRules: Rules<Mount> = {
+  type: (type) => when(type !== MountType.volume && type !== MountType.tmpfs, 'a bind mount'),
+  source: true,
+  target: true,
+  readOnly: true,
+  bindPropagation: true,
+  volumeNoCopy: true,
+  volumeLabels: true,
+  volumeDriver: (driver) => when(driver !== '' && driver !== 'local', 'a volume driver'),
+  volumeDriverOptions: (options) => when(options.size > 0, 'a volume option'),
+  tmpfsSizeBytes: true,
+  tmpfsMode: true,
+  bindNonRecursive: true,
+  bindCreateMountpoint: true,
+  volumeSubpath: true,
+  consistency: true,
+};
+
+const containerRules: Rules<ContainerSpec> = {
+  image: true,
+  labels: hostOptions,
+  command: true,
+  args: true,
+  hostname: true,
+  env: true,
+  dir: true,
+  user: true,
+  groups: true,
+  init: true,
+  stopSignal: true,
+  tty: true,
+  openStdin: true,
+  readOnly: true,
+  mounts: (mounts) => mounts.map((mount) => violation(mountRules, mount)).find(Boolean),
+  stopGracePeriodNs: true,
+  healthcheck: true,
+  hosts: true,
+  dns: true,
+  sysctls: (sysctls) => when(sysctls.size > 0, 'a sysctl'),
+  capabilityAdd: (added) => when(added.length > 0, 'an added capability'),
+  capabilityDrop: true,
+  ulimits: true,
+  oomScoreAdj: (score) => when(score < 0, 'a negative OOM score adjustment'),
+  registryAuth: true,
+  isolation: true,
+  secrets: fileModes,
+  configs: fileModes,
+  privileges: (privileges) => violation(privilegeRules, privileges),
+  hostOptions,
+};
+
+const taskRules: Rules<TaskSpec> = {
+  container: (container) => violation(containerRules, container),
+  limits: true,
+  reservations: true,
+  restart: true,
+  placement: true,
+  // operator-services.ts checks them, because it has to look them up.
+  networks: true,
+  logDriver: (driver) =>
+    when(!localLogDrivers.has(driver?.name ?? ''), 'a log driver that connects to an address'),
+  forceUpdate: true,
+  forceUpdateDigits: true,
+  runtime: (runtime) => when(runtime !== '' && runtime !== 'container', 'a runtime'),
+  swapBytes: true,
+  memorySwappiness: true,
+};
+
+const serviceRules: Rules<ServiceSpec> = {
+  name: true,
+  labels: hostOptions,
+  task: (task) => violation(taskRules, task),
+  mode: true,
+  update: true,
+  rollback: true,
+  endpoint: true,
+};
+
+/** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */
+export function privilegedSetting(spec: ServiceSpec): string | undefined {
+  return violation(serviceRules, spec);
+}
+
+function violation<Message extends { readonly unknown?: Uint8Array }>(
+  rules: Rules<Message>,
+  message: Message | undefined,
+): string | undefined {
+  if (message === undefined) return undefined;
+  if ((message.unknown?.length ?? 0) > 0) return 'a setting of a newer version';
+  for (const [field, rule] of Object.entries<true | ((value: never) => string | undefined)>(rules)) {
+    const found = rule === true ? undefined : rule(message[field as keyof Message] as never);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

@@ -1,0 +1,15 @@
+import { type ApiRole, hasRole } from '../../../common/pure/api-roles.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { Caller } from '../http.ts';
+
+/**
+ * @param action what the caller tries, as the subject of a sentence: `changing a node's role`.
+ * @throws ShoalError `permissionDenied` unless the caller has the role `needed` or a higher one.
+ */
+export function requireRole({ role }: Caller, needed: ApiRole, action: string): void {
+  if (hasRole(role, needed)) return;
+  throw new ShoalError(
+    'permissionDenied',
+    `${action} needs the ${needed} role, and this token has the ${role} role`,
+  );
+}

@@ -1,0 +1,72 @@
+import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
+import { decodeBase64 } from '../../../common/pure/base64.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { TokenRequest, TokenView } from '../../../common/ports/token-api.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { readJsonBody } from '../body.ts';
+import type { Route, RouteHandler } from '../call.ts';
+import type { ApiParts } from '../parts.ts';
+import { emptyReply, jsonReply } from '../reply.ts';
+
+/** `/shoal/tokens`, and `/shoal/whoami`, which shows a caller its own name and role. */
+export function tokenRoutes({ control }: ApiParts): readonly Route[] {
+  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
+    method,
+    path,
+    role: 'admin',
+    handle,
+    deadlineMs: limits.apiRequestMs,
+  });
+  const whoami = route('GET', '/shoal/whoami', async ({ caller: { actor, role } }) =>
+    jsonReply(200, { Name: actor.kind === 'user' ? actor.name : '', Role: role }),
+  );
+  return [
+    { ...whoami, role: 'read-only' },
+    route('GET', '/shoal/tokens', async ({ context }) =>
+      jsonReply(200, (await control.cluster().tokens.list(context)).map(writeToken)),
+    ),
+    route('POST', '/shoal/tokens', async (call) => {
+      const request = readTokenRequest(new JsonFields(await readJsonBody(call)));
+      const { tokens } = control.cluster();
+      const { id, secret } = await tokens.create(call.context, request);
+      return jsonReply(201, { ID: id, Token: secret || undefined, RootCA: tokens.rootPem() });
+    }),
+    route('DELETE', '/shoal/tokens/:id', async ({ params, context }) => {
+      await control.cluster().tokens.remove(context, params['id'] ?? '');
+      return emptyReply(204);
+    }),
+  ];
+}
+
+function readTokenRequest(fields: JsonFields): TokenRequest {
+  const role = fields.text('Role');
+  if (!isApiRole(role))
+    throw new ShoalError('invalidArgument', `Role must be one of ${apiRoles.join(', ')}`);
+  const pem = fields.text('Certificate');
+  return {
+    name: fields.text('Name'),
+    role,
+    ttlMs: fields.count32('TTLSeconds') * 1000,
+    certificateDer: pem === '' ? undefined : readCertificate(pem),
+  };
+}
+
+function readCertificate(pem: string): Uint8Array {
+  const [, body] = /-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/.exec(pem) ?? [];
+  const der = decodeBase64(body?.replaceAll(/\s/g, '') ?? '');
+  if (der !== undefined && der.length > 0) return der;
+  throw new ShoalError('invalidArgument', 'Certificate is not a certificate in PEM form');
+}
+
+function writeToken({ id, name, role, kind, createdAtMs, expiresAtMs }: TokenView): object {
+  return {
+    ID: id,
+    Name: name,
+    Role: role,
+    Kind: kind,
+    CreatedAt: formatRfc3339(createdAtMs),
+    ExpiresAt: expiresAtMs === 0 ? undefined : formatRfc3339(expiresAtMs),
+  };
+}
