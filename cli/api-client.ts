@@ -1,42 +1,31 @@
-import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 
 import { limits } from '../common/pure/limits.ts';
 import { parseExactJson } from '../proto/http/json.ts';
-import {
-  type ApiRequest,
-  CliError,
-  type DaemonApi,
-  DaemonError,
-  exitCodes,
-} from './commands/context.ts';
+import { type ApiRequest, CliError, type DaemonApi, DaemonError } from './commands/context.ts';
+import { resolveEndpoint, type Target } from './contexts.ts';
 import { at } from './render/json-fields.ts';
 import { printable } from './render/text.ts';
-
-// Loaded this way because `import 'node:http'` triggers every lazy getter of the module and takes
-// 37 ms instead of 4.
-const http = process.getBuiltinModule('node:http');
-
-/** Longest path that fits the kernel's address of a unix socket, in bytes (108 with its closing zero). */
-const socketPathBytesMax = 107;
+import { openTransport, type Transport } from './transport.ts';
 
 type Body = string | Uint8Array | undefined;
 
-/**
- * Client for the daemon's API on its Unix socket, with keep-alive connections. The caller must
- * dispose of it, or the process does not exit.
- */
-export class UnixApiClient implements DaemonApi, Disposable {
-  readonly #host: string;
-  readonly #socketPath: string;
-  readonly #agent = new http.Agent({ keepAlive: true, maxSockets: 4 });
+/** A client of the daemon's API. It keeps connections open between calls: dispose it, or the process does not exit. */
+export class ApiClient implements DaemonApi, Disposable {
+  readonly #target: Target;
+  #opened: Transport | undefined;
 
-  /**
-   * @param host `unix:///path/to/socket`.
-   * @throws CliError if it is of another form.
-   */
-  constructor(host: string) {
-    this.#host = host;
-    this.#socketPath = socketPathOf(host);
+  /** The target is resolved at the first call, so that `shoal context` works while the current context is broken. */
+  constructor(target: Target) {
+    this.#target = target;
+  }
+
+  get #transport(): Transport {
+    return (this.#opened ??= openTransport(resolveEndpoint(this.#target)));
+  }
+
+  get #host(): string {
+    return this.#transport.host;
   }
 
   async call(request: ApiRequest, signal: AbortSignal): Promise<unknown> {
@@ -59,24 +48,20 @@ export class UnixApiClient implements DaemonApi, Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#agent.destroy();
+    this.#opened?.agent.destroy();
   }
 
   async #send(request: ApiRequest, body: Body, signal: AbortSignal): Promise<IncomingMessage> {
     const query = new URLSearchParams(request.query ?? {}).toString();
-    const options: RequestOptions & { readonly servername: string } = {
-      agent: this.#agent,
-      socketPath: this.#socketPath,
+    const transport = this.#transport;
+    const options = {
       method: request.method,
       path: query === '' ? request.path : `${request.path}?${query}`,
-      // A Unix socket has no host name, but HTTP/1.1 requires a Host header. Without an explicit
-      // `servername`, Node.js derives one from that header even without TLS, which takes 4 ms.
-      servername: '',
-      headers: { Host: 'shoal', 'User-Agent': 'shoal', ...contentHeaders(body) },
+      headers: { 'User-Agent': 'shoal', ...contentHeaders(body) },
       signal,
     };
     try {
-      return await this.#exchange(http.request(options), body);
+      return await this.#exchange(transport.request(options), body);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       throw this.#explain(error);
@@ -143,6 +128,11 @@ export class UnixApiClient implements DaemonApi, Disposable {
   #explain(error: unknown): unknown {
     if (error instanceof CliError) return error;
     const code = String(at(error, 'code'));
+    const why = error instanceof Error ? error.message : String(error);
+    if (!this.#host.startsWith('unix:')) {
+      const message = `cannot reach the Shoal daemon at ${this.#host}: ${why}${remoteHint(code)}`;
+      return new CliError(message, undefined, error);
+    }
     if (code === 'EACCES' || code === 'EPERM') {
       return new CliError(
         `permission denied at ${this.#host}. Run as root, or join the group that owns the socket`,
@@ -157,28 +147,17 @@ export class UnixApiClient implements DaemonApi, Disposable {
         error,
       );
     }
-    const why = error instanceof Error ? error.message : String(error);
     return new CliError(`lost the Shoal daemon at ${this.#host}: ${why}`, undefined, error);
   }
 }
 
-function socketPathOf(host: string): string {
-  const scheme = 'unix://';
-  const path = host.startsWith(scheme) ? host.slice(scheme.length) : '';
-  if (!path.startsWith('/') || path.includes('\0')) {
-    throw new CliError(
-      `--host (or SHOAL_HOST) "${printable(host)}" is not a unix socket; give unix:///path/to/socket`,
-      exitCodes.usage,
-    );
-  }
-  if (Buffer.byteLength(path) > socketPathBytesMax) {
-    const limit = String(socketPathBytesMax);
-    throw new CliError(
-      `--host (or SHOAL_HOST) has a path longer than ${limit} bytes; give a shorter one`,
-      exitCodes.usage,
-    );
-  }
-  return path;
+function remoteHint(code: string): string {
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return ". Add the name to the daemon's --api-names";
+  if (/CERT|SIGNATURE/.test(code))
+    return '. Give the root CA that "shoal ca" prints, with "context create --ca" or SHOAL_CA_FILE';
+  if (code === 'ECONNREFUSED' || code === 'ECONNRESET')
+    return '. Is it a manager, and does it run with --api-addr?';
+  return '';
 }
 
 function encodeBody(body: unknown): Body {

@@ -1,11 +1,12 @@
 import { isShoalError } from '../common/pure/errors.ts';
-import { UnixApiClient } from './api-client.ts';
+import { ApiClient } from './api-client.ts';
 import {
   CliError,
   type CommandContext,
   exitCodes,
   type ProgressScreen,
 } from './commands/context.ts';
+import type { Target } from './contexts.ts';
 import { readFile, readLine, readSecret } from './input.ts';
 import { Output } from './output.ts';
 import { writePrivateFile } from './private-file.ts';
@@ -29,8 +30,8 @@ const complain = (text: string): void => {
  */
 async function main(argv: readonly string[]): Promise<number> {
   using interrupt = new Interrupt();
-  const run = async (host: string, body: CommandBody): Promise<void> => {
-    using api = new UnixApiClient(host);
+  const run = async (target: Target, body: CommandBody): Promise<void> => {
+    using api = new ApiClient(target);
     await body(contextOver(api), interrupt.signal);
   };
   try {
@@ -40,7 +41,7 @@ async function main(argv: readonly string[]): Promise<number> {
   }
 }
 
-function contextOver(api: UnixApiClient): CommandContext {
+function contextOver(api: ApiClient): CommandContext {
   return {
     api,
     clock: systemClock,

@@ -1,9 +1,11 @@
 import { Command, CommanderError, Option } from 'commander';
 
 import { packageVersion } from '../common/platform/package-version.ts';
+import { addAccessVerbs } from './access-verbs.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
 import { describeCommand } from './describe-command.ts';
 import { exitCodes } from './commands/context.ts';
+import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
@@ -14,8 +16,8 @@ import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
-  /** Runs `body` against the daemon at `host`. */
-  readonly run: (host: string, body: CommandBody) => Promise<void>;
+  /** Runs `body` against the daemon that `target` names. */
+  readonly run: (target: Target, body: CommandBody) => Promise<void>;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
 }
@@ -32,8 +34,6 @@ export interface Program {
   /** All commands and options, for completion and the reference page. */
   describe(): CommandInfo;
 }
-
-const defaultHost = 'unix:///var/run/shoal.sock';
 
 /** What the exit codes mean, as help shows it. */
 export const exitCodeHelp: string = `
@@ -58,10 +58,15 @@ export function buildProgram(ports: ProgramPorts): Program {
     .configureOutput({ writeOut: ports.out, writeErr: ports.err })
     .configureHelp({ showGlobalOptions: true, sortSubcommands: false })
     .showHelpAfterError('(add --help for more)')
+    .option(
+      '-H, --host <address>',
+      `unix:///PATH or tcp://HOST:PORT of the daemon; else SHOAL_HOST, the context or ${defaultHost}`,
+    )
     .addOption(
-      new Option('-H, --host <address>', 'socket of the daemon')
-        .default(defaultHost)
-        .env('SHOAL_HOST'),
+      new Option(
+        '--context <name>',
+        'context to use; else SHOAL_CONTEXT or the current one',
+      ).conflicts('host'),
     )
     .option('-v, --version', 'print the version')
     .addHelpText('after', exitCodeHelp)
@@ -70,8 +75,7 @@ export function buildProgram(ports: ProgramPorts): Program {
       ports.out(`shoal ${packageVersion()}\n`);
       throw new CommanderError(0, 'commander.version', '');
     });
-  const run: RunBody = (body) =>
-    ports.run(program.opts<{ host: string }>().host || defaultHost, body);
+  const run: RunBody = (body) => ports.run(program.opts<Target>(), body);
   addSwarmVerbs(program, run);
   addBackupVerbs(program, run);
   const lazy = new LazyCommands();
@@ -79,6 +83,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
+  addAccessVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
   const describe = (): CommandInfo => {
     lazy.fillAll();
@@ -139,7 +144,6 @@ async function complete(
   { out, run }: ProgramPorts,
 ): Promise<number> {
   const { runComplete } = await import('./commands/completion.ts');
-  const host = process.env['SHOAL_HOST'] || defaultHost;
-  await runComplete(tree, words, { out, run: (given, body) => run(given ?? host, body) });
+  await runComplete(tree, words, { out, run: (host, body) => run({ host }, body) });
   return exitCodes.ok;
 }

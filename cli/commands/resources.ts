@@ -55,7 +55,14 @@ export async function getInfo(context: CommandContext, signal: AbortSignal): Pro
 }
 
 /** The API path of a list that the CLI can print. */
-export type ListPath = '/nodes' | '/services' | '/tasks' | '/networks' | '/secrets' | '/configs';
+export type ListPath =
+  | '/nodes'
+  | '/services'
+  | '/tasks'
+  | '/networks'
+  | '/secrets'
+  | '/configs'
+  | '/shoal/tokens';
 
 /** Fetches a list of objects as raw JSON. Services include their task counts. */
 export async function askList(

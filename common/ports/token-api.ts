@@ -17,8 +17,15 @@ export interface TokenRequest {
   readonly role: ApiRole;
   /** Lifetime; 0 for a token that never expires. */
   readonly ttlMs: number;
-  /** DER of the client certificate that identifies the caller. Undefined asks for a bearer token. */
-  readonly certificateDer: Uint8Array | undefined;
+  readonly kind: Credential['kind'];
+}
+
+/** A new token with its bearer secret, or with its client certificate and key. The cluster stores only a digest. */
+export interface CreatedToken {
+  readonly id: string;
+  readonly secret?: string;
+  readonly certificatePem?: string;
+  readonly keyPem?: string;
 }
 
 /** What a remote caller presents. The TLS handshake has proved that the caller holds a certificate's key. */
@@ -36,11 +43,7 @@ export interface ServerCertificateRequest {
 
 /** The credentials of the remote API. Lookups and errors are as `ClusterApi` describes them. */
 export interface TokenApi {
-  /** `secret` is the bearer token, which cannot be read again; it is empty for a certificate. */
-  create(
-    context: RequestContext,
-    request: TokenRequest,
-  ): Promise<{ readonly id: string; readonly secret: string }>;
+  create(context: RequestContext, request: TokenRequest): Promise<CreatedToken>;
   list(context: RequestContext): Promise<readonly TokenView[]>;
   remove(context: RequestContext, ref: string): Promise<void>;
   /** Finds the token of a credential in this manager's state, which may be stale. Undefined if it is unknown or has expired. */

@@ -382,6 +382,28 @@ export const limits = {
   rpcServerKeepAliveMs: 10_000,
   rpcServerKeepAliveAnswerMs: 5000,
 
+  // ---- Remote API ----
+
+  /** API tokens in a cluster. */
+  apiTokens: 1000,
+  /** Open connections to `--api-addr`. */
+  remoteConnections: 2048,
+  /** Open connections to `--api-addr` from one client address. */
+  remoteConnectionsPerAddress: 256,
+  /** Size of a remote request's headers. */
+  remoteHeadBytes: 131_072,
+  /** How long a connection may stay open without an authenticated request. */
+  remoteAnonymousMs: 30_000,
+  /** How long a manager may take to confirm a token with the quorum. */
+  remoteVerifyMs: 10_000,
+  /** Interval at which the tokens of open connections are checked again. */
+  remoteRecheckMs: 1000,
+  /** Failed logins of one client address within `remoteFailureWindowMs`. Further ones get status 429. */
+  remoteFailures: 10,
+  remoteFailureWindowMs: 60_000,
+  /** Client addresses whose failed logins are counted in one window. Failures of further addresses get status 429. */
+  remoteFailureAddresses: 1000,
+
   // ---- HTTP API ----
 
   /** Size of a request's headers. Registry credentials in headers reach 20 KB. */

@@ -87,4 +87,6 @@ export interface NodeSigner extends Pick<CertificateSigner, 'sign' | 'isPublicKe
   ): ProvenCertificate | undefined;
   /** Generates or validates a root, and cross-signs it. @returns a message when the given root cannot be used */
   nextRoot(request: NextRootRequest): Promise<NextRoot | string>;
+  /** Generates a key and signs a certificate for it with that key. */
+  newSelfSigned(template: CertificateTemplate): Promise<Issuer>;
 }

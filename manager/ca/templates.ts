@@ -56,15 +56,15 @@ function raftName(raftId: number): string {
   return `raft-${raftId.toString(16).padStart(12, '0')}`;
 }
 
-interface ApiServerRequest {
+interface ApiCertificateRequest {
   /** Host names and IP addresses. */
   readonly names: readonly string[];
   readonly nowMs: number;
   readonly validityMs: number;
 }
 
-/** The certificate of a manager's remote API. Its subject has no role and no cluster id, so no node accepts it as a peer's. */
-export function apiServerTemplate(request: ApiServerRequest): CertificateTemplate {
+/** A server or client certificate of the remote API. Its subject has no role and no cluster id, so no node accepts it as a peer's. */
+export function apiTemplate(request: ApiCertificateRequest): CertificateTemplate {
   return {
     subject: { commonName: apiCommonName, organizationalUnit: '', organization: '' },
     notBeforeMs: request.nowMs - certificateBackdateMs,

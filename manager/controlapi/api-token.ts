@@ -5,7 +5,7 @@ import type { TokenView } from '../../common/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../proto/gen/objects.ts';
 import type { ApiTokenSpec } from '../../proto/gen/specs.ts';
 import { createOp, deleteOp, giveBack, readOf, take } from '../store/ops.ts';
-import { type ApiTokenRow, digestKey } from '../store/tables/api-tokens.ts';
+import type { ApiTokenRow } from '../store/tables/api-tokens.ts';
 import type { StoreView } from '../store/view.ts';
 import { lookUp } from './lookup.ts';
 import type { Change } from './submit.ts';
@@ -13,7 +13,7 @@ import type { Change } from './submit.ts';
 /** The timeline shows callers on the unix socket under this name, so no token may have it. */
 const reservedName = 'local';
 
-/** Names are unique without regard to case, and so are credentials. */
+/** Names are unique without regard to case. */
 export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpec): Change<void> {
   const name = spec.name.toLowerCase();
   if (!/^[a-z0-9][a-z0-9_.@-]{0,63}$/i.test(spec.name) || name === reservedName) {
@@ -24,9 +24,6 @@ export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpe
   }
   if (view.named(Table.apiTokens, spec.name).length > 0)
     throw new ShoalError('conflict', `token ${spec.name} already exists`);
-  const [twin] = view.rowsBy(Table.apiTokens, digestKey(spec.digest));
-  if (twin !== undefined)
-    throw new ShoalError('conflict', `token ${twin.spec.name} already has this certificate`);
   if (view.claimCount('token-name') >= limits.apiTokens) {
     throw new ShoalError(
       'limitExceeded',
@@ -36,7 +33,7 @@ export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpe
   return {
     reason: `token create ${spec.name} (${spec.role})`,
     reads: [],
-    claims: [take('token-name', name, id), take('token-digest', spec.digest, id)],
+    claims: [take('token-name', name, id)],
     ops: [createOp({ kind: 'apiToken', value: newApiToken({ id, spec }) })],
     result: undefined,
   };

@@ -14,7 +14,7 @@ import type { Change } from './submit.ts';
 
 /** Dependencies for rotating the root CA, join tokens and unlock key. */
 export interface CaParts {
-  readonly signer: Pick<NodeSigner, 'nextRoot' | 'sha256' | 'sign'>;
+  readonly signer: Pick<NodeSigner, 'nextRoot' | 'sha256' | 'sign' | 'newSelfSigned'>;
   readonly entropy: Entropy;
   readonly clock: Clock;
 }

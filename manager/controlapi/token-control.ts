@@ -1,8 +1,10 @@
+import { apiCommonName } from '../../common/pure/api-roles.ts';
 import { encodeBase64 } from '../../common/pure/base64.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type {
+  CreatedToken,
   Credential,
   ServerCertificateRequest,
   TokenApi,
@@ -12,7 +14,7 @@ import type {
 import { type AuthorityKeys, Table } from '../../proto/gen/objects.ts';
 import { newApiTokenSpec } from '../../proto/gen/specs.ts';
 import { toPem } from '../ca/pem.ts';
-import { apiServerTemplate } from '../ca/templates.ts';
+import { apiTemplate } from '../ca/templates.ts';
 import { digestKey } from '../store/tables/api-tokens.ts';
 import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts';
 import type { CaParts } from './ca-update.ts';
@@ -22,6 +24,12 @@ import { submitAnyway, submitChange, type SubmitParts } from './submit.ts';
 const secretPrefix = 'shoal_';
 /** Random bytes of a bearer token. With that many, one round of SHA-256 is enough to protect the stored form. */
 const secretBytes = 33;
+
+/** Lifetime of the certificate of a token that never expires: 20 years. */
+const unlimitedCertificateMs = 20 * 365 * 24 * 3_600_000;
+
+/** A credential as the manager checks it, and as its owner receives it. */
+type NewCredential = readonly [Credential, Omit<CreatedToken, 'id'>];
 
 interface TokenParts extends SubmitParts {
   readonly ca: CaParts;
@@ -37,23 +45,21 @@ export class TokenControl implements TokenApi {
     this.#newId = newId;
   }
 
-  async create(
-    context: RequestContext,
-    { name, role, ttlMs, certificateDer: der }: TokenRequest,
-  ): Promise<{ readonly id: string; readonly secret: string }> {
-    const secret = der === undefined ? this.#newSecret() : '';
+  async create(context: RequestContext, request: TokenRequest): Promise<CreatedToken> {
+    const { name, role, kind, ttlMs } = request;
+    const nowMs = Math.floor(this.#parts.ca.clock.wallMs());
+    const [credential, issued] =
+      kind === 'bearer' ? this.#newBearer() : await this.#newCertificate(nowMs, ttlMs);
     const spec = newApiTokenSpec({
       name,
       role,
-      isCertificate: der !== undefined,
-      digest: this.#digest(
-        der === undefined ? { kind: 'bearer', secret } : { kind: 'certificate', der },
-      ),
-      expiresAtMs: ttlMs === 0 ? 0 : Math.floor(this.#parts.ca.clock.wallMs()) + ttlMs,
+      isCertificate: kind === 'certificate',
+      digest: this.#digest(credential),
+      expiresAtMs: ttlMs === 0 ? 0 : nowMs + ttlMs,
     });
     const id = this.#newId();
     await submitChange(this.#parts, context, (view) => createTokenChange(view, id, spec));
-    return { id, secret };
+    return { id, ...issued };
   }
 
   async list(context: RequestContext): Promise<readonly TokenView[]> {
@@ -89,7 +95,7 @@ export class TokenControl implements TokenApi {
     const { signer, clock } = this.#parts.ca;
     const keys = this.#keys();
     const der = await signer.sign(
-      apiServerTemplate({ ...request, nowMs: clock.wallMs() }),
+      apiTemplate({ ...request, nowMs: clock.wallMs() }),
       request.publicKeySpki,
       { certificateDer: keys.rootCertificateDer, privateKeyPkcs8: keys.rootKeyPkcs8 },
     );
@@ -103,9 +109,23 @@ export class TokenControl implements TokenApi {
     return keys;
   }
 
-  #newSecret(): string {
+  #newBearer(): NewCredential {
     const text = encodeBase64(this.#parts.ca.entropy.bytes(secretBytes));
-    return secretPrefix + text.replaceAll('+', '-').replaceAll('/', '_');
+    const secret = secretPrefix + text.replaceAll('+', '-').replaceAll('/', '_');
+    return [{ kind: 'bearer', secret }, { secret }];
+  }
+
+  /** Self-signed, so that it passes no handshake with the cluster's own ports. Only the stored digest makes it a credential. */
+  async #newCertificate(nowMs: number, ttlMs: number): Promise<NewCredential> {
+    const validityMs = ttlMs === 0 ? unlimitedCertificateMs : ttlMs;
+    const template = apiTemplate({ names: [apiCommonName], nowMs, validityMs });
+    const { certificateDer, privateKeyPkcs8 } = await this.#parts.ca.signer.newSelfSigned(template);
+    const certificatePem = toPem('CERTIFICATE', certificateDer);
+    const keyPem = toPem('PRIVATE KEY', privateKeyPkcs8);
+    return [
+      { kind: 'certificate', der: certificateDer },
+      { certificatePem, keyPem },
+    ];
   }
 
   #digest(credential: Credential): string {

@@ -17,7 +17,7 @@ import type { SecretRow } from './tables/secrets.ts';
 /** The type of the rows of `TableKey`. */
 export type RowIn<TableKey extends Table> = TableKey extends StoredTable ? RowOf[TableKey] : never;
 
-type NamedTable = (typeof Table)['networks' | 'secrets' | 'configs'];
+type NamedTable = (typeof Table)['networks' | 'secrets' | 'configs' | 'apiTokens'];
 
 /**
  * Typed access to the rows of every table. A view implements the abstract methods; the others are shorthands, which a new table does not

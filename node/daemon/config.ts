@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { hostname as machineHostname } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
 
@@ -50,7 +51,17 @@ export interface DaemonConfig {
    * address.
    */
   readonly isMetricsAddrGiven: boolean;
+  /** Undefined without `--api-addr`. */
+  readonly remoteApi: RemoteApiConfig | undefined;
   readonly logLevel: LogLevel;
+}
+
+/** The TLS listener of the API. */
+interface RemoteApiConfig extends TcpAddress {
+  /** Further host names and IP addresses for its certificate. */
+  readonly names: readonly string[];
+  /** Absolute paths of the operator's own certificate chain and key. */
+  readonly files: { readonly cert: string; readonly key: string } | undefined;
 }
 
 /** An option's raw value and its source, so that an error can name the flag or variable. */
@@ -125,6 +136,30 @@ const options = {
     fallback: '127.0.0.1:9323',
     help: 'Address of the Prometheus endpoint, which has no authentication. Port 0 picks a free port',
   },
+  '--api-addr': {
+    variable: 'SHOAL_API_ADDR',
+    value: 'ADDR:PORT',
+    fallback: '',
+    help: 'Where a manager serves the API over TLS, to callers with a token; off unless given',
+  },
+  '--api-names': {
+    variable: 'SHOAL_API_NAMES',
+    value: 'NAME,…',
+    fallback: '',
+    help: 'Further host names and IP addresses for the certificate of --api-addr',
+  },
+  '--api-cert': {
+    variable: 'SHOAL_API_CERT',
+    value: 'FILE',
+    fallback: '',
+    help: "Your own certificate chain for --api-addr, instead of one from the cluster's CA",
+  },
+  '--api-key': {
+    variable: 'SHOAL_API_KEY',
+    value: 'FILE',
+    fallback: '',
+    help: 'The private key of --api-cert',
+  },
   '--log-level': {
     variable: 'SHOAL_LOG_LEVEL',
     value: 'LEVEL',
@@ -190,6 +225,7 @@ export function parseDaemonConfig(
     managersAt: parseManagers(give('--managers')),
     metricsAddr: parseAddress(give('--metrics-addr')),
     isMetricsAddrGiven: !give('--metrics-addr').isDefault,
+    remoteApi: parseRemoteApi(give),
     logLevel: parseLogLevel(give('--log-level')),
   });
 }
@@ -327,6 +363,24 @@ function parseAddress({ text, name }: Given): TcpAddress {
     );
   }
   return Object.freeze({ host, port });
+}
+
+function parseRemoteApi(give: (flag: FlagName) => Given): RemoteApiConfig | undefined {
+  const [address, names] = [give('--api-addr'), give('--api-names')];
+  const [cert, key] = [give('--api-cert'), give('--api-key')];
+  if (address.text === '') {
+    const stray = [names, cert, key].find(({ text }) => text !== '');
+    if (stray !== undefined) throw refusal(stray.name, `${stray.name} needs --api-addr`);
+    return undefined;
+  }
+  if ((cert.text === '') !== (key.text === ''))
+    throw refusal(cert.name, 'give both --api-cert and --api-key, or neither');
+  const list = names.text === '' ? [] : names.text.split(',').map((name) => name.trim());
+  const wrong = list.find((name) => isIP(name) === 0 && !/^(\*\.)?[\w.-]{1,253}$/.test(name));
+  if (wrong !== undefined)
+    throw refusal(names.name, `${names.name} "${wrong}" is not a host name or an IP address`);
+  const files = cert.text === '' ? undefined : { cert: resolve(cert.text), key: resolve(key.text) };
+  return Object.freeze({ ...parseAddress(address), names: list, files });
 }
 
 const logLevels: readonly string[] = ['error', 'warn', 'info', 'debug'] satisfies LogLevel[];

@@ -31,6 +31,7 @@ import { daemonMetrics } from './metrics.ts';
 import { Node } from './node.ts';
 import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
+import { serveRemoteApi } from './remote-api.ts';
 
 /** Grace period for in-flight API requests when the daemon stops, in milliseconds. */
 const apiGraceMs = 2_000;
@@ -143,7 +144,7 @@ async function serve(
   });
   const engineSocket = new EngineSocket(config.engineSocket);
   const resumed = Promise.withResolvers<void>();
-  await using api = new ApiServer({
+  const served = {
     handler: createApi({
       control: node,
       resumed: resumed.promise,
@@ -159,7 +160,8 @@ async function serve(
     engine: engineSocket,
     log,
     traceId: traceIdSource(random.fork('traces')),
-  });
+  };
+  await using api = new ApiServer(served);
   await using metrics = new MetricsListener(
     daemonMetrics(node, proxy, room),
     counted,
@@ -172,6 +174,7 @@ async function serve(
   group.spawn('doctor leftovers', (signal) => doctor.prober.removeLeftovers(signal));
   await node.open();
   await api.listen(socket.path, socket);
+  await using _remote = await serveRemoteApi(config, { ...served, control: node, clock }, group);
   await serveMetrics(metrics, config, log);
   log.at('info', 'the API is served', { socket: config.hostSocket, pid: process.pid, version });
   // A stop signal also interrupts startup, where a manager may wait for its log or a worker for a

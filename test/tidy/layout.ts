@@ -69,7 +69,13 @@ const workerRow = [
 ];
 const workerAll = [...workerPure, ...workerRow, 'worker/agent', 'worker'];
 const workerEdge = ['worker/network/kernel', 'worker/probes/sockets', 'worker/proxy/process'];
-const nodeEdge = ['node/identity', 'node/listeners', 'node/dataroot', 'node/httpapi/adapter'];
+const nodeEdge = [
+  'node/identity',
+  'node/listeners',
+  'node/dataroot',
+  'node/httpapi/adapter',
+  'node/remoteapi',
+];
 const edgeBase = [...shared, 'common/platform'];
 const wholeNode = [
   ...edgeBase,

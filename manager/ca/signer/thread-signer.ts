@@ -45,6 +45,10 @@ export class ThreadSigner implements NodeSigner {
     return (await this.#run({ kind: 'nextRoot', request })) as NextRoot | string;
   }
 
+  async newSelfSigned(template: CertificateTemplate): Promise<Issuer> {
+    return (await this.#run({ kind: 'newSelfSigned', template })) as Issuer;
+  }
+
   async #run(job: SigningJob): Promise<SigningResult> {
     // Yield first: starting a thread takes several time slices, and the caller's slice has just
     // applied the node's join.

@@ -61,7 +61,10 @@ export class X509Signer implements CertificateSigner, NodeSigner {
   }
 
   async nextRoot({ current, given, wallMs }: NextRootRequest): Promise<NextRoot | string> {
-    const root = given === undefined ? await this.#newRoot(wallMs) : readGivenRoot(given, wallMs);
+    const root =
+      given === undefined
+        ? await this.newSelfSigned(rootTemplate(wallMs))
+        : readGivenRoot(given, wallMs);
     if (typeof root === 'string') return root;
     const described = this.describe(root.certificateDer);
     const hasCurrentKey = equalBytes(
@@ -93,9 +96,9 @@ export class X509Signer implements CertificateSigner, NodeSigner {
     };
   }
 
-  async #newRoot(wallMs: number): Promise<Issuer> {
+  async newSelfSigned(template: CertificateTemplate): Promise<Issuer> {
     const keys = await this.newKeyPair();
-    const certificateDer = await this.selfSign(rootTemplate(wallMs), keys);
+    const certificateDer = await this.selfSign(template, keys);
     return { certificateDer, privateKeyPkcs8: keys.privateKeyPkcs8 };
   }
 }

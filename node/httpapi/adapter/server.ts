@@ -29,7 +29,23 @@ export interface ApiServerParts {
   readonly log: Log;
   /** Returns a new trace id; called once per request. */
   readonly traceId: () => string;
+  /** Identifies the caller of a request. Without it every caller is the local admin. */
+  readonly admit?: (request: http.IncomingMessage) => Promise<Admission>;
+  /** Size limit of a request's headers, if it is not `limits.apiHeadBytes`. */
+  readonly headBytesMax?: number;
 }
+
+/** The caller of a request, or the response that the request gets without reaching the API. */
+export type Admission =
+  | ({ readonly kind: 'caller' } & Pick<Caller, 'actor' | 'role'>)
+  | { readonly kind: 'refused'; readonly response: Response };
+
+/** The socket's mode and group decide who may connect. All who can are one user. */
+const localAdmin: Admission = {
+  kind: 'caller',
+  actor: { kind: 'user', name: 'local' },
+  role: 'admin',
+};
 
 /**
  * Serves the Docker API on a unix socket. Requests that the handler does not answer are forwarded
@@ -45,7 +61,7 @@ export class ApiServer implements AsyncDisposable {
   constructor(parts: ApiServerParts) {
     this.#parts = parts;
     this.#server = http.createServer({
-      maxHeaderSize,
+      maxHeaderSize: parts.headBytesMax ?? maxHeaderSize,
       insecureHTTPParser: false,
       requireHostHeader: false,
       shouldUpgradeCallback: wantsUpgrade,
@@ -58,7 +74,7 @@ export class ApiServer implements AsyncDisposable {
     this.#server.keepAliveTimeout = 0;
     this.#server.on('request', (request, response) => void this.#serve(request, response));
     this.#server.on('upgrade', (request, socket, head) => {
-      this.#upgrade(request, socket, head);
+      void this.#upgrade(request, socket, head);
     });
     this.#server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       const status = statusOfParseError[error.code ?? ''] ?? 400;
@@ -82,6 +98,11 @@ export class ApiServer implements AsyncDisposable {
     this.#path = path;
     await publishSocket(path, options);
     this.#link = options.link;
+  }
+
+  /** Serves a connection that another listener has accepted and will close. */
+  accept(socket: net.Socket): void {
+    this.#server.emit('connection', socket);
   }
 
   /**
@@ -115,18 +136,24 @@ export class ApiServer implements AsyncDisposable {
       // After a complete response the handler has nothing left to cancel.
       if (!response.writableFinished) gone.abort(new ShoalError('cancelled', 'the client is gone'));
     });
-    const caller = this.#caller();
+    const traceId = this.#parts.traceId();
     try {
       if (!isOriginForm(request.url)) {
         await writeResponse(badTarget, request, response);
         return;
       }
+      const admission = (await this.#parts.admit?.(request)) ?? localAdmin;
+      if (admission.kind !== 'caller') {
+        await writeResponse(admission.response, request, response);
+        return;
+      }
+      const caller = { actor: admission.actor, role: admission.role, peer: undefined, traceId };
       const answer = await this.#parts.handler(portRequest(request, gone.signal), caller);
       if (response.destroyed) return;
       if (answer !== undefined) await writeResponse(answer, request, response);
       else this.#pass(request, response);
     } catch (error) {
-      this.#fail(error, caller, response);
+      this.#fail(error, traceId, response);
     }
   }
 
@@ -139,20 +166,21 @@ export class ApiServer implements AsyncDisposable {
    * Logs a failed request and responds with 500, or aborts a response that has begun. Rethrows an
    * `InvariantError`, which is a bug.
    */
-  #fail(error: unknown, caller: Caller, response: http.ServerResponse): void {
+  #fail(error: unknown, traceId: string, response: http.ServerResponse): void {
     if (response.destroyed && isShoalError(error)) return;
     const level = isShoalError(error) ? 'warn' : 'error';
-    this.#parts.log.at(level, 'request failed', { traceId: caller.traceId, error });
+    this.#parts.log.at(level, 'request failed', { traceId, error });
     answerFailure(response);
     if (error instanceof InvariantError) throw error;
   }
 
-  #upgrade(request: http.IncomingMessage, socket: Duplex, head: Buffer): void {
+  async #upgrade(request: http.IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const url = request.url ?? '/';
     // Node's server has removed its error listener, and an unhandled socket error would end the
     // process.
     socket.on('error', () => socket.destroy());
     socket.off('end', onClientEnd);
+    if (this.#parts.admit !== undefined && !(await this.#admitUpgrade(request, socket))) return;
     // Cluster routes must never reach the engine, not even as upgrades: the engine may be in a
     // swarm of its own.
     if (!isOriginForm(url) || isClusterPath(requestTarget(url).path)) {
@@ -162,14 +190,15 @@ export class ApiServer implements AsyncDisposable {
     passUpgrade(this.#parts.engine, url, request, socket, head);
   }
 
-  /** The socket's mode and group control access. All its clients count as the user `local`. */
-  #caller(): Caller {
-    return {
-      actor: { kind: 'user', name: 'local' },
-      role: 'admin',
-      peer: undefined,
-      traceId: this.#parts.traceId(),
-    };
+  /** Upgraded connections go to the engine, so only an admin may open one. Responds to any other caller. */
+  async #admitUpgrade(request: http.IncomingMessage, socket: Duplex): Promise<boolean> {
+    const admission = await this.#parts.admit?.(request).catch(() => undefined);
+    if (admission === undefined || socket.destroyed) socket.destroy();
+    else if (admission.kind !== 'caller')
+      respondRaw(socket, admission.response.status, 'the caller could not be authenticated');
+    else if (admission.role === 'admin') return true;
+    else respondRaw(socket, 403, 'an upgraded connection needs the admin role');
+    return false;
   }
 }
 

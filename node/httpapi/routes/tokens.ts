@@ -1,5 +1,4 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
-import { decodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -30,8 +29,14 @@ export function tokenRoutes({ control }: ApiParts): readonly Route[] {
     route('POST', '/shoal/tokens', async (call) => {
       const request = readTokenRequest(new JsonFields(await readJsonBody(call)));
       const { tokens } = control.cluster();
-      const { id, secret } = await tokens.create(call.context, request);
-      return jsonReply(201, { ID: id, Token: secret || undefined, RootCA: tokens.rootPem() });
+      const created = await tokens.create(call.context, request);
+      return jsonReply(201, {
+        ID: created.id,
+        Token: created.secret,
+        Certificate: created.certificatePem,
+        Key: created.keyPem,
+        RootCA: tokens.rootPem(),
+      });
     }),
     route('DELETE', '/shoal/tokens/:id', async ({ params, context }) => {
       await control.cluster().tokens.remove(context, params['id'] ?? '');
@@ -44,20 +49,15 @@ function readTokenRequest(fields: JsonFields): TokenRequest {
   const role = fields.text('Role');
   if (!isApiRole(role))
     throw new ShoalError('invalidArgument', `Role must be one of ${apiRoles.join(', ')}`);
-  const pem = fields.text('Certificate');
+  const kind = fields.text('Kind') || 'bearer';
+  if (kind !== 'bearer' && kind !== 'certificate')
+    throw new ShoalError('invalidArgument', 'Kind must be bearer or certificate');
   return {
     name: fields.text('Name'),
     role,
     ttlMs: fields.count32('TTLSeconds') * 1000,
-    certificateDer: pem === '' ? undefined : readCertificate(pem),
+    kind,
   };
-}
-
-function readCertificate(pem: string): Uint8Array {
-  const [, body] = /-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/.exec(pem) ?? [];
-  const der = decodeBase64(body?.replaceAll(/\s/g, '') ?? '');
-  if (der !== undefined && der.length > 0) return der;
-  throw new ShoalError('invalidArgument', 'Certificate is not a certificate in PEM form');
 }
 
 function writeToken({ id, name, role, kind, createdAtMs, expiresAtMs }: TokenView): object {

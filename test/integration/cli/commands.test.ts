@@ -304,8 +304,8 @@ describe('failures', () => {
     [['join', '--token', 'x'], "error: missing required argument 'manager'"],
     [['join-token', 'boss'], 'Allowed choices are worker, manager'],
     [
-      ['-H', 'tcp://1.2.3.4:1', 'status'],
-      '--host (or SHOAL_HOST) "tcp://1.2.3.4:1" is not a unix socket',
+      ['-H', 'ssh://host', 'status'],
+      '--host (or SHOAL_HOST) "ssh://host" is not a daemon\'s address',
     ],
     [['-H', 'unix:///x', 'daemon'], '"daemon" must be the first word'],
   ])('%j is a wrong use: exit code 2, nothing asked of the daemon', async (args, text) => {

@@ -11,6 +11,8 @@ const signer = new X509Signer();
 
 async function answer({ id, job }: SigningRequest): Promise<SigningAnswer> {
   try {
+    if (job.kind === 'newSelfSigned')
+      return { id, result: await signer.newSelfSigned(job.template) };
     if (job.kind === 'nextRoot') return { id, result: await signer.nextRoot(job.request) };
     return { id, result: await signer.sign(job.template, job.publicKeySpki, job.issuer) };
   } catch (error) {

@@ -8,9 +8,10 @@ export type SigningJob =
       readonly publicKeySpki: Uint8Array;
       readonly issuer: Issuer;
     }
+  | { readonly kind: 'newSelfSigned'; readonly template: CertificateTemplate }
   | { readonly kind: 'nextRoot'; readonly request: NextRootRequest };
 
-export type SigningResult = Uint8Array | NextRoot | string;
+export type SigningResult = Uint8Array | Issuer | NextRoot | string;
 
 export interface SigningRequest {
   readonly id: number;

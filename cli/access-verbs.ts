@@ -1,0 +1,86 @@
+import type { Command } from 'commander';
+
+import { apiRoles } from '../common/pure/api-roles.ts';
+import type { TokenCreateFlags } from './commands/tokens.ts';
+import type { ContextFlags } from './context-commands.ts';
+import { writePrivateFiles as writeFiles } from './contexts.ts';
+import { addRemoveVerb, choiceOption, jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+
+/** Adds `token` and `context`, the verbs of the remote API. */
+export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const token = program.command('token').description('manage the tokens of the remote API');
+  lazy.add(program, token, () => {
+    addTokenVerbs(token, run);
+  });
+  const context = program.command('context').description('manage the clusters that you connect to');
+  lazy.add(program, context, () => {
+    addContextVerbs(context, run);
+  });
+}
+
+function addTokenVerbs(group: Command, run: RunBody): void {
+  group
+    .command('create')
+    .description('create a token and print it once')
+    .argument('<name>', 'name of the caller, as the timeline shows it')
+    .addOption(choiceOption('--role <role>', 'what it may do', apiRoles).makeOptionMandatory())
+    .option('--ttl <duration>', 'lifetime, such as 12h or 90d; unlimited by default')
+    .option('--bundle <directory>', 'write a client certificate instead, as docker needs one')
+    .option('-q, --quiet', 'print only the token')
+    .action(async (name: string, flags: TokenCreateFlags) => {
+      const { runTokenCreate } = await import('./commands/tokens.ts');
+      await run((context, signal) => runTokenCreate(context, { name, flags, writeFiles }, signal));
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list tokens')
+    .addOption(jsonOption())
+    .action(async (flags: { readonly json?: boolean }) => {
+      const { runTokenLs } = await import('./commands/tokens.ts');
+      await run((context, signal) => runTokenLs(context, flags, signal));
+    });
+  addRemoveVerb(group, '/shoal/tokens', run);
+}
+
+function addContextVerbs(group: Command, run: RunBody): void {
+  group
+    .command('create')
+    .description("save a daemon's address and your credentials under a name")
+    .argument('<name>', 'name of the context')
+    .argument('<address>', "tcp://HOST:PORT of a manager's --api-addr, or unix:///PATH")
+    .option('--token-file <file>', 'file with a bearer token, or - for standard input')
+    .option('--bundle <directory>', 'what "shoal token create --bundle" wrote')
+    .option('--ca <file>', 'root CA that "shoal ca" prints; the public CAs by default')
+    .action(async (name: string, host: string, flags: ContextFlags) => {
+      const { runContextCreate } = await import('./context-commands.ts');
+      await run((context, signal) => runContextCreate(context, { name, host, flags }, signal));
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list contexts')
+    .action(async () => {
+      const { runContextLs } = await import('./context-commands.ts');
+      await run(async (context) => {
+        runContextLs(context);
+      });
+    });
+  group
+    .command('use')
+    .description('make a context the current one')
+    .argument('<name>', 'name of the context; "default" is the local daemon')
+    .action(async (name: string) => {
+      const { runContextUse } = await import('./context-commands.ts');
+      await run((context) => runContextUse(context, name));
+    });
+  group
+    .command('rm')
+    .alias('remove')
+    .description('remove a context')
+    .argument('<name>', 'name of the context')
+    .action(async (name: string) => {
+      const { runContextRm } = await import('./context-commands.ts');
+      await run((context) => runContextRm(context, name));
+    });
+}

@@ -1,0 +1,95 @@
+import { renderTable } from '../render/table.ts';
+import { listAt, textAt } from '../render/json-fields.ts';
+import { printable } from '../render/text.ts';
+import { type CommandContext, usageError } from './context.ts';
+import { apiPath, idOf, printJson } from './resources.ts';
+import { parseDurationNanoseconds } from './spec/quantities.ts';
+
+const path = '/shoal/tokens';
+
+export interface TokenCreateFlags {
+  readonly role: string;
+  readonly ttl?: string;
+  readonly bundle?: string;
+  readonly quiet?: boolean;
+}
+
+interface NewToken {
+  readonly name: string;
+  readonly flags: TokenCreateFlags;
+  /** Writes files that only the user can read into a directory. */
+  readonly writeFiles: (directory: string, files: Record<string, string>) => Promise<void>;
+}
+
+/** `token create`: prints a bearer token, or writes a client certificate in the layout of Docker's `DOCKER_CERT_PATH`. */
+export async function runTokenCreate(
+  context: CommandContext,
+  { name, flags, writeFiles }: NewToken,
+  signal: AbortSignal,
+): Promise<void> {
+  const { role, ttl, bundle, quiet = false } = flags;
+  const Kind = bundle === undefined ? 'bearer' : 'certificate';
+  const body = { Name: name, Role: role, Kind, TTLSeconds: ttl === undefined ? 0 : parseTtl(ttl) };
+  const created = await context.api.call({ method: 'POST', path, body }, signal);
+  if (bundle === undefined) {
+    context.out(`${textAt(created, 'Token')}\n`);
+    if (!quiet) context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
+    return;
+  }
+  try {
+    await writeFiles(bundle, {
+      'ca.pem': textAt(created, 'RootCA'),
+      'cert.pem': textAt(created, 'Certificate'),
+      'key.pem': textAt(created, 'Key'),
+    });
+  } catch (error) {
+    // The key is lost, so the token would only block its name.
+    await context.api.call({ method: 'DELETE', path: path + apiPath(idOf(created)) }, signal);
+    throw error;
+  }
+  if (!quiet) context.out(bundleHelp(printable(bundle)));
+}
+
+function bundleHelp(directory: string): string {
+  const files = ['ca', 'cert', 'key'].map((file) => `${file}=${directory}/${file}.pem`).join(',');
+  return `Wrote ca.pem, cert.pem and key.pem to ${directory}. With a manager's --api-addr as HOST:PORT, run one of:
+
+    shoal context create shoal tcp://HOST:PORT --bundle ${directory}
+    docker context create shoal --docker host=tcp://HOST:PORT,${files}
+`;
+}
+
+/** Accepts a number of days, such as `90d`, besides Go's durations. */
+function parseTtl(text: string): number {
+  const days = /^(\d+)d$/.exec(text)?.[1];
+  const seconds =
+    days === undefined
+      ? Math.ceil(parseDurationNanoseconds('--ttl', text, Infinity) / 1e9)
+      : Number(days) * 86_400;
+  if (seconds > 0 && seconds < 2 ** 32) return seconds;
+  throw usageError(`--ttl "${text}" is out of range; leave it out for a token that never expires`);
+}
+
+/** `token ls` */
+export async function runTokenLs(
+  context: CommandContext,
+  flags: { readonly json?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const tokens = listAt(await context.api.call({ method: 'GET', path }, signal));
+  if (flags.json === true) {
+    printJson(context, tokens);
+    return;
+  }
+  const time = (text: string): string => text.replace(/\.\d+/, '');
+  const rows = tokens.map((token) => {
+    const expiresAt = textAt(token, 'ExpiresAt');
+    const isExpired = Date.parse(expiresAt) <= context.clock.wallMs();
+    return [
+      ...['ID', 'Name', 'Role', 'Kind'].map((field) => textAt(token, field)),
+      time(textAt(token, 'CreatedAt')),
+      isExpired ? 'expired' : time(expiresAt) || 'never',
+    ];
+  });
+  context.out(renderTable(['ID', 'NAME', 'ROLE', 'KIND', 'CREATED', 'EXPIRES'], rows));
+}

@@ -1,0 +1,100 @@
+/** The verbs of `shoal context`, which edit the user's contexts file and call no daemon. */
+import { CliError, type CommandContext, usageError } from './commands/context.ts';
+import {
+  defaultContext,
+  defaultHost,
+  type Endpoint,
+  readContexts,
+  unknownContext,
+  writeContexts,
+} from './contexts.ts';
+import { renderTable } from './render/table.ts';
+import { printable } from './render/text.ts';
+import { openTransport } from './transport.ts';
+
+const fileBytesMax = 262_144;
+
+export interface ContextFlags {
+  readonly ca?: string;
+  readonly tokenFile?: string;
+  readonly bundle?: string;
+}
+
+interface NewContext {
+  readonly name: string;
+  readonly host: string;
+  readonly flags: ContextFlags;
+}
+
+/** `create`: copies the credentials into the contexts file. */
+export async function runContextCreate(
+  context: CommandContext,
+  { name, host, flags }: NewContext,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!/^[a-z0-9][\w.-]{0,63}$/i.test(name))
+    throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
+  const { current, endpoints } = readContexts();
+  if (name === defaultContext || endpoints.has(name))
+    throw new CliError(`context "${name}" already exists`);
+  const read = async (path: string | undefined, marker = ''): Promise<string> => {
+    if (path === undefined) return '';
+    // The argument of --token-file may be the token itself, typed by mistake.
+    const shown = marker === '' ? '--token-file' : printable(path);
+    const bytes = await context.readFile(path, fileBytesMax, signal).catch((error: unknown) => {
+      throw error instanceof CliError
+        ? usageError(`cannot read ${shown}: ${error.message}`)
+        : error;
+    });
+    const text = new TextDecoder().decode(bytes).trim();
+    if (text !== '' && text.includes(marker)) return text;
+    throw usageError(`${shown} holds no ${marker.toLowerCase() || 'token'}`);
+  };
+  const bundled = (file: string): string | undefined =>
+    flags.bundle === undefined ? undefined : `${flags.bundle}/${file}`;
+  const endpoint: Endpoint = {
+    host,
+    ca: await read(flags.ca ?? bundled('ca.pem'), 'CERTIFICATE'),
+    cert: await read(bundled('cert.pem'), 'CERTIFICATE'),
+    key: await read(bundled('key.pem'), 'PRIVATE KEY'),
+    token: await read(flags.tokenFile),
+  };
+  openTransport(endpoint).agent.destroy();
+  if (!host.startsWith('unix:') && endpoint.token === '' && endpoint.cert === '')
+    throw usageError('a tcp:// address needs --token-file or --bundle');
+  await writeContexts({ current, endpoints: new Map(endpoints).set(name, endpoint) });
+  context.out(`${name}\n`);
+}
+
+/** `ls`: the current context has a `*`. */
+export function runContextLs(context: CommandContext): void {
+  const { current, endpoints } = readContexts();
+  const row = (name: string, host: string, login: string): string[] => [
+    name === current ? `${name} *` : name,
+    host,
+    login,
+  ];
+  const rows = [...endpoints].map(([name, { host, token, cert }]) =>
+    row(name, host, token === '' ? cert && 'certificate' : 'token'),
+  );
+  const header = ['NAME', 'HOST', 'LOGIN'];
+  context.out(renderTable(header, [row(defaultContext, defaultHost, ''), ...rows]));
+}
+
+export async function runContextUse(context: CommandContext, name: string): Promise<void> {
+  const { endpoints } = readContexts();
+  if (name !== defaultContext && !endpoints.has(name)) throw unknownContext(name);
+  await writeContexts({ current: name, endpoints });
+  context.out(`${name}\n`);
+  if (context.variable('SHOAL_HOST')) context.err('SHOAL_HOST is set, and overrides the context\n');
+}
+
+/** `rm`: removing the current context makes `default` the current one. */
+export async function runContextRm(context: CommandContext, name: string): Promise<void> {
+  if (name === defaultContext) throw usageError('the default context cannot be removed');
+  const { current, endpoints } = readContexts();
+  const rest = new Map(endpoints);
+  if (!rest.delete(name)) throw unknownContext(name);
+  await writeContexts({ current: current === name ? defaultContext : current, endpoints: rest });
+  context.out(`${name}\n`);
+}

@@ -1,0 +1,158 @@
+import { constants } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import * as net from 'node:net';
+import * as tls from 'node:tls';
+
+import { ShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import type { Credential } from '../../common/ports/token-api.ts';
+import { Authenticator, type AuthenticatorParts } from '../httpapi/access/authenticator.ts';
+import { flatHeaders } from '../httpapi/adapter/engine-http.ts';
+import { type Admission, ApiServer, type ApiServerParts } from '../httpapi/adapter/server.ts';
+import { ServerCertificate, type ServerCertificateParts } from './server-certificate.ts';
+
+export type RemoteListenerParts = ApiServerParts & AuthenticatorParts & ServerCertificateParts;
+
+/** A resumed session would show no client certificate. */
+const tlsRules: tls.SecureContextOptions = {
+  minVersion: 'TLSv1.2',
+  secureOptions: constants.SSL_OP_NO_TICKET,
+};
+
+/** A TLS connection of a client. */
+interface Connection {
+  /** The credentials that its requests have used, by token id. */
+  readonly credentials: Map<string, Credential>;
+  readonly closed: AbortController;
+}
+
+/** Serves the API over TLS on `--api-addr`, to callers with a token or a client certificate. */
+export class RemoteListener implements AsyncDisposable {
+  readonly #parts: RemoteListenerParts;
+  readonly #authenticator: Authenticator;
+  readonly #certificate: ServerCertificate;
+  readonly #api: ApiServer;
+  readonly #tcp = net.createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
+  readonly #tls: tls.Server;
+  #tlsOptions: tls.SecureContextOptions | undefined;
+  /** Every TCP connection, with the client's address. */
+  readonly #sockets = new Map<net.Socket, string>();
+  readonly #connections = new Map<tls.TLSSocket, Connection>();
+
+  /** @throws ShoalError `invalidArgument` when `--api-cert` or `--api-key` cannot be used */
+  constructor(parts: RemoteListenerParts) {
+    this.#parts = parts;
+    this.#authenticator = new Authenticator(parts);
+    this.#certificate = new ServerCertificate(parts);
+    this.#api = new ApiServer({
+      ...parts,
+      headBytesMax: limits.remoteHeadBytes,
+      admit: (request) => this.#admit(request),
+    });
+    this.#tls = tls.createServer({
+      requestCert: true,
+      rejectUnauthorized: false,
+      allowHalfOpen: true,
+      handshakeTimeout: limits.tlsHandshakeMs,
+    });
+    this.#tls.on('secureConnection', (socket) => {
+      this.#serve(socket);
+    });
+    this.#tls.on('tlsClientError', (_, socket) => socket.destroy());
+    this.#tcp.maxConnections = limits.remoteConnections;
+    this.#tcp.on('connection', (socket) => void this.#accept(socket));
+  }
+
+  /**
+   * Returns the port that was bound.
+   * @throws ShoalError `unavailable` when the address cannot be bound
+   */
+  async listen(host: string, port: number): Promise<number> {
+    try {
+      await once(this.#tcp.listen(port, host), 'listening');
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      const message = `--api-addr ${host}:${port} cannot be bound: ${reason}`;
+      throw new ShoalError('unavailable', message, { cause });
+    }
+    return (this.#tcp.address() as net.AddressInfo).port;
+  }
+
+  /** Closes the connections of tokens that were removed or have expired, until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#parts.clock.sleep(limits.remoteRecheckMs, signal);
+      const connections = [...this.#connections.values()];
+      const inUse = new Map(connections.flatMap(({ credentials }) => [...credentials]));
+      await Promise.all([...inUse].map(([id, used]) => this.#recheck(id, used, signal)));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#tcp.listening) return;
+    const closed = once(this.#tcp.close(), 'close');
+    for (const socket of [...this.#connections.keys(), ...this.#sockets.keys()]) socket.destroy();
+    await closed;
+  }
+
+  async #recheck(tokenId: string, credential: Credential, signal: AbortSignal): Promise<void> {
+    if (await this.#authenticator.isStillValid(credential, signal)) return;
+    for (const [socket, { credentials }] of this.#connections)
+      if (credentials.has(tokenId)) socket.destroy();
+  }
+
+  async #accept(socket: net.Socket): Promise<void> {
+    const address = socket.remoteAddress ?? '';
+    socket.on('error', () => socket.destroy());
+    const open = [...this.#sockets.values()].filter((other) => other === address).length;
+    if (open >= limits.remoteConnectionsPerAddress) {
+      socket.destroy();
+      return;
+    }
+    this.#sockets.set(socket, address);
+    socket.once('close', () => this.#sockets.delete(socket));
+    // Streams may be silent for days, so only keep-alive probes notice a client that has vanished.
+    socket.setKeepAlive(true, limits.remoteAnonymousMs);
+    try {
+      const options = await this.#certificate.current();
+      if (options !== this.#tlsOptions) this.#tls.setSecureContext({ ...options, ...tlsRules });
+      this.#tlsOptions = options;
+      if (!socket.destroyed) this.#tls.emit('connection', socket);
+    } catch (error) {
+      this.#parts.log.at('debug', 'the remote API has no certificate yet', { address, error });
+      socket.destroy();
+    }
+  }
+
+  #serve(socket: tls.TLSSocket): void {
+    const connection: Connection = { credentials: new Map(), closed: new AbortController() };
+    const timer = setTimeout(() => {
+      if (connection.credentials.size === 0) socket.destroy();
+    }, limits.remoteAnonymousMs);
+    this.#connections.set(socket, connection);
+    socket.disableRenegotiation();
+    socket.once('close', () => {
+      clearTimeout(timer);
+      this.#connections.delete(socket);
+      connection.closed.abort(new ShoalError('cancelled', 'the client is gone'));
+    });
+    this.#api.accept(socket);
+  }
+
+  async #admit(request: IncomingMessage): Promise<Admission> {
+    const socket = request.socket as tls.TLSSocket;
+    const connection = this.#connections.get(socket);
+    if (connection === undefined) throw new ShoalError('cancelled', 'the client is gone');
+    const attempt = {
+      headers: flatHeaders(request.headers),
+      certificate: socket.getPeerX509Certificate()?.raw,
+      address: socket.remoteAddress ?? '',
+    };
+    const verdict = await this.#authenticator.authenticate(attempt, connection.closed.signal);
+    if (verdict.kind === 'refused') return verdict;
+    const { id, name, role } = verdict.token;
+    connection.credentials.set(id, verdict.credential);
+    return { kind: 'caller', actor: { kind: 'user', name }, role };
+  }
+}

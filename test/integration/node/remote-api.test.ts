@@ -1,0 +1,263 @@
+// Calls the TLS listener of a real manager with each role, by bearer token and by client certificate.
+import { once } from 'node:events';
+import { readFile, stat, writeFile } from 'node:fs/promises';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { allRoutes } from '../../../node/httpapi/api.ts';
+import { runCommand } from '../../e2e/lib/clients.ts';
+import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { runShoal } from '../cli/lib/run.ts';
+import { MemberDaemon } from './lib/member-daemon.ts';
+
+const [host, port] = ['127.0.0.71', 24_871];
+const remote = `tcp://${host}:${port}`;
+let daemon: MemberDaemon;
+let ca: string;
+const tokens = { admin: '', operator: '', 'read-only': '' };
+
+const local = (line: string) => runShoal(`unix://${daemon.directory}/api.sock`, line.split(' '));
+
+function open(method, path, { token = '', body = undefined, headers = {}, ...options } = {}) {
+  const login = token === '' ? {} : { authorization: `Bearer ${token}` };
+  const all = { 'content-type': 'application/json', ...login, ...headers };
+  const sent = request({ host, port, ca, method, path, headers: all, agent: false, ...options });
+  sent.end(body === undefined ? undefined : JSON.stringify(body));
+  return once(sent, 'response').then(([response]) => response);
+}
+
+async function ask(method, path, options) {
+  const response = await open(method, path, options);
+  const text = Buffer.concat(await response.toArray()).toString();
+  return { status: response.statusCode, text, json: text === '' ? undefined : JSON.parse(text) };
+}
+
+async function statusOf(method, path, options) {
+  const response = await open(method, path, options);
+  response.destroy();
+  return response.statusCode;
+}
+
+const as = (role) => (method, path, body?) => ask(method, path, { token: tokens[role], body });
+const [admin, operator, reader] = [as('admin'), as('operator'), as('read-only')];
+
+const service = (Name, container = {}, task = {}, top = {}) => ({
+  Name,
+  Mode: { Replicated: { Replicas: 0 } },
+  TaskTemplate: { ContainerSpec: { Image: 'web:1', ...container }, ...task },
+  ...top,
+});
+
+async function update(caller, name, spec, query = '') {
+  const { Version } = (await admin('GET', `/services/${name}`)).json;
+  return await caller('POST', `/services/${name}/update?version=${Version.Index}${query}`, spec);
+}
+
+beforeAll(async () => {
+  const flags = { '--api-addr': `${host}:${port}` };
+  daemon = await MemberDaemon.start('one', `${host}:24870`, undefined, flags);
+  await daemon.init();
+  ca = (await local('ca')).out;
+  for (const role of Object.keys(tokens))
+    tokens[role] = (await local(`token create -q --role ${role} ${role}`)).out.trim();
+});
+
+afterAll(() => daemon[Symbol.asyncDispose]());
+
+describe('every route of the route table', () => {
+  const stub = { clock: new VirtualClock(), doctor: {} };
+  const routes = allRoutes(stub, {}, {}).map((route) => ({
+    ...route,
+    target: route.path.replaceAll(/(\*\*)?:\w+/g, 'x'),
+  }));
+  const engineRoutes = [
+    { method: 'GET', target: '/images/json' },
+    { method: 'POST', target: '/containers/x/start' },
+    { method: 'GET', target: '/events?filters={"type":["container"]}' },
+    { method: 'GET', target: '/networks/x?scope=local' },
+    { method: 'POST', target: '/networks/create', body: { Name: 'local', Driver: 'bridge' } },
+  ];
+
+  test('gives 401 without a token', async () => {
+    for (const { method, target } of [...routes, ...engineRoutes])
+      expect([method, target, await statusOf(method, target)]).toEqual([method, target, 401]);
+  });
+
+  test('lets a read-only token read the cluster and change nothing', async () => {
+    const hidden = /^\/(containers|distribution|swarm\/unlockkey|shoal\/(doctor|tokens))/;
+    for (const { method, path, target } of routes) {
+      const status = await statusOf(method, target, { token: tokens['read-only'] });
+      const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path);
+      expect([method, path, status !== 403]).toEqual([method, path, mayRead]);
+    }
+  });
+
+  test('keeps an operator from the engine, the keys and the settings', async () => {
+    const adminOnly =
+      /^\/(containers|swarm\/|shoal\/(backup|restore|tokens)|networks\/.*(prune|connect))/;
+    const refused = [...routes.filter(({ path }) => adminOnly.test(path)), ...engineRoutes];
+    for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
+      const status = await statusOf(method, target, { token: tokens.operator, body });
+      expect([method, target, status]).toEqual([method, target, 403]);
+    }
+    const headers = { connection: 'Upgrade', upgrade: 'tcp' };
+    expect(await statusOf('POST', '/exec/x/start', { token: tokens.operator, headers })).toBe(403);
+    expect(await statusOf('POST', '/exec/x/start', { headers })).toBe(401);
+  });
+});
+
+test('only an admin sees the join tokens and reaches the engine', async () => {
+  expect((await admin('GET', '/swarm')).text).toContain('SWMTKN');
+  const { status, text } = await operator('GET', '/swarm');
+  expect([status, text.includes('SWMTKN')]).toEqual([200, false]);
+  expect((await admin('GET', '/containers/json')).json).toEqual([]);
+  expect((await reader('GET', '/shoal/whoami')).json).toEqual({
+    Name: 'read-only',
+    Role: 'read-only',
+  });
+});
+
+const volume = (Source, VolumeOptions?) => ({
+  Mounts: [{ Type: 'volume', Source, Target: '/v', VolumeOptions }],
+});
+const bind = { Mounts: [{ Type: 'bind', Source: '/', Target: '/host' }] };
+
+test.each([
+  ['a bind mount', bind],
+  ['a volume option', volume('v', { DriverConfig: { Options: { device: '/', o: 'bind' } } })],
+  ['a volume driver', volume('v', { DriverConfig: { Name: 'nfs' } })],
+  ['an added capability', { CapabilityAdd: ['CAP_SYS_ADMIN'] }],
+  ['a security option', { Privileges: { Seccomp: { Mode: 'unconfined' } } }],
+  ['a security option', { Privileges: { SELinuxContext: { Disable: true } } }],
+  ['a sysctl', { Sysctls: { 'net.ipv4.ip_forward': '1' } }],
+  ['the label shoal.container.privileged', { Labels: { 'shoal.container.privileged': 'true' } }],
+  [
+    'the label shoal.container.privileged',
+    {},
+    {},
+    { Labels: { 'shoal.container.privileged': 'true' } },
+  ],
+  ['the host network host', {}, { Networks: [{ Target: 'host' }] }],
+  ['the host network host', {}, {}, { Networks: [{ Target: 'host' }] }],
+  ['a log driver that connects', {}, { LogDriver: { Name: 'syslog' } }],
+])('an operator cannot create a service with %s', async (what, ...parts) => {
+  const { status, json } = await operator('POST', '/services/create', service('bad', ...parts));
+  expect([status, json.message]).toEqual([403, expect.stringContaining(`a service with ${what}`)]);
+});
+
+test('an operator updates and rolls back a service only between unprivileged specs', async () => {
+  const plain = service('web', { ...volume('data'), Env: ['A=1'], CapabilityDrop: ['ALL'] });
+  expect((await operator('POST', '/services/create', plain)).status).toBe(201);
+  expect((await update(operator, 'web', service('web'))).status).toBe(200);
+  expect((await update(operator, 'web', plain, '&rollback=previous')).status).toBe(200);
+  expect((await update(operator, 'web', service('web', bind))).status).toBe(403);
+  expect((await update(admin, 'web', service('web', bind))).status).toBe(200);
+  expect((await update(operator, 'web', plain)).status).toBe(403);
+  expect((await update(admin, 'web', plain)).status).toBe(200);
+  expect((await update(operator, 'web', plain, '&rollback=previous')).status).toBe(403);
+});
+
+test("an operator cannot borrow a privileged service's volume or a stored registry login", async () => {
+  const options = { DriverConfig: { Options: { device: '/', o: 'bind', type: 'none' } } };
+  await admin('POST', '/services/create', service('agent', volume('root1', options)));
+  for (const source of ['root1', 'root{{.Task.Slot}}']) {
+    const { json } = await operator('POST', '/services/create', service('bad', volume(source)));
+    expect(json.message).toContain('the volume root1 of the privileged service agent');
+  }
+  const headers = { 'x-registry-auth': btoa('{"username":"u","password":"p"}') };
+  await ask('POST', '/services/create', { token: tokens.admin, headers, body: service('private') });
+  const moved = await update(
+    operator,
+    'private',
+    service('private', { Image: 'other.test/web:1' }),
+  );
+  expect(moved.json.message).toContain('another registry needs the admin role');
+  expect((await update(operator, 'private', service('private', { Image: 'web:2' }))).status).toBe(
+    200,
+  );
+});
+
+test("an operator drains a node and cannot change the node's role", async () => {
+  const [{ ID, Version, Spec }] = (await operator('GET', '/nodes')).json;
+  const path = `/nodes/${ID}/update?version=${Version.Index}`;
+  expect((await operator('POST', path, { ...Spec, Role: 'worker' })).status).toBe(403);
+  expect((await operator('POST', path, { ...Spec, Availability: 'drain' })).status).toBe(200);
+});
+
+test('a removed or expired token ends its open streams and is refused', async () => {
+  const removed = (await local('token create -q --role read-only removed')).out.trim();
+  const expiring = (await local('token create -q --role read-only --ttl 3s brief')).out.trim();
+  const streams = await Promise.all(
+    [removed, expiring].map((token) => open('GET', '/events', { token })),
+  );
+  expect(streams.map(({ statusCode }) => statusCode)).toEqual([200, 200]);
+  const ends = streams.map((stream) => stream.toArray().catch(({ code }) => code));
+  expect((await local('token rm removed')).code).toBe(0);
+  expect(await Promise.all(ends)).toEqual(['ECONNRESET', 'ECONNRESET']);
+  for (const token of [removed, expiring])
+    expect(await statusOf('GET', '/nodes', { token })).toBe(401);
+  expect((await local('token ls')).out).toMatch(/brief +read-only +bearer .* expired/);
+});
+
+test('a request from another site and a node certificate are refused', async () => {
+  const headers = { origin: 'https://other.test' };
+  expect(await statusOf('GET', '/nodes', { token: tokens.admin, headers })).toBe(403);
+  const identity = JSON.parse(
+    await readFile(join(daemon.dataRoot, 'node', 'identity.json'), 'utf8'),
+  );
+  const { certificatePem: cert, privateKeyPem: key } = identity;
+  expect(await statusOf('GET', '/nodes', { cert, key })).toBe(401);
+});
+
+test('docker and shoal contexts reach the cluster with a bundle or a token', async () => {
+  const [bundle, home] = ['bundle', 'home'].map((name) => join(daemon.directory, name));
+  expect((await local(`token create --role operator --bundle ${bundle} laptop`)).code).toBe(0);
+  const files = ['ca', 'cert', 'key'].map((name) => `${name}=${bundle}/${name}.pem`).join(',');
+  const docker = (line) => runCommand('docker', ['--config', home, ...line.split(' ')]);
+  await docker(`context create shoal --docker host=${remote},${files}`);
+  expect((await docker('--context shoal service ls')).stdout).toContain('private');
+  expect((await docker('--context shoal ps')).stderr).toContain('needs the admin role');
+
+  const shoal = (line, input?) => runShoal('', line.split(' '), input, { XDG_CONFIG_HOME: home });
+  await shoal(`context create cert ${remote} --bundle ${bundle}`);
+  expect((await shoal('--context cert service ls')).out).toContain('private');
+  const caFile = join(daemon.directory, 'ca.pem');
+  await writeFile(caFile, `\uFEFF${ca.replaceAll('\n', '\r\n')}`);
+  const typed = `\uFEFF${tokens['read-only']} \r\n`;
+  await shoal(`context create bearer ${remote} --ca ${caFile} --token-file -`, typed);
+  await shoal('context use bearer');
+  expect((await shoal('context ls')).out).toMatch(/bearer \* +tcp:\S+ +token/);
+  expect((await shoal('service rm web')).err).toContain('needs the operator role');
+  expect((await stat(join(home, 'shoal', 'contexts.json'))).mode & 0o777).toBe(0o600);
+  expect((await shoal(`-H ${remote} node ls`)).err).toContain('Give the root CA');
+});
+
+test('bad token requests are refused with the cause', async () => {
+  expect((await local('token create --role admin ADMIN')).err).toContain('already exists');
+  expect((await local('token create --role admin local')).err).toContain('invalid token name');
+  expect((await local('token create --role admin --ttl 0 x')).err).toContain('out of range');
+  const lost = await local('token create --role admin --bundle /dev/null/bundle lost');
+  expect(lost.err).toContain('cannot write to /dev/null/bundle');
+  expect((await local('token ls')).out).not.toContain('lost');
+});
+
+test('failed logins are rate-limited without locking out a valid token', async () => {
+  const statuses = [];
+  for (let attempt = 0; attempt < 22; attempt += 1)
+    statuses.push(await statusOf('GET', '/nodes', { token: 'shoal_wrong' }));
+  expect(statuses).toContain(429);
+  expect((await reader('GET', '/nodes')).status).toBe(200);
+});
+
+test('a client keeps its CA through a root rotation, and no token is stored or logged', async () => {
+  expect((await local('ca --rotate')).code).toBe(0);
+  const newCa = (await local('ca')).out;
+  expect(newCa).not.toBe(ca);
+  for (const trusted of [ca, newCa])
+    expect(await statusOf('GET', '/nodes', { token: tokens.admin, ca: trusted })).toBe(200);
+  const backup = await open('POST', '/shoal/backup', { token: tokens.admin });
+  const stored = Buffer.concat(await backup.toArray()).toString('latin1') + (await daemon.log(1e6));
+  expect(stored).toContain('laptop');
+  expect(stored).not.toContain(tokens.admin);
+});
