@@ -12,7 +12,9 @@ const agentOptions = { keepAlive: true, maxSockets: 4 };
 export interface Transport {
   readonly host: string;
   readonly agent: Agent;
-  request(options: RequestOptions & { readonly headers: OutgoingHttpHeaders }): ClientRequest;
+  request(
+    options: Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders },
+  ): ClientRequest;
 }
 
 /** @throws CliError if the endpoint's address or token is malformed */

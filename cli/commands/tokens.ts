@@ -1,3 +1,4 @@
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { renderTable } from '../render/table.ts';
 import { listAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
@@ -84,7 +85,8 @@ export async function runTokenLs(
   const time = (text: string): string => text.replace(/\.\d+/, '');
   const rows = tokens.map((token) => {
     const expiresAt = textAt(token, 'ExpiresAt');
-    const isExpired = Date.parse(expiresAt) <= context.clock.wallMs();
+    const isExpired =
+      expiresAt !== '' && time(expiresAt) <= time(formatRfc3339(context.clock.wallMs()));
     return [
       ...['ID', 'Name', 'Role', 'Kind'].map((field) => textAt(token, field)),
       time(textAt(token, 'CreatedAt')),

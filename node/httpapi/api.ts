@@ -57,7 +57,11 @@ export function createApi(parts: ApiParts): Handler {
 }
 
 /** The route table. */
-export function allRoutes(parts: ApiParts, engine: EngineCalls, probe: EngineProbe): readonly Route[] {
+export function allRoutes(
+  parts: ApiParts,
+  engine: EngineCalls,
+  probe: EngineProbe,
+): readonly Route[] {
   const registries = new RegistryLookups(engine, parts.clock);
   const lists = new ListReplies(parts.clock);
   return [

@@ -32,7 +32,11 @@ interface Update {
  * @returns the reference to update by, which names the service that was checked.
  * @throws ShoalError `permissionDenied`; `outOfSequence` if the spec that was checked is not the one at `version`
  */
-export async function authorizeUpdate(api: ClusterApi, call: Call, update: Update): Promise<string> {
+export async function authorizeUpdate(
+  api: ClusterApi,
+  call: Call,
+  update: Update,
+): Promise<string> {
   if (call.caller.role === 'admin') return update.ref;
   const service = await api.getService(call.context, update.ref);
   if (service.meta.version !== update.version)

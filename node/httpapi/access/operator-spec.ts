@@ -147,7 +147,9 @@ function violation<Message extends { readonly unknown?: Uint8Array }>(
 ): string | undefined {
   if (message === undefined) return undefined;
   if ((message.unknown?.length ?? 0) > 0) return 'a setting of a newer version';
-  for (const [field, rule] of Object.entries<true | ((value: never) => string | undefined)>(rules)) {
+  for (const [field, rule] of Object.entries<true | ((value: never) => string | undefined)>(
+    rules,
+  )) {
     const found = rule === true ? undefined : rule(message[field as keyof Message] as never);
     if (found !== undefined) return found;
   }

@@ -7,5 +7,13 @@ import { jsonReply } from '../reply.ts';
 export function doctorRoutes({ doctor }: ApiParts): readonly Route[] {
   if (doctor === undefined) return [];
   const handle: Route['handle'] = async ({ context }) => jsonReply(200, await doctor.run(context));
-  return [{ method: 'GET', path: '/shoal/doctor', role: 'operator', handle, deadlineMs: limits.apiRequestMs }];
+  return [
+    {
+      method: 'GET',
+      path: '/shoal/doctor',
+      role: 'operator',
+      handle,
+      deadlineMs: limits.apiRequestMs,
+    },
+  ];
 }

@@ -54,7 +54,10 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
   return [
     route('GET', '/networks', listNetworks),
     route('POST', '/networks/create', createNetwork),
-    { ...route('POST', '/networks/prune', ({ call }) => pruneNetworks(parts, engine, call)), role: 'admin' },
+    {
+      ...route('POST', '/networks/prune', ({ call }) => pruneNetworks(parts, engine, call)),
+      role: 'admin',
+    },
     route('GET', '/networks/:id', showNetwork),
     route('DELETE', '/networks/:id', removeNetwork),
   ];

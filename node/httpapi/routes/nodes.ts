@@ -21,7 +21,10 @@ const filterKeys: ReadonlySet<string> = new Set([
   'role',
 ]);
 
-const roles: Partial<Record<Route['method'], Route['role']>> = { GET: 'read-only', POST: 'operator' };
+const roles: Partial<Record<Route['method'], Route['role']>> = {
+  GET: 'read-only',
+  POST: 'operator',
+};
 
 /** The `/nodes` routes: list, inspect, update and remove. */
 export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
@@ -68,7 +71,8 @@ async function authorizeNodeUpdate(
 ): Promise<string> {
   if (caller.role === 'admin') return params['id'] ?? '';
   const node = await api.getNode(context, params['id'] ?? '');
-  if (node.meta.version !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
+  if (node.meta.version !== version)
+    throw new ShoalError('outOfSequence', 'update out of sequence');
   if (node.spec.role !== spec.role) requireRole(caller, 'admin', "changing a node's role");
   return node.meta.id;
 }

@@ -11,7 +11,7 @@ import { VirtualClock } from '../../lib/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const [host, port] = ['127.0.0.71', 24_871];
+const [host, port] = ['127.0.0.71', 24_876];
 const remote = `tcp://${host}:${port}`;
 let daemon: MemberDaemon;
 let ca: string;
@@ -19,7 +19,7 @@ const tokens = { admin: '', operator: '', 'read-only': '' };
 
 const local = (line: string) => runShoal(`unix://${daemon.directory}/api.sock`, line.split(' '));
 
-function open(method, path, { token = '', body = undefined, headers = {}, ...options } = {}) {
+function open(method, path, { token = '', body, headers = {}, ...options } = {}) {
   const login = token === '' ? {} : { authorization: `Bearer ${token}` };
   const all = { 'content-type': 'application/json', ...login, ...headers };
   const sent = request({ host, port, ca, method, path, headers: all, agent: false, ...options });
@@ -214,7 +214,7 @@ test('docker and shoal contexts reach the cluster with a bundle or a token', asy
   const [bundle, home] = ['bundle', 'home'].map((name) => join(daemon.directory, name));
   expect((await local(`token create --role operator --bundle ${bundle} laptop`)).code).toBe(0);
   const files = ['ca', 'cert', 'key'].map((name) => `${name}=${bundle}/${name}.pem`).join(',');
-  const docker = (line) => runCommand('docker', ['--config', home, ...line.split(' ')]);
+  const docker = (line) => runCommand(['docker', '--config', home, ...line.split(' ')]);
   await docker(`context create shoal --docker host=${remote},${files}`);
   expect((await docker('--context shoal service ls')).stdout).toContain('private');
   expect((await docker('--context shoal ps')).stderr).toContain('needs the admin role');
