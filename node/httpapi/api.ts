@@ -6,28 +6,10 @@ import { EngineCalls } from './engine-calls.ts';
 import { EngineProbe } from './engine-probe.ts';
 import { errorReply } from './errors.ts';
 import type { Caller, Handler, Request, Response } from './http.ts';
-import { ListReplies } from './list-reply.ts';
 import type { ApiParts } from './parts.ts';
 import { messageReply, withHeaders } from './reply.ts';
+import { allRoutes } from './route-table.ts';
 import { isClusterPath, Router } from './router.ts';
-import { ImagePinning } from './image-pinning.ts';
-import { RegistryLookups } from './registry-lookups.ts';
-import { attachmentRoutes } from './routes/attachments.ts';
-import { backupRoutes } from './routes/backup.ts';
-import { containerViewRoutes } from './routes/container-views.ts';
-import { distributionRoutes } from './routes/distribution.ts';
-import { doctorRoutes } from './routes/doctor.ts';
-import { eventRoutes } from './routes/events.ts';
-import { infoRoutes } from './routes/info.ts';
-import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
-import { nodeRoutes } from './routes/nodes.ts';
-import { pingRoutes } from './routes/ping.ts';
-import { secretRoutes } from './routes/secrets.ts';
-import { serviceRoutes } from './routes/services.ts';
-import { swarmRoutes } from './routes/swarm.ts';
-import { taskRoutes } from './routes/tasks.ts';
-import { tokenRoutes } from './routes/tokens.ts';
-import { versionRoutes } from './routes/version.ts';
 import { StartupHold } from './startup-hold.ts';
 import { apiVersionText, isBeyond, negotiateMinor } from './versions.ts';
 
@@ -54,36 +36,6 @@ export function createApi(parts: ApiParts): Handler {
     if (response === undefined) return undefined;
     return withHeaders(response, commonHeaders(parts, engine));
   };
-}
-
-/** The route table. */
-export function allRoutes(
-  parts: ApiParts,
-  engine: EngineCalls,
-  probe: EngineProbe,
-): readonly Route[] {
-  const registries = new RegistryLookups(engine, parts.clock);
-  const lists = new ListReplies(parts.clock);
-  return [
-    ...pingRoutes(parts, probe),
-    ...versionRoutes(parts, engine),
-    ...infoRoutes(parts, engine),
-    ...swarmRoutes(parts),
-    ...nodeRoutes(parts, lists),
-    ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists).map((route) =>
-      explainingLocalNetworks(route, engine),
-    ),
-    ...taskRoutes(parts, lists),
-    ...secretRoutes(parts, lists),
-    ...networkRoutes(parts, engine),
-    ...attachmentRoutes(parts, engine),
-    ...containerViewRoutes(parts, engine),
-    ...eventRoutes(parts, engine),
-    ...distributionRoutes(registries),
-    ...doctorRoutes(parts),
-    ...backupRoutes(parts),
-    ...tokenRoutes(parts),
-  ];
 }
 
 const engineAction = "a request to the node's Docker Engine";

@@ -1953,7 +1953,7 @@ export interface ApiToken {
   readonly id: string;
   readonly createdAtMs: number;
   readonly spec: ApiTokenSpec | undefined;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -795,7 +795,7 @@ export interface ApiTokenSpec {
   readonly isCertificate: boolean;
   /** Milliseconds since the Unix epoch; 0 = never. */
   readonly expiresAtMs: number;
-  /** Fields that this version does not know, as they came. */
+  /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 

@@ -5,7 +5,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { allRoutes } from '../../../node/httpapi/api.ts';
+import { allRoutes } from '../../../node/httpapi/route-table.ts';
 import { runCommand } from '../../e2e/lib/clients.ts';
 import { VirtualClock } from '../../lib/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';

@@ -217,7 +217,12 @@ describe('bodies', () => {
       body: () => new Promise<never>(() => undefined),
       signal: new AbortController().signal,
     };
-    const caller = { actor: { kind: 'user', name: 'x' }, peer: undefined, traceId: 't' } as const;
+    const caller = {
+      actor: { kind: 'user', name: 'x' },
+      role: 'admin',
+      peer: undefined,
+      traceId: 't',
+    } as const;
     const answer = api.handler(request, caller);
     await api.clock.advance(limits.apiRequestMs);
     expect((await answer)?.status).toBe(500);

@@ -1,0 +1,53 @@
+import type { Route } from './call.ts';
+import type { EngineCalls } from './engine-calls.ts';
+import type { EngineProbe } from './engine-probe.ts';
+import type { ApiParts } from './parts.ts';
+import { ListReplies } from './list-reply.ts';
+import { ImagePinning } from './image-pinning.ts';
+import { RegistryLookups } from './registry-lookups.ts';
+import { attachmentRoutes } from './routes/attachments.ts';
+import { backupRoutes } from './routes/backup.ts';
+import { containerViewRoutes } from './routes/container-views.ts';
+import { distributionRoutes } from './routes/distribution.ts';
+import { doctorRoutes } from './routes/doctor.ts';
+import { eventRoutes } from './routes/events.ts';
+import { infoRoutes } from './routes/info.ts';
+import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
+import { nodeRoutes } from './routes/nodes.ts';
+import { pingRoutes } from './routes/ping.ts';
+import { secretRoutes } from './routes/secrets.ts';
+import { serviceRoutes } from './routes/services.ts';
+import { swarmRoutes } from './routes/swarm.ts';
+import { taskRoutes } from './routes/tasks.ts';
+import { tokenRoutes } from './routes/tokens.ts';
+import { versionRoutes } from './routes/version.ts';
+
+/** Every route that Shoal serves itself, each with the role that it needs. */
+export function allRoutes(
+  parts: ApiParts,
+  engine: EngineCalls,
+  probe: EngineProbe,
+): readonly Route[] {
+  const registries = new RegistryLookups(engine, parts.clock);
+  const lists = new ListReplies(parts.clock);
+  return [
+    ...pingRoutes(parts, probe),
+    ...versionRoutes(parts, engine),
+    ...infoRoutes(parts, engine),
+    ...swarmRoutes(parts),
+    ...nodeRoutes(parts, lists),
+    ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists).map((route) =>
+      explainingLocalNetworks(route, engine),
+    ),
+    ...taskRoutes(parts, lists),
+    ...secretRoutes(parts, lists),
+    ...networkRoutes(parts, engine),
+    ...attachmentRoutes(parts, engine),
+    ...containerViewRoutes(parts, engine),
+    ...eventRoutes(parts, engine),
+    ...distributionRoutes(registries),
+    ...doctorRoutes(parts),
+    ...backupRoutes(parts),
+    ...tokenRoutes(parts),
+  ];
+}
