@@ -37,7 +37,7 @@ export class AllocationIndex implements DerivedIndex {
   readonly #lastGiven = new Map<string, LastGiven>();
   /** Ids of services whose ports or virtual IPs could not be allocated. */
   readonly #refused = new Set<string>();
-  readonly #reading = new TaskScan();
+  readonly #scan = new TaskScan();
 
   /** Builds a one-off index of `view`. */
   static of(view: StoreView): AllocationIndex {
@@ -58,7 +58,7 @@ export class AllocationIndex implements DerivedIndex {
     this.#lastGiven.clear();
     this.#refused.clear();
     this.hostPorts.clear();
-    yield* this.#reading.steps(view, (task) => {
+    yield* this.#scan.steps(view, (task) => {
       this.#add(task, view);
     });
     for (const ids of keyPages(view.eachService(), ({ id }) => id)) {
@@ -76,7 +76,7 @@ export class AllocationIndex implements DerivedIndex {
       this.#judge(event.key, view.service(asId<'service'>(event.key)));
     }
     if (event.table !== Table.tasks) return;
-    this.#reading.tell(event.key);
+    this.#scan.skip(event.key);
     this.#update(asId<'task'>(event.key), view);
   }
 

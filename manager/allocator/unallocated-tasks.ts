@@ -2,18 +2,18 @@ import type { TaskRow } from '../store/rows.ts';
 import { bySlot, TaskGroups, type TraitGroup } from '../store/task-groups.ts';
 
 /** The attributes by which tasks waiting for addresses are grouped. */
-interface Told {
+interface AllocationTraits {
   /** The tasks' spec version, which determines their networks. */
   readonly specVersion: number;
   /** The tasks' stored allocation error; empty if allocation was not attempted yet. */
   readonly error: string;
 }
 
-export type UnallocatedGroup = TraitGroup<Told>;
+export type UnallocatedGroup = TraitGroup<AllocationTraits>;
 
 /** Tasks that are waiting for addresses, grouped by service, spec version and allocation error. */
 export class UnallocatedTasks {
-  readonly #groups = new TaskGroups<Told>(
+  readonly #groups = new TaskGroups<AllocationTraits>(
     ({ revision, networkError }) => `${revision.version}/${networkError}`,
     ({ revision, networkError }) => ({ specVersion: revision.version, error: networkError }),
   );

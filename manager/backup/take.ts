@@ -38,15 +38,15 @@ export async function encodeSnapshot(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<readonly Uint8Array[]> {
-  const cut = captureSnapshot(store);
+  const snapshot = captureSnapshot(store);
   const slices: Uint8Array[] = [];
   try {
-    while (!cut.isDone) {
-      slices.push(cut.encodeSlice(limits.snapshotSliceRows));
+    while (!snapshot.isDone) {
+      slices.push(snapshot.encodeSlice(limits.snapshotSliceRows));
       await clock.sleep(0, signal);
     }
     return slices;
   } finally {
-    cut.close();
+    snapshot.close();
   }
 }

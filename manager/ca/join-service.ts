@@ -307,7 +307,7 @@ export class JoinService {
     if (outcome.kind !== 'dropped') return outcome.kind === 'done';
     if (outcome.reason === 'notLeader' || outcome.reason === 'stopping')
       throw new ShoalError('lostQuorum', 'no manager leads at the moment');
-    throw new ShoalError('tooBusy', 'the cluster takes no changes now; try again later');
+    throw new ShoalError('tooBusy', 'the cluster cannot accept changes now; try again later');
   }
 
   async #sign(
@@ -381,7 +381,7 @@ function placeChange(
 }
 
 function restless(): ShoalError {
-  return new ShoalError('conflict', 'the cluster changes all the time; try again');
+  return new ShoalError('conflict', 'too many concurrent changes to the cluster; try again');
 }
 
 /**

@@ -18,7 +18,7 @@ export function checkReach(address: string, source: string | undefined): void {
   if (reach === 'anywhere' || source === undefined || reachOf(source) === reach) return;
   throw new ShoalError(
     'invalidArgument',
-    'the advertised address is one that only the node itself or its link knows: give another one with --advertise-addr',
+    'the advertised address is a loopback or link-local address: give another one with --advertise-addr',
     { fields: { field: 'AdvertiseAddr' } },
   );
 }

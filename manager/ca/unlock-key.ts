@@ -59,7 +59,7 @@ export class UnlockKeySync {
     this.#unfinished = write;
     await write;
     if (this.#unfinished === write) this.#unfinished = undefined;
-    log.at('info', 'the key file follows the autolock setting', { isSealed: key !== '' });
+    log.at('info', 'updated the key file for the autolock setting', { isSealed: key !== '' });
     return key;
   }
 

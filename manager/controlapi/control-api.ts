@@ -285,7 +285,7 @@ export class ControlApi implements ClusterApi {
 
   channelTo(nodeId: string): RpcChannel {
     const { calls } = this.#parts;
-    if (calls === undefined) throw new ShoalError('unavailable', 'this manager calls no nodes');
+    if (calls === undefined) throw new ShoalError('unavailable', 'this manager cannot call nodes');
     return calls.channelTo(asId(nodeId));
   }
 

@@ -23,7 +23,10 @@ export class EventQueue {
   async take(signal: AbortSignal): Promise<readonly ClusterEvent[]> {
     while (this.#events.length === 0 && !signal.aborted) await this.#pushed.wait(signal);
     if (this.#hasOverflowed)
-      throw new ShoalError('tooBusy', 'events come faster than they are read');
+      throw new ShoalError(
+        'tooBusy',
+        'the client reads events too slowly: its event queue overflowed',
+      );
     const events = this.#events;
     this.#events = [];
     return events;

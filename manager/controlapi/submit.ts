@@ -74,7 +74,7 @@ export async function submitAnyway<Result>(
     if (outcome.kind === 'dropped') throw dropped(outcome.reason);
     refuseFinal(outcome.refusal);
   }
-  throw new ShoalError('conflict', 'the object is being changed by others all the time; try again');
+  throw new ShoalError('conflict', 'too many concurrent changes to the object; try again');
 }
 
 /**
@@ -104,10 +104,10 @@ function dropped(reason: DropReason): ShoalError {
   if (reason === 'diskFull')
     return new ShoalError(
       'diskFull',
-      'no space left on the device that holds the data root of the leading manager: make room there, and changes are taken again',
+      'no space left on the device that holds the data root of the leading manager: free disk space there, then try again',
     );
   if (reason === 'tooBusy')
-    return new ShoalError('tooBusy', 'too many changes wait to be made; try again later');
+    return new ShoalError('tooBusy', 'too many changes are pending; try again later');
   return new ShoalError('lostQuorum', 'no manager leads at the moment');
 }
 

@@ -66,7 +66,7 @@ export class NodeIndex implements DerivedIndex {
   readonly #waiting = new UnplacedTaskIndex();
   /** Each task's row as it was last counted, so that it can be subtracted when the task changes. */
   #counted = new Table<TaskRow>();
-  readonly #reading = new TaskScan();
+  readonly #scan = new TaskScan();
 
   /** Builds a one-off index of `view`. */
   static of(view: StoreView): NodeIndex {
@@ -91,7 +91,7 @@ export class NodeIndex implements DerivedIndex {
     this.#counted = new Table<TaskRow>();
     this.#ranking = this.#newRanking();
     for (const { id } of view.nodes()) this.#ranking.touch(id);
-    yield* this.#reading.steps(view, (task) => {
+    yield* this.#scan.steps(view, (task) => {
       this.#add(task);
       this.#replaced.note(task, view);
     });
@@ -103,7 +103,7 @@ export class NodeIndex implements DerivedIndex {
     if (event.table === TableName.nodes) this.#ranking.touch(event.key);
     if (event.kind === 'delete' && event.table !== TableName.tasks) this.failures.forget(event.key);
     if (view === undefined || event.table !== TableName.tasks) return;
-    this.#reading.tell(event.key);
+    this.#scan.skip(event.key);
     this.#update(asId<'task'>(event.key), view);
   }
 

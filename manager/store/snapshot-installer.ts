@@ -70,15 +70,17 @@ export class SnapshotInstaller {
     const header = this.#header;
     const end = this.#end;
     if (header === undefined || end === undefined) return fail('snapshot ends too early');
-    if (this.#position < this.#bytes.length) return fail('snapshot goes on after its end');
+    if (this.#position < this.#bytes.length) return fail('snapshot has data after its end record');
     if (end.records !== this.#records) return fail('snapshot lacks records');
-    if (end.stateHash !== this.#hash.value()) return fail('snapshot has another hash than written');
+    if (end.stateHash !== this.#hash.value())
+      return fail('snapshot hash does not match its content');
     const state = this.#state;
     state.revision = header.revision;
     state.clusterMs = header.clusterMs;
     state.applied = { index: header.index, term: header.term };
     state.outcomeSum = header.outcomeSum;
-    if (state.level !== header.level) return fail('snapshot has another level than its cluster');
+    if (state.level !== header.level)
+      return fail('snapshot header and cluster row have different levels');
     return state;
   }
 
@@ -101,20 +103,20 @@ export class SnapshotInstaller {
       if (byte === undefined) return undefined;
       length |= (byte & 0x7f) << (7 * (bytes - 1));
       if (byte >= 0x80) continue;
-      if (length > limits.snapshotRecordBytes) return fail('record of a snapshot is too long');
+      if (length > limits.snapshotRecordBytes) return fail('snapshot record is too long');
       const isWhole = this.#position + bytes + length <= this.#bytes.length;
       return isWhole ? { length, bytes } : undefined;
     }
-    return fail('record of a snapshot is too long');
+    return fail('snapshot record is too long');
   }
 
   #take({ record, unknown }: SnapshotRecord, bytes: Uint8Array): void {
     if (record === undefined) {
-      return unknown === undefined ? fail('record of a snapshot is empty') : failTooNew('record');
+      return unknown === undefined ? fail('snapshot record is empty') : failTooNew('record');
     }
     if (record.kind === 'header') return this.#takeHeader(record.value);
     if (this.#header === undefined) return fail('snapshot does not begin with its header');
-    if (this.#end !== undefined) return fail('snapshot goes on after its end');
+    if (this.#end !== undefined) return fail('snapshot has data after its end record');
     if (record.kind === 'end') {
       this.#end = record.value;
       return;
@@ -166,7 +168,7 @@ export class SnapshotInstaller {
     const object = record.object ?? record.later?.object;
     if (object === undefined) {
       const unknown = record.unknown ?? record.later?.unknown;
-      return unknown === undefined ? fail('row of a snapshot is empty') : failTooNew('row');
+      return unknown === undefined ? fail('snapshot row is empty') : failTooNew('row');
     }
     const described = tableOfKind(object.kind);
     const after = described.restore(object.value, record, this.#state);
@@ -182,7 +184,7 @@ export class SnapshotInstaller {
 
 function revisionRow(record: SpecRevision): SpecRevisionRow {
   const { serviceId, version, spec, writtenAtMs } = record;
-  if (spec === undefined) return fail('spec revision of a snapshot is empty');
+  if (spec === undefined) return fail('snapshot spec revision is empty');
   return { serviceId: asId<'service'>(serviceId), version, spec, writtenAtMs };
 }
 

@@ -10,22 +10,22 @@ import type { StoreView } from './view.ts';
  */
 export class TaskScan {
   /** Ids of the tasks that changed during the scan; undefined when no scan is running. */
-  #told: Set<string> | undefined;
+  #changed: Set<string> | undefined;
 
   /** Passes each unchanged task to `add`, one page per step. */
   *steps(view: StoreView, add: (task: TaskRow) => void): Generator<undefined, undefined> {
-    const told = new Set<string>();
-    this.#told = told;
+    const changed = new Set<string>();
+    this.#changed = changed;
     for (const page of taskPages(view)) {
-      for (const task of page) if (!told.has(task.id)) add(task);
+      for (const task of page) if (!changed.has(task.id)) add(task);
       yield undefined;
     }
-    if (this.#told === told) this.#told = undefined;
+    if (this.#changed === changed) this.#changed = undefined;
     return undefined;
   }
 
   /** Records that a task changed and the index has already re-read it, so the scan skips it. */
-  tell(taskId: string): void {
-    this.#told?.add(taskId);
+  skip(taskId: string): void {
+    this.#changed?.add(taskId);
   }
 }

@@ -1,7 +1,8 @@
 /**
- * The runtime of the generated codecs: protobuf's wire format, read and written without trust.
+ * Runtime of the generated codecs: a reader and a writer for the protobuf wire format. The reader
+ * treats its input as untrusted.
  *
- * Written by hand; the other files of this folder are generated.
+ * This is the only file in this folder that is not generated.
  */
 import { freeBytes } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
@@ -9,7 +10,7 @@ import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { readUtf8, utf8Length, writeUtf8 } from '../../common/pure/utf8.ts';
 
-/** A message while a decoder fills it. */
+/** A mutable message, while a decoder fills it. */
 export type Draft<T> = {
   -readonly [Key in keyof T]: T[Key] extends ReadonlyMap<infer K, infer V>
     ? Map<K, V>
@@ -19,8 +20,8 @@ export type Draft<T> = {
 };
 
 /**
- * What every list, map and piece of bytes is in which there is nothing: most fields of most messages, so that they share it. Nobody may add
- * to it.
+ * Empty list, map and byte array, shared by all messages because most fields are empty. They must
+ * never be modified.
  */
 export const noItems: never[] = Object.freeze([]) as never;
 export const noBytes: Uint8Array = new Uint8Array(0);
@@ -30,7 +31,7 @@ export const noEntries: Map<string, string> = Object.defineProperty(new Map<stri
   },
 });
 
-/** The part of a number of 64 bits above the lower 32. */
+/** 2^32: the factor of the upper half of a 64-bit integer. */
 const highUnit = 0x1_0000_0000;
 /** A safe integer has at most 53 bits: 21 of them in the upper half. */
 const safeHigh = 0x1f_ffff;
@@ -42,18 +43,27 @@ const wireFixed32 = 5;
 
 const initialBytes = 512;
 
-/** The longest buffer that the next writer gets from the last one. */
+/** Maximum size of a buffer that is kept for reuse by the next writer. */
 const spareBytesMax = 65_536;
 
-/** Code units of a text whose UTF-8 surely has a length of one byte: each takes three bytes at most. */
+/**
+ * Longest string, in UTF-16 code units, whose length prefix is certain to be one byte. Each unit
+ * takes at most three bytes in UTF-8.
+ */
 const shortText = 42;
 
-/** Texts that a reader remembers. */
+/** Size of a reader's string cache. */
 const rememberedTexts = 32;
 
-/** Collects the bytes of one message. Every method that takes `tag` writes it first: field number times 8 plus wire type. */
+/**
+ * Encodes one message. Each method that takes `tag` (field number times 8 plus wire type) writes it
+ * first.
+ */
 export class Writer {
-  /** What the last writer wrote in: memory outside of the collector's heap costs more than all that is done to a short message. */
+  /**
+   * The previous writer's buffer. It is reused because allocating off-heap memory costs more than
+   * encoding a short message.
+   */
   static #spare: Uint8Array | undefined;
   #bytes: Uint8Array;
   #length = 0;
@@ -122,7 +132,7 @@ export class Writer {
     else this.#varintOfHalves(value >>> 0, Math.floor(value / highUnit) >>> 0);
   }
 
-  /** As `int64`, in the encoding that is short for negative numbers. */
+  /** Like `int64`, but with zigzag encoding, which is short for negative numbers. */
   sint64(tag: number, value: number, field: string): void {
     if (!Number.isSafeInteger(value)) failEncode(field, 'number is not a safe integer');
     this.#reserve(20);
@@ -133,7 +143,7 @@ export class Writer {
     this.#varintOfHalves(((low << 1) ^ sign) >>> 0, (((high << 1) | (low >>> 31)) ^ sign) >>> 0);
   }
 
-  /** Every NaN is written as the same one. */
+  /** Writes a double. NaN is canonicalised. */
   double(tag: number, value: number): void {
     this.#reserve(20);
     this.#varint(tag);
@@ -143,7 +153,10 @@ export class Writer {
     this.#length += 8;
   }
 
-  /** Entries in the order of their keys' code units, key and value always there, so that equal maps have equal bytes. */
+  /**
+   * Writes a map canonically, so that equal maps have equal bytes: entries are sorted by key and
+   * always include both key and value.
+   */
   stringMap(tag: number, value: ReadonlyMap<string, string>): void {
     if (value.size === 0) return;
     for (const key of [...value.keys()].sort()) {
@@ -154,14 +167,14 @@ export class Writer {
     }
   }
 
-  /** Fields as they came, tags included. */
+  /** Appends already encoded fields, including their tags. */
   raw(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;
   }
 
-  /** Begins a field that has a length; what is written until `finish` is its content. */
+  /** Starts a length-delimited field, whose content is everything written until `finish`. */
   begin(tag: number): number {
     this.#reserve(20);
     this.#varint(tag);
@@ -182,7 +195,7 @@ export class Writer {
     this.#length = mark + extra + length;
   }
 
-  /** What was written. The writer is empty then. */
+  /** Returns the encoded bytes and resets the writer. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#length);
     if (this.#bytes.length <= spareBytesMax) Writer.#spare = this.#bytes;
@@ -207,7 +220,7 @@ export class Writer {
     this.#bytes = grown;
   }
 
-  /** A whole number in [0, 2^53); room is reserved. */
+  /** Writes an integer in [0, 2^53) as a varint. The caller has reserved buffer space. */
   #varint(value: number): void {
     let rest = value;
     while (rest > 0x7fff_ffff) {
@@ -224,7 +237,7 @@ export class Writer {
     this.#length += 1;
   }
 
-  /** The number whose lower and upper 32 bits are given; room is reserved. */
+  /** Writes a 64-bit varint from its two 32-bit halves. The caller has reserved buffer space. */
   #varintOfHalves(low: number, high: number): void {
     let restLow = low;
     let restHigh = high;
@@ -240,8 +253,10 @@ export class Writer {
 }
 
 /**
- * Reads one message. Every failure is a ShoalError `corrupt` with the path of the field; nothing is allocated on the word of a length.
- * `field` in the methods is the name for that path.
+ * Decodes one message. Every failure is a ShoalError `corrupt` with the field's path, built from
+ * each method's `field` argument.
+ *
+ * No memory is allocated on the basis of an unchecked length.
  */
 export class Reader {
   /** Where the next byte is read. */
@@ -250,7 +265,10 @@ export class Reader {
   end: number;
   readonly #bytes: Uint8Array;
   readonly #path: string[];
-  /** The last texts: an entry of the log has the same ids and names again and again, and they are one string then. */
+  /**
+   * Cache of recently decoded strings. A log entry repeats the same ids and names, which then share
+   * one string.
+   */
   readonly #texts: string[] = [];
   #tagStart = 0;
   /** Upper 32 bits of the last varint. */
@@ -263,7 +281,7 @@ export class Reader {
     this.#path = [message];
   }
 
-  /** Number of the next field times 8 plus its wire type. */
+  /** Reads the next tag: field number times 8 plus wire type. */
   tag(): number {
     this.#tagStart = this.pos;
     const tag = this.#varintLow(undefined);
@@ -283,12 +301,12 @@ export class Reader {
     return text;
   }
 
-  /** Where the text that ends at `end` is remembered: by its length and last byte. */
+  /** Returns the cache slot for the string that ends at `end`, from its length and last byte. */
   #textPlace(end: number): number {
     return ((this.#bytes[end - 1] ?? 0) + 7 * (end - this.pos)) % rememberedTexts;
   }
 
-  /** True when what ends at `end` is `text`, and ASCII. */
+  /** True when the bytes up to `end` are ASCII and equal to `text`. */
   #isAt(text: string, end: number): boolean {
     if (text.length !== end - this.pos) return false;
     for (let at = 0; at < text.length; at += 1) {
@@ -298,7 +316,7 @@ export class Reader {
     return true;
   }
 
-  /** A copy: the message does not keep what it was read from. */
+  /** Reads a bytes field as a copy, so that the message does not retain the input buffer. */
   bytes(field: string): Uint8Array {
     const end = this.#contentEnd(field);
     const copy = new Uint8Array(end - this.pos);
@@ -354,8 +372,10 @@ export class Reader {
   }
 
   /**
-   * Adds one entry of a map; the last of those with the same key wins. What an entry holds beside key and value is dropped.
-   * @returns the map, which is another one than the shared empty one.
+   * Reads one map entry; for a repeated key the last one wins. Unknown fields of the entry are
+   * dropped.
+   *
+   * @returns the map, newly created if `shared` was the shared empty one.
    */
   stringEntry(field: string, shared: Map<string, string>): Map<string, string> {
     const map = shared === noEntries ? new Map<string, string>() : shared;
@@ -374,7 +394,10 @@ export class Reader {
     return map;
   }
 
-  /** `list` with `item` at its end; it becomes another one when it is the shared empty one. */
+  /**
+   * Appends `item` to `list` and returns the list, which is newly created if it was the shared
+   * empty one.
+   */
   added<Item>(field: string, list: Item[], item: Item): Item[] {
     if (list === noItems) return [item];
     list.push(item);
@@ -382,14 +405,15 @@ export class Reader {
     return list;
   }
 
-  /** Holds that a repeated field has not too many elements. */
+  /** Enforces the limit on the number of elements in a repeated field. */
   #count(elements: number, field: string): void {
     if (elements > limits.decodeElements) this.#fail('field has too many elements', field);
   }
 
   /**
-   * Begins to read the message (or packed list) in a field: until `leave`, `end` is its end.
-   * @returns what `leave` needs.
+   * Enters a nested message or packed list. Until `leave`, `end` is the end of that field.
+   *
+   * @returns the outer end, to pass to `leave`.
    */
   enter(field: string): number {
     if (this.#path.length > limits.decodeDepth) this.#fail('message is nested too deeply', field);
@@ -399,7 +423,7 @@ export class Reader {
     return outerEnd;
   }
 
-  /** Goes on with the message around the one that was read to its end. */
+  /** Returns to the enclosing message after a nested one was fully read. */
   leave(outerEnd: number): void {
     invariant(this.pos === this.end, 'a nested message was read to its end');
     this.end = outerEnd;
@@ -407,10 +431,11 @@ export class Reader {
   }
 
   /**
-   * Passes over the field with `tag`, which is none of the message's own.
+   * Skips an unknown field and records its byte range.
    *
-   * @param known numbers of the message's own fields: with one of them, the wire type is wrong.
-   * @param ranges starts and ends of the unknown fields until now, for `collect`.
+   * @param known the message's own field numbers; a tag with one of them has the wrong wire type.
+   *
+   * @param ranges start and end offsets of the unknown fields so far, for `collect`.
    */
   skip(tag: number, known: readonly number[], ranges: number[] | undefined): number[] {
     const start = this.#tagStart;
@@ -421,7 +446,7 @@ export class Reader {
     return ranges;
   }
 
-  /** The bytes of `ranges`, copied together. */
+  /** Concatenates the byte ranges of the unknown fields. */
   collect(ranges: readonly number[]): Uint8Array {
     let length = 0;
     for (const piece of this.#pieces(ranges)) length += piece.length;
@@ -467,7 +492,10 @@ export class Reader {
     this.pos += bytes;
   }
 
-  /** Reads a length; gives the end of the content, which is within the message. */
+  /**
+   * Reads a length prefix and returns the end offset of the content, checked to be within the
+   * message.
+   */
   #contentEnd(field: string): number {
     const length = this.#varintLow(field);
     if (this.#high !== 0 || length > this.end - this.pos) {
@@ -488,7 +516,7 @@ export class Reader {
     return this.#longVarintLow(low, field);
   }
 
-  /** Goes on after 28 bits. */
+  /** Continues reading a varint after its first 28 bits. */
   #longVarintLow(first: number, field: string | undefined): number {
     const fifth = this.#byte(field);
     const low = (first | ((fifth & 0x0f) << 28)) >>> 0;

@@ -164,7 +164,7 @@ function fieldName(declared: protobuf.ReflectionObject): string {
 function readShape(field: protobuf.Field, context: Context): SchemaField['shape'] {
   if (field instanceof protobuf.MapField) {
     if (field.keyType !== 'string' || field.type !== 'string') {
-      throw new Error(`${field.parent?.name}.${field.name}: only map<string, string> is carried`);
+      throw new Error(`${field.parent?.name}.${field.name}: only map<string, string> is supported`);
     }
     return 'stringMap';
   }
@@ -180,7 +180,7 @@ function readRepeated(field: protobuf.Field, context: Context): SchemaField['sha
     type.kind === 'message' ||
     (type.kind === 'scalar' && (type.scalar === 'string' || type.scalar === 'bytes'));
   if (!hasLength) {
-    throw new Error(`${field.parent?.name}.${field.name}: repeated numbers are not carried`);
+    throw new Error(`${field.parent?.name}.${field.name}: repeated numbers are not supported`);
   }
   return 'repeated';
 }
@@ -194,7 +194,7 @@ function readType(field: protobuf.Field, context: Context): FieldType {
     const zero = readEnum(declared).values[0];
     return { kind: 'enum', ...reference, zero: zero?.key ?? '' };
   }
-  throw new Error(`${field.parent?.name}.${field.name}: type ${field.type} is not carried`);
+  throw new Error(`${field.parent?.name}.${field.name}: type ${field.type} is not supported`);
 }
 
 function isScalar(name: string): name is ScalarName {
@@ -203,7 +203,7 @@ function isScalar(name: string): name is ScalarName {
 
 function referTo(name: string, context: Context): TypeReference {
   const file = context.declaredIn.get(name);
-  if (file === undefined) throw new Error(`type ${name} is not carried`);
+  if (file === undefined) throw new Error(`type ${name} is not supported`);
   return { name, file };
 }
 
@@ -221,7 +221,7 @@ function readMethod(method: protobuf.Method, context: Context): SchemaMethod {
     method.responseStream === true,
   ];
   if (takesStream && !givesStream) {
-    throw new Error(`${method.parent?.name}.${method.name}: streams of requests are not carried`);
+    throw new Error(`${method.parent?.name}.${method.name}: streams of requests are not supported`);
   }
   return {
     name: method.name.charAt(0).toLowerCase() + method.name.slice(1),

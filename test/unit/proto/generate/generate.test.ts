@@ -78,10 +78,14 @@ describe('generateContract', () => {
     [
       'a stream of requests',
       'message A {} service S { rpc Go(stream A) returns (A) { option (roles) = "anyone"; } }',
-      /streams of requests are not carried/,
+      /streams of requests are not supported/,
     ],
-    ['a type that is not declared', 'message A { Missing b = 1; }', /type Missing is not carried/],
-    ['a type without a codec', 'message A { fixed64 b = 1; }', /type fixed64 is not carried/],
+    [
+      'a type that is not declared',
+      'message A { Missing b = 1; }',
+      /type Missing is not supported/,
+    ],
+    ['a type without a codec', 'message A { fixed64 b = 1; }', /type fixed64 is not supported/],
     ['a map of other types', 'message A { map<string, int64> b = 1; }', /only map<string, string>/],
     ['repeated numbers', 'message A { repeated uint64 b = 1; }', /repeated numbers/],
     ['nested declarations', 'message A { message B {} }', /declarations do not nest/],
