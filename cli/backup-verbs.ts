@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { defaultListenAddress } from '../common/pure/node-address.ts';
 import type { BackupFlags, RestoreFlags } from './commands/backup.ts';
 import { availabilityOption, dataPathHelp, listenHelp } from './swarm-verbs.ts';
 import { collect, type RunBody } from './verbs.ts';
@@ -21,7 +22,7 @@ export function addBackupVerbs(program: Command, run: RunBody): void {
     .argument('<file>', 'what "shoal backup" wrote, or - for standard input')
     .option('-i, --identity <file>', 'age key file, for a backup made with --recipient', collect)
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, '0.0.0.0:2377')
+    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
     .addOption(availabilityOption())
     .action(async (file: string, flags: RestoreFlags) => {

@@ -1,5 +1,6 @@
 import { Argument, type Command, type Option } from 'commander';
 
+import { defaultListenAddress } from '../common/pure/node-address.ts';
 import type { CaFlags } from './commands/ca.ts';
 import { usageError } from './commands/context.ts';
 import type { InitFlags } from './commands/init.ts';
@@ -63,7 +64,7 @@ function addInit(program: Command, run: RunBody): void {
     .command('init')
     .description('start a swarm with this node as its first manager')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, '0.0.0.0:2377')
+    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
     .option('--data-path-port <port>', 'UDP port for overlay traffic on all nodes (default 4789)')
     .option('--default-addr-pool <cidr>', 'addresses for networks (repeatable)', collect)
@@ -96,7 +97,7 @@ function addJoin(program: Command, run: RunBody): void {
     .argument('<manager...>', 'addresses of managers, tried in turn, such as 10.0.0.1:2377')
     .requiredOption('--token <token>', 'what "shoal join-token" prints on a manager')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, '0.0.0.0:2377')
+    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
     .addOption(availabilityOption())
     .action(async (managers: string[], flags: JoinFlags) => {

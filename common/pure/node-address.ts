@@ -1,6 +1,12 @@
 import { formatIpv4, parseIpv4 } from './ipv4.ts';
 import { parseIpv6 } from './ipv6.ts';
 
+/** The default port of a manager's cluster RPC listener. Raft listens on the next port. */
+export const defaultManagerPort = 2377;
+
+/** The default of `--listen-addr`. */
+export const defaultListenAddress: string = `0.0.0.0:${String(defaultManagerPort)}`;
+
 /**
  * The prefix of an IPv4-mapped IPv6 address (RFC 4291, section 2.5.5.2), which is how a dual-stack
  * socket reports IPv4 peers.

@@ -1,4 +1,7 @@
-/** What `promise` gives; or rejects with the reason of `signal` if that aborts first, and leaves `promise` alone. */
+/**
+ * Waits for `promise`, or rejects with the reason of `signal` if that aborts first. The work behind
+ * `promise` is not cancelled.
+ */
 export function awaitSignal<Value>(promise: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {

@@ -1,21 +1,28 @@
 import type { Clock } from '../ports/clock.ts';
 import { ShoalError } from '../pure/errors.ts';
+import { awaitSignal } from './await-signal.ts';
 
-interface Deadline {
+interface TimeLimit {
   readonly clock: Clock;
   readonly durationMs: number;
+  /** Creates the abort reason when the time is up. The default is a `ShoalError` with code `timeout`. */
+  readonly error?: () => Error;
+}
+
+interface Deadline extends TimeLimit {
   readonly signal: AbortSignal;
 }
 
 /**
- * Runs `work` with a signal that aborts when `signal` does or after `durationMs`, and waits for it to end.
+ * Runs `work` with a signal that aborts after `durationMs`, or when `signal` aborts.
  *
- * `work` has to heed its signal: nothing is abandoned. The reason after the deadline is a `ShoalError` of code `timeout`.
+ * Always waits for `work` to end, so `work` must honour its signal.
  */
 export async function withDeadline<T>(
-  { clock, durationMs, signal }: Deadline,
+  deadline: Deadline,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  const { signal } = deadline;
   signal.throwIfAborted();
   const inner = new AbortController();
   const timer = new AbortController();
@@ -23,7 +30,7 @@ export async function withDeadline<T>(
     inner.abort(signal.reason);
   };
   signal.addEventListener('abort', onAbort, { once: true });
-  const sleeping = expire({ clock, durationMs, signal: timer.signal }, inner);
+  const sleeping = expire(deadline, timer.signal, inner);
   try {
     return await work(inner.signal);
   } finally {
@@ -33,13 +40,26 @@ export async function withDeadline<T>(
   }
 }
 
+/**
+ * Waits for `promise`, but rejects after `durationMs` or when `signal` aborts. The work behind
+ * `promise` is not cancelled.
+ */
+export function awaitWithin<T>(limit: TimeLimit | Deadline, promise: Promise<T>): Promise<T> {
+  const deadline = { signal: new AbortController().signal, ...limit };
+  return withDeadline(deadline, (inner) => awaitSignal(promise, inner));
+}
+
 const finished = new Error('finished before the deadline');
 
-async function expire(deadline: Deadline, target: AbortController): Promise<void> {
+async function expire(
+  limit: TimeLimit,
+  cancelled: AbortSignal,
+  target: AbortController,
+): Promise<void> {
   try {
-    await deadline.clock.sleep(deadline.durationMs, deadline.signal);
+    await limit.clock.sleep(limit.durationMs, cancelled);
   } catch {
     return;
   }
-  target.abort(new ShoalError('timeout', 'deadline passed'));
+  target.abort(limit.error?.() ?? new ShoalError('timeout', 'deadline passed'));
 }

@@ -1,16 +1,22 @@
+import { awaitSignal } from './await-signal.ts';
+
 interface Flight<T> {
   readonly result: Promise<T>;
   readonly controller: AbortController;
   waiters: number;
 }
 
-/** Work that several callers want at the same time is done once, and all get its outcome. Nothing is kept afterwards. */
+/**
+ * Deduplicates concurrent work: callers with the same key share one execution and its result.
+ * Results are not cached.
+ */
 export class SingleFlight<T> {
   readonly #flights = new Map<string, Flight<T>>();
 
   /**
-   * Joins the work under way for `key`, or begins `work`. The work is aborted when the last caller who waits for it has gone.
-   * @throws what the work threw, or the reason of `signal`.
+   * Joins the running work for `key`, or starts `work`. The work is aborted when its last caller
+   * aborts.
+   * @throws the error of `work`, or the reason of `signal`
    */
   async run(
     key: string,
@@ -21,10 +27,10 @@ export class SingleFlight<T> {
     const flight = this.#flights.get(key) ?? this.#begin(key, work);
     flight.waiters += 1;
     try {
-      return await unlessAborted(flight.result, signal);
+      return await awaitSignal(flight.result, signal);
     } finally {
       flight.waiters -= 1;
-      if (flight.waiters === 0) flight.controller.abort(new Error('nobody waits any more'));
+      if (flight.waiters === 0) flight.controller.abort(new Error('all callers have left'));
     }
   }
 
@@ -39,19 +45,5 @@ export class SingleFlight<T> {
     result.then(end, end);
     controller.signal.addEventListener('abort', end, { once: true });
     return flight;
-  }
-}
-
-/** The outcome of `promise`, or the reason of `signal` if that comes first. */
-async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  const { promise: aborted, reject } = Promise.withResolvers<never>();
-  const onAbort = (): void => {
-    reject(signal.reason);
-  };
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([promise, aborted]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }

@@ -1,9 +1,10 @@
 import { TransientMap } from '../pure/transient-map.ts';
 
 /**
- * Structured concurrency: nothing runs outside a group, and a group dies with its block.
+ * Structured concurrency: background jobs run in a group, and end when the group is disposed.
  *
- * The first job that fails aborts its siblings; leaving the block (`await using`) aborts what still runs and waits for all of it.
+ * The first job that fails aborts the others. Leaving the block (`await using`) aborts the
+ * remaining jobs and waits for them.
  */
 export class TaskGroup implements AsyncDisposable {
   readonly #controller = new AbortController();
@@ -12,7 +13,7 @@ export class TaskGroup implements AsyncDisposable {
   readonly #onParentAbort: () => void;
   #failure: { readonly error: unknown } | undefined;
 
-  /** @param parent when it aborts, the group aborts with its reason. */
+  /** @param parent aborts the group, with the same reason */
   constructor(parent?: AbortSignal) {
     this.#parent = parent;
     this.#onParentAbort = () => {
@@ -23,17 +24,20 @@ export class TaskGroup implements AsyncDisposable {
     else parent.addEventListener('abort', this.#onParentAbort, { once: true });
   }
 
-  /** Aborts when a job fails, the parent aborts, or the block ends. */
+  /** Aborts when a job fails, the parent signal aborts, or the group is disposed. */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }
 
-  /** Names of the jobs that still run, for stall reports. */
+  /** Names of the running jobs, for stall reports. */
   get running(): readonly string[] {
     return this.#running.values();
   }
 
-  /** Runs `job` in this group. Its failure, unless the group is ending, fails the group. */
+  /**
+   * Runs `job` in this group. A failure of the job aborts the group, unless the group was already
+   * aborted.
+   */
   spawn(name: string, job: (signal: AbortSignal) => Promise<void>): void {
     const done = this.#run(job).finally(() => {
       this.#running.delete(done);
@@ -41,15 +45,15 @@ export class TaskGroup implements AsyncDisposable {
     this.#running.set(done, name);
   }
 
-  /** Asks every job to end. Does not wait: see `settle`. */
+  /** Aborts every job of the group without waiting. `settle` waits. */
   abort(reason?: unknown): void {
     if (!this.#controller.signal.aborted)
       this.#controller.abort(reason ?? new Error('group ended'));
   }
 
   /**
-   * Waits until all jobs have ended by themselves.
-   * @throws the first failure, once: leaving the block afterwards does not throw it again.
+   * Waits for all jobs to end, without aborting them.
+   * @throws the first failure of a job. Disposing the group afterwards does not throw it again.
    */
   async settle(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running.keys());
@@ -58,7 +62,7 @@ export class TaskGroup implements AsyncDisposable {
     if (failure !== undefined) throw failure.error;
   }
 
-  /** Aborts, waits for every job, then reports the first failure that came before the abort. */
+  /** Aborts all jobs, waits for them, then throws the first failure that preceded the abort. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.abort();
     this.#parent?.removeEventListener('abort', this.#onParentAbort);

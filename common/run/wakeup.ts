@@ -1,34 +1,64 @@
 import { invariant } from '../pure/invariant.ts';
 
 /**
- * Tells one waiter that something may have changed. A notice that nobody waits for is kept for the next `wait`, so none is lost
- * between a look and the wait for more; several notices are one.
+ * A condition variable: `notify` tells the waiters that the state they watch may have changed.
+ *
+ * A single consumer loop uses `wait`, which remembers a notification that arrives while the loop is
+ * busy. Any number of other waiters check their condition and then call `next`.
  */
 export class Wakeup {
   #isNotified = false;
-  #wake: (() => void) | undefined;
+  #isConsumerWaiting = false;
+  #waiters: (() => void)[] = [];
 
   notify(): void {
     this.#isNotified = true;
-    this.#wake?.();
+    if (this.#waiters.length === 0) return;
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const wake of waiters) wake();
   }
 
-  /** Resolves when there was a notice since the last `wait`, or when `signal` aborts: look at it. One waiter at a time. */
+  /**
+   * Resolves once `notify` has been called since the last `wait`; several calls count as one. Also
+   * resolves when `signal` aborts, so the caller must check it. Only one `wait` may be pending.
+   */
   async wait(signal: AbortSignal): Promise<void> {
-    invariant(this.#wake === undefined, 'one waiter at a time');
-    if (!this.#isNotified && !signal.aborted) await this.#untilWoken(signal);
+    invariant(!this.#isConsumerWaiting, 'one waiter at a time');
+    if (!this.#isNotified && !signal.aborted) {
+      this.#isConsumerWaiting = true;
+      await this.#untilNotifiedOrAborted(signal);
+      this.#isConsumerWaiting = false;
+    }
     this.#isNotified = false;
   }
 
-  async #untilWoken(signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves at the next `notify`; earlier notifications do not count.
+   * @throws the reason of `signal` if it aborts
+   */
+  next(signal?: AbortSignal): Promise<void> {
+    if (signal !== undefined) return this.#nextOrThrow(signal);
+    return new Promise((resolve) => {
+      this.#waiters.push(resolve);
+    });
+  }
+
+  async #nextOrThrow(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    await this.#untilNotifiedOrAborted(signal);
+    signal.throwIfAborted();
+  }
+
+  async #untilNotifiedOrAborted(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#wake = resolve;
-    signal.addEventListener('abort', onAbort, { once: true });
-    function onAbort(): void {
+    const onAbort = (): void => {
+      this.#waiters = this.#waiters.filter((wake) => wake !== resolve);
       resolve();
-    }
+    };
+    this.#waiters.push(resolve);
+    signal.addEventListener('abort', onAbort, { once: true });
     await promise;
     signal.removeEventListener('abort', onAbort);
-    this.#wake = undefined;
   }
 }

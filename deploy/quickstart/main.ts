@@ -8,6 +8,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import { daemonPid, isDaemonUp, startDaemon, stopDaemon } from './daemon.ts';
 import { buildDemoImage, demoImage, hasDemoImage, removeDemoImage } from './demo-image.ts';
 import { type Demo, demoNames, ensureDemoStack } from './demo-stack.ts';
@@ -21,8 +22,6 @@ import {
 import { commandName, say, shoal } from './shoal-command.ts';
 import { getJson, member } from './socket-http.ts';
 
-/** The default manager port. A manager also uses the next port, for Raft. */
-const managerPort = 2377;
 const answerLimitMs = 60_000;
 
 async function start(settings: Settings): Promise<void> {
@@ -87,11 +86,11 @@ async function ensureSwarm(settings: Settings): Promise<void> {
  * by Docker's own swarm. Otherwise no flags.
  */
 async function listenFlags(): Promise<readonly string[]> {
-  for (let port = managerPort; port < managerPort + portsTried; port += 2) {
+  for (let port = defaultManagerPort; port < defaultManagerPort + portsTried; port += 2) {
     if (!(await isFreePort(port)) || !(await isFreePort(port + 1))) continue;
-    return port === managerPort ? [] : ['--listen-addr', `0.0.0.0:${String(port)}`];
+    return port === defaultManagerPort ? [] : ['--listen-addr', `0.0.0.0:${String(port)}`];
   }
-  throw new Error(`no two ports from ${String(managerPort)} on are free for the manager`);
+  throw new Error(`no two ports from ${String(defaultManagerPort)} on are free for the manager`);
 }
 
 /** Sends requests until each replica has answered with success. @returns one answer of each */

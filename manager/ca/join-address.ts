@@ -1,8 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { nodeAddress } from '../../common/pure/node-address.ts';
-
-/** Port of a manager's cluster services unless it says another. */
-const defaultPort = 2377;
+import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
 
 /**
  * Validates an advertised address and returns its canonical form; an IPv4 address is always in
@@ -26,7 +23,7 @@ export function checkAddress(address: string): string {
  * @throws ShoalError `invalidArgument {field}`
  */
 export function checkPort(port: number): number {
-  if (port === 0) return defaultPort;
+  if (port === 0) return defaultManagerPort;
   if (port < 65_535) return port;
   throw new ShoalError(
     'invalidArgument',

@@ -5,6 +5,7 @@ import { seededRandom, type Random } from '../../common/pure/random.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import { noData, type Entry, type EntryId } from '../raft/entry.ts';
 import type { Message } from '../raft/message.ts';
 import { Delivery } from './delivery.ts';
@@ -83,7 +84,7 @@ export class ConsensusDriver {
   #isLeftBehind = false;
   #isEnding = false;
   #isOver = false;
-  #wake: (() => void) | undefined;
+  readonly #wakeup = new Wakeup();
 
   /** @param emit sends a message to the main thread. It must not throw or call `post`. */
   constructor(options: DriverOptions, ports: DriverPorts, emit: (message: FromConsensus) => void) {
@@ -155,12 +156,12 @@ export class ConsensusDriver {
         return;
       case 'chunkTaken':
         this.#chunksOut -= 1;
-        this.#wakeUp();
+        this.#wakeup.notify();
         return;
       case 'snapshotChunk':
       case 'stop':
         this.#inbox.push(message);
-        this.#wakeUp();
+        this.#wakeup.notify();
     }
   }
 
@@ -314,11 +315,11 @@ export class ConsensusDriver {
         installed: (mark) => {
           this.#delivery.restart(mark.index);
           this.#inbox.push({ kind: 'installed', mark });
-          this.#wakeUp();
+          this.#wakeup.notify();
         },
         outdated: (acknowledged) => {
           this.#inbox.push({ kind: 'outdated', acknowledged });
-          this.#wakeUp();
+          this.#wakeup.notify();
         },
         failed: (error) => {
           this.#fail(error);
@@ -536,14 +537,7 @@ export class ConsensusDriver {
   }
 
   async #nextMessage(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#wake = resolve;
-    await promise;
-  }
-
-  #wakeUp(): void {
-    this.#wake?.();
-    this.#wake = undefined;
+    await this.#wakeup.next();
   }
 
   /** Shuts down and refuses new proposals. A sole voter first settles its pending ones. */
@@ -591,7 +585,7 @@ export class ConsensusDriver {
     this.#isOver = true;
     this.#emit({ kind: 'failed', ...describeFailure(error) });
     this.#group.abort();
-    this.#wakeUp();
+    this.#wakeup.notify();
   }
 
   #send(message: FromConsensus): void {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogVerdict } from '../../proto/gen/logs.ts';
 import type { LogLine } from '../../proto/gen/logs.ts';
 import type { TaskRead } from './task-read.ts';
@@ -20,7 +21,7 @@ const lineAllowanceBytes = 64;
  */
 export class LineQueue<Batch extends LineBatch = LineBatch> {
   readonly #batches: Batch[] = [];
-  readonly #waiters = new Set<() => void>();
+  readonly #released = new Wakeup();
   #bytes = 0;
 
   get isFull(): boolean {
@@ -46,15 +47,7 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
    */
   async room(signal: AbortSignal): Promise<void> {
     if (!this.isFull || signal.aborted) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = (): void => {
-      resolve();
-    };
-    this.#waiters.add(wake);
-    signal.addEventListener('abort', wake, { once: true });
-    await promise;
-    this.#waiters.delete(wake);
-    signal.removeEventListener('abort', wake);
+    await this.#released.next(signal).catch(() => undefined);
   }
 
   /**
@@ -70,7 +63,7 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
 
   /** Wakes all publishers that wait for space in the queue. */
   release(): void {
-    for (const wake of this.#waiters) wake();
+    this.#released.notify();
   }
 }
 

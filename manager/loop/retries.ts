@@ -1,5 +1,8 @@
+import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
+
+const retryBackoff = { firstMs: limits.loopRetryMs, maxMs: limits.loopRetryMsMax };
 
 /** Per-key backoff for deciders whose change sets are refused repeatedly. */
 export class Retries {
@@ -18,8 +21,7 @@ export class Retries {
     const failures = this.#failures.get(name) ?? 0;
     this.#failures.set(name, failures + 1);
     if (failures === 0) return 0;
-    const delayMs = Math.min(limits.loopRetryMsMax, limits.loopRetryMs * 2 ** (failures - 1));
-    return Math.ceil(delayMs * (0.5 + this.#random.unit() / 2));
+    return Math.ceil(jitterBelow(backoffMs(retryBackoff, failures - 1), this.#random));
   }
 
   /**

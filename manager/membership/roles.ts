@@ -1,4 +1,5 @@
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
+import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import { newClaim, type Claim, type Op, type Read } from '../../proto/gen/changeset.ts';
 import { newNodeLifecycle, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
@@ -9,9 +10,6 @@ import { homeOf, putOp, readOf } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-
-/** The default port of a manager's cluster services. */
-const defaultManagerPort = 2377;
 
 /** The content of a change set that changes a node's role or Raft id. */
 export interface RoleChange {

@@ -5,7 +5,7 @@ import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { protectedRange, type HostNetworkLike } from '../../common/pure/host-networks.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { nodeAddress } from '../../common/pure/node-address.ts';
+import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
 import type { Identity } from '../roles/identity.ts';
 import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { Ipv4Cidr } from '../../common/pure/ipv4.ts';
@@ -19,8 +19,6 @@ import {
 /** The host's network interfaces, as `os.networkInterfaces` returns them. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 
-/** Default port of a manager. */
-const managerPort = 2377;
 /** Highest manager port: Raft listens on the next port. */
 const managerPortMax = 65_534;
 const dataPathPortMin = 1024;
@@ -62,7 +60,7 @@ export function parseListenAddress(text: string, interfaces: Interfaces): HostPo
       `listen port ${String(parsed.port)} is too high: managers use the next port too, so give one up to ${String(managerPortMax)}`,
     );
   }
-  return { host, port: parsed.port ?? managerPort };
+  return { host, port: parsed.port ?? defaultManagerPort };
 }
 
 /**
@@ -96,10 +94,10 @@ export function parseRemoteAddress(text: string): HostPort {
   if (parsed === undefined) {
     throw invalid(
       'RemoteAddrs',
-      `invalid remoteAddr ${JSON.stringify(text)}: give host:port of a manager, such as 10.0.0.1:${String(managerPort)}`,
+      `invalid remoteAddr ${JSON.stringify(text)}: give host:port of a manager, such as 10.0.0.1:${String(defaultManagerPort)}`,
     );
   }
-  return { host: parsed.host, port: parsed.port ?? managerPort };
+  return { host: parsed.host, port: parsed.port ?? defaultManagerPort };
 }
 
 /**

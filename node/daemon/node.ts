@@ -13,7 +13,7 @@ import type {
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/event-history.ts';
 import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec.ts';
 import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
@@ -422,14 +422,7 @@ export class Node implements NodeControl, AsyncDisposable {
    */
   async #awaitRoles(durationMs: number, signal: AbortSignal): Promise<void> {
     const deadline = { clock: this.#parts.clock, durationMs, signal };
-    const failure = await withDeadline(deadline, (inner) => {
-      const aborted = new Promise<never>((_, reject) => {
-        inner.addEventListener('abort', () => {
-          reject(inner.reason instanceof Error ? inner.reason : new Error('the wait ended'));
-        });
-      });
-      return Promise.race([this.#resuming, aborted]);
-    }).catch((error: unknown) => {
+    const failure = await awaitWithin(deadline, this.#resuming).catch((error: unknown) => {
       if (!isShoalError(error, 'timeout')) throw error;
       throw new ShoalError('timeout', 'the node has joined, but its roles have not started yet', {
         fields: { reason: 'join' },

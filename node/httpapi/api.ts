@@ -1,5 +1,5 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
-import { Deadlines } from '../../common/run/deadlines.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { requireRole } from './access/require-role.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';
@@ -28,7 +28,6 @@ export function createApi(parts: ApiParts): Handler {
     engine,
     probe,
     router,
-    deadlines: new Deadlines(parts.clock),
     hold: new StartupHold(parts),
   };
   return async (request, caller) => {
@@ -44,13 +43,12 @@ interface Inner {
   readonly engine: EngineCalls;
   readonly probe: EngineProbe;
   readonly router: Router;
-  readonly deadlines: Deadlines;
   readonly hold: StartupHold;
 }
 
 async function answer(
   parts: ApiParts,
-  { engine, probe, router, deadlines, hold }: Inner,
+  { engine, probe, router, hold }: Inner,
   request: Request,
   caller: Caller,
 ): Promise<Response | undefined> {
@@ -68,7 +66,7 @@ async function answer(
     requireRole(caller, route.role, `${route.method} ${route.path}`);
     const held = hold.pending(route, request.signal);
     if (held !== undefined) await held;
-    return await withinDeadline(deadlines, request.signal, route, async (signal) => {
+    return await withRouteDeadline(parts, request.signal, route, async (signal) => {
       const context = { actor: caller.actor, traceId: caller.traceId, signal };
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
@@ -81,14 +79,14 @@ async function answer(
   }
 }
 
-async function withinDeadline<T>(
-  deadlines: Deadlines,
+async function withRouteDeadline<T>(
+  { clock }: ApiParts,
   signal: AbortSignal,
   { deadlineMs }: Route,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (deadlineMs === undefined) return await work(signal);
-  return await deadlines.run(deadlineMs, signal, work);
+  return await withDeadline({ clock, durationMs: deadlineMs, signal }, work);
 }
 
 /**

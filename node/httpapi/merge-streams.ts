@@ -1,4 +1,5 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 
 /** A byte stream that yields chunks until it ends or `signal` aborts. */
 export type Source = (signal: AbortSignal) => AsyncIterable<Uint8Array>;
@@ -50,7 +51,7 @@ interface Offer {
  */
 class Meeting {
   readonly #offers: Offer[] = [];
-  #wake: (() => void) | undefined;
+  readonly #changed = new Wakeup();
   #ended = false;
   #failure: { readonly error: unknown } | undefined;
 
@@ -61,7 +62,7 @@ class Meeting {
     if (this.#ended) return Promise.resolve(false);
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#offers.push({ piece, taken: resolve });
-    this.#wake?.();
+    this.#changed.notify();
     return promise;
   }
 
@@ -70,7 +71,7 @@ class Meeting {
     if (this.#ended) return;
     this.#ended = true;
     this.#failure = failure;
-    this.#wake?.();
+    this.#changed.notify();
   }
 
   async *pieces(): AsyncGenerator<Uint8Array> {
@@ -81,19 +82,12 @@ class Meeting {
           offer.taken(true);
           yield offer.piece;
         } else if (this.#ended) break;
-        else await this.#change();
+        else await this.#changed.next();
       }
       if (this.#failure !== undefined) throw this.#failure.error;
     } finally {
       this.#ended = true;
       for (const offer of this.#offers) offer.taken(false);
     }
-  }
-
-  async #change(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#wake = resolve;
-    await promise;
-    this.#wake = undefined;
   }
 }

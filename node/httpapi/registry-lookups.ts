@@ -6,6 +6,7 @@ import {
 } from '../../common/pure/image-reference.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import { awaitWithin } from '../../common/run/deadline.ts';
 import { isJsonObject } from '../../proto/http/json.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
@@ -161,25 +162,13 @@ export class RegistryLookups {
   }
 
   async #inTime(lookup: Lookup, waitMs: number, signal: AbortSignal): Promise<EngineAnswer> {
-    const timer = new AbortController();
-    const stop = (): void => {
-      timer.abort(signal.reason);
-    };
-    signal.addEventListener('abort', stop, { once: true });
-    if (signal.aborted) stop();
-    const late = this.#clock.sleep(waitMs, timer.signal).then(() => {
-      throw silent();
-    });
+    const deadline = { clock: this.#clock, durationMs: waitMs, signal };
     try {
-      return await Promise.race([lookup.outcome.promise, late]);
+      return await awaitWithin(deadline, lookup.outcome.promise);
     } catch (error) {
       signal.throwIfAborted();
       if (isShoalError(error, 'timeout')) throw silent();
       throw error;
-    } finally {
-      signal.removeEventListener('abort', stop);
-      timer.abort(answered);
-      late.catch(() => undefined);
     }
   }
 
@@ -188,8 +177,6 @@ export class RegistryLookups {
       if (lookups.size === 0 && this.#clock.nowMs() >= silentUntilMs) this.#registries.delete(name);
   }
 }
-
-const answered = new Error('the lookup is over');
 
 /** The repositories that an inspected image came from. */
 function sourcesOf(image: JsonFields, minor: number): readonly string[] {

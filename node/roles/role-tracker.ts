@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { backoffMs, jitterAround } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -14,6 +15,8 @@ import type { CertifiedRole, Role, RoleEvent } from '../lifecycle/role.ts';
 import type { Credentials, IdentityStore, KnownManager } from './identity.ts';
 import { ManagerPicks } from './manager-picks.ts';
 import type { RenewCertificate, RoleNet } from './port.ts';
+
+const retryBackoff = { firstMs: limits.renewRetryMs, maxMs: limits.renewRetryMsMax };
 
 const expelledText = 'this node was removed from the swarm: leave it with --force, then join again';
 const leftBehindText =
@@ -57,7 +60,7 @@ export class RoleTracker {
    */
   #offer: { readonly outcome: Credentials | 'expelled'; readonly replaces: string } | undefined;
   #needsVerification = false;
-  #verifyBackoffMs: number = limits.renewRetryMs;
+  #verifyRetries = 0;
 
   constructor(parts: RoleTrackerParts) {
     this.#parts = parts;
@@ -232,7 +235,7 @@ export class RoleTracker {
       else this.#needsVerification ||= this.knowsOthers;
       return;
     }
-    this.#verifyBackoffMs = limits.renewRetryMs;
+    this.#verifyRetries = 0;
     const isReplaced = asked.role === 'manager' && response.raftId !== asked.raftId;
     // A manager that lost its log may have taken its new Raft id meanwhile.
     if (isReplaced && identity.current.raftId === asked.raftId) this.#step({ kind: 'removed' });
@@ -242,8 +245,8 @@ export class RoleTracker {
   async #backOff(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const { clock, random } = this.#parts;
-    const durationMs = this.#verifyBackoffMs * (0.5 + random.unit());
-    this.#verifyBackoffMs = Math.min(this.#verifyBackoffMs * 2, limits.renewRetryMsMax);
+    const durationMs = jitterAround(backoffMs(retryBackoff, this.#verifyRetries), random);
+    this.#verifyRetries += 1;
     await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
   }
 
@@ -265,8 +268,7 @@ export class RoleTracker {
   ): Promise<Credentials | 'needless' | 'expelled'> {
     const { identity, net, clock, random, log, renew } = this.#parts;
     const before = identity.current;
-    let waitMs: number = limits.renewRetryMs;
-    for (;;) {
+    for (let retries = 0; ; retries += 1) {
       if (this.#offered !== undefined) return this.#offered;
       try {
         const parts = {
@@ -284,10 +286,9 @@ export class RoleTracker {
         if (isExpelled(error)) return 'expelled';
         log.at('warn', 'cannot get a certificate; retrying', { error });
       }
-      await clock.sleep(waitMs * (0.5 + random.unit()), signal);
+      await clock.sleep(jitterAround(backoffMs(retryBackoff, retries), random), signal);
       const isOver = logLost ? identity.current.raftId !== before.raftId : this.#isSettled;
       if (isOver) return 'needless';
-      waitMs = Math.min(waitMs * 2, limits.renewRetryMsMax);
     }
   }
 

@@ -1,4 +1,4 @@
-import { Bell } from '../../worker/proxy/bell.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 
 /** Tasks to which connections are open, in place of a proxy that knows. */
 export class OpenConnections {
@@ -9,7 +9,7 @@ export class OpenConnections {
   /** Answers the next question. */
   failure: Error | undefined;
   readonly #open = new Set<string>();
-  readonly #closed = new Bell();
+  readonly #closed = new Wakeup();
 
   open(taskId: string): void {
     this.#open.add(taskId);
@@ -17,7 +17,7 @@ export class OpenConnections {
 
   close(taskId: string): void {
     this.#open.delete(taskId);
-    this.#closed.ring();
+    this.#closed.notify();
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {
@@ -25,7 +25,7 @@ export class OpenConnections {
     this.waiting += 1;
     try {
       if (this.failure !== undefined) throw this.failure;
-      while (this.#open.has(taskId)) await this.#closed.wait(signal);
+      while (this.#open.has(taskId)) await this.#closed.next(signal);
     } finally {
       this.waiting -= 1;
     }

@@ -1,3 +1,4 @@
+import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
@@ -32,11 +33,8 @@ import type { SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 
-/**
- * Backoff before the agent retries a session with a manager, in milliseconds. It doubles from
- * `first` up to `max`.
- */
-const sessionBackoffMs = { first: 100, max: 6_000 } as const;
+/** Backoff before the agent retries a session with a manager. */
+const sessionBackoff = { firstMs: 100, maxMs: 6_000 };
 
 /** A session that lasted this many milliseconds resets the reconnect backoff. */
 const goodSessionMs = 1_000;
@@ -47,7 +45,7 @@ const goodSessionMs = 1_000;
  */
 const describeDeadlineMs = 2_000;
 invariant(
-  sessionBackoffMs.max + 2 * limits.rpcConnectMs + describeDeadlineMs < limits.sessionReturnMs,
+  sessionBackoff.maxMs + 2 * limits.rpcConnectMs + describeDeadlineMs < limits.sessionReturnMs,
   'a node must reconnect before the manager marks it down',
 );
 /** Delay before the agent retries a failed or incomplete node description, in milliseconds. */
@@ -333,7 +331,7 @@ export class Agent implements AsyncDisposable {
   }
 
   async #keepSession(signal: AbortSignal): Promise<void> {
-    let waitMs: number = sessionBackoffMs.first;
+    let retries = 0;
     while (!signal.aborted) {
       const startedMs = this.#parts.clock.nowMs();
       try {
@@ -345,11 +343,14 @@ export class Agent implements AsyncDisposable {
         this.#parts.sessionEnded?.(error);
       } finally {
         const lastedMs = this.#parts.clock.nowMs() - startedMs;
-        if (this.hasSession && lastedMs > goodSessionMs) waitMs = sessionBackoffMs.first;
+        if (this.hasSession && lastedMs > goodSessionMs) retries = 0;
         this.#session = undefined;
       }
-      await this.#pause(waitMs * (0.5 + this.#parts.random.unit() / 2), signal);
-      waitMs = Math.min(waitMs * 2, sessionBackoffMs.max);
+      await this.#pause(
+        jitterBelow(backoffMs(sessionBackoff, retries), this.#parts.random),
+        signal,
+      );
+      retries += 1;
     }
   }
 

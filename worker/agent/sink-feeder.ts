@@ -1,15 +1,13 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkUpdate, Topology } from '../../proto/gen/dispatcher.ts';
 
-/**
- * Backoff before a failed sink receives the network state again, in milliseconds. It doubles after
- * each consecutive failure.
- */
-const retryMs = { first: 500, max: 4000 } as const;
+/** Backoff before a failed sink receives the network state again. */
+const retryBackoff = { firstMs: 500, maxMs: 4000 };
 
 /** The network state that the node has received so far. */
 export interface NetworkState {
@@ -54,7 +52,7 @@ export class SinkFeeder {
   #wanted: Position = { sequence: 0, version: 0, round: 0 };
   #applied: Position = this.#wanted;
   #error = '';
-  #retryMs: number = retryMs.first;
+  #retries = 0;
 
   constructor(parts: SinkFeederParts) {
     this.#parts = parts;
@@ -101,12 +99,12 @@ export class SinkFeeder {
         log.at('warn', 'endpoints could not be applied', { version: position.version, error });
       this.#error = error.message;
       this.#needsAll = true;
-      await clock.sleep(this.#retryMs, signal).catch(() => undefined);
-      this.#retryMs = Math.min(2 * this.#retryMs, retryMs.max);
+      await clock.sleep(backoffMs(retryBackoff, this.#retries), signal).catch(() => undefined);
+      this.#retries += 1;
       return;
     }
     this.#error = '';
-    this.#retryMs = retryMs.first;
+    this.#retries = 0;
     this.#applied = position;
     progressed();
   }

@@ -1,12 +1,10 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
 
-/**
- * Backoff between failed attempts to stop a container, in milliseconds. It doubles from `first` up
- * to `max`.
- */
-const pauseMs = { first: 1_000, max: 30_000 } as const;
+/** Backoff between failed attempts to stop a container. */
+const stopBackoff = { firstMs: 1_000, maxMs: 30_000 };
 
 /**
  * How long stopping a container may take beyond its grace period before the task is reported as
@@ -17,7 +15,7 @@ export const stopPatienceMs = 60_000;
 /** Retry backoff for one container that the engine fails to stop. */
 export class StopRetry {
   readonly #clock: Clock;
-  #pauseMs: number = pauseMs.first;
+  #retries = 0;
   #beganAtMs: number | undefined;
   #nextAtMs = 0;
 
@@ -36,8 +34,8 @@ export class StopRetry {
    */
   failed(graceMs: number): boolean {
     const nowMs = this.#clock.nowMs();
-    this.#nextAtMs = nowMs + this.#pauseMs;
-    this.#pauseMs = Math.min(this.#pauseMs * 2, pauseMs.max);
+    this.#nextAtMs = nowMs + backoffMs(stopBackoff, this.#retries);
+    this.#retries += 1;
     return nowMs - (this.#beganAtMs ?? nowMs) >= graceMs + stopPatienceMs;
   }
 

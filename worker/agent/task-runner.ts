@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import type { Turn, Turns } from '../../common/run/turns.ts';
+import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
@@ -35,9 +35,9 @@ export interface TaskRunnerParts {
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   /** Limits how many containers are being created and started at once. */
-  readonly launches: Turns;
+  readonly launches: Semaphore;
   /** Limits how many containers are being removed at once. */
-  readonly removals: Turns;
+  readonly removals: Semaphore;
   readonly clock: Clock;
   readonly log: Log;
   /** Called with each new task status, to journal it, report it and update the local endpoints. */
@@ -70,7 +70,7 @@ export class TaskRunner {
    * Launch permit, held from before the container is created until it has started or has to wait
    * for something else.
    */
-  #launch: Turn | undefined;
+  #launch: Permit | undefined;
   readonly #drain: ConnectionDrain;
   readonly #stopRetry: StopRetry;
   /** The engine's last error message, so that a repeated error is logged only once. */

@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import { Turns } from '../../common/run/turns.ts';
+import { Semaphore } from '../../common/run/semaphore.ts';
 import type { Assignment, TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
@@ -37,8 +37,8 @@ export interface TaskSetParts {
 /** The tasks of this node: one runner each, fed by assignments and by engine events. */
 export class TaskSet {
   readonly #parts: TaskSetParts;
-  readonly #launches: Turns;
-  readonly #removals: Turns;
+  readonly #launches: Semaphore;
+  readonly #removals: Semaphore;
   readonly #runners = new Map<string, TaskRunner>();
   #isRemovingOrphans = false;
   /**
@@ -54,9 +54,9 @@ export class TaskSet {
 
   constructor(parts: TaskSetParts) {
     this.#parts = parts;
-    const turns = { clock: parts.clock, turnMs: limits.engineTurnMs };
-    this.#launches = new Turns({ ...turns, width: limits.launchTurns });
-    this.#removals = new Turns({ ...turns, width: limits.removalTurns });
+    const turns = { clock: parts.clock, permitMs: limits.engineTurnMs };
+    this.#launches = new Semaphore({ ...turns, width: limits.launchTurns });
+    this.#removals = new Semaphore({ ...turns, width: limits.removalTurns });
   }
 
   /** The last reported status of every task on this node. */

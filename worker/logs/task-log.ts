@@ -5,12 +5,15 @@ import type {
   EngineApi,
 } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
+
+const retryBackoff = { firstMs: limits.logRetryMs, maxMs: limits.logRetryMsMax };
 
 /** The fields of a task's container that are needed to read its log. */
 export interface TaskContainer {
@@ -38,7 +41,7 @@ export async function* taskLog(
   signal: AbortSignal,
 ): AsyncGenerator<readonly LogLine[], void> {
   let { after } = read;
-  let waitMs: number = limits.logRetryMs;
+  let failures = 0;
   while (!signal.aborted) {
     let isLast = !read.follow;
     try {
@@ -48,7 +51,7 @@ export async function* taskLog(
       isLast ||= container.state === 'exited';
       for await (const lines of linesAfter(parts, read, container.containerId, after, signal)) {
         after = lines.at(-1)?.timestamp ?? after;
-        waitMs = limits.logRetryMs;
+        failures = 0;
         yield lines;
       }
     } catch (error) {
@@ -59,10 +62,10 @@ export async function* taskLog(
         error,
       });
       isLast = false;
-      waitMs = Math.min(waitMs * 2, limits.logRetryMsMax);
+      failures += 1;
     }
     if (isLast) return;
-    await parts.clock.sleep(waitMs, signal);
+    await parts.clock.sleep(backoffMs(retryBackoff, failures), signal);
   }
 }
 

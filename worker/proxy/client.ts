@@ -2,10 +2,13 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
 import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
   newProxyAcknowledge,
@@ -17,7 +20,6 @@ import {
   type ProxyStats,
 } from '../../proto/gen/node.ts';
 import { planPorts } from '../routing/port-plan.ts';
-import { Bell } from './bell.ts';
 import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, ServiceNames } from './port.ts';
@@ -28,8 +30,7 @@ const startMs = 20_000;
 const dialRetryMs = 25;
 /** A proxy that accepts a connection but sends no hello within this time counts as dead. */
 const helloMs = 5_000;
-const backoffMsFirst = 100;
-const backoffMsMax = 10_000;
+const reconnectBackoff = { firstMs: 100, maxMs: 10_000 };
 /** Time allowed for the stop message to be sent before the connection to the proxy is closed. */
 const lastWordMs = 100;
 /** A connection to the proxy that lasted this long resets the reconnect backoff. */
@@ -99,7 +100,7 @@ interface Wanted {
 export class ProxyClient implements PublishedPorts, ServiceNames {
   readonly #dependencies: ClientDependencies;
   /** Notified whenever the client's state changes. */
-  readonly #changed = new Bell();
+  readonly #changed = new Wakeup();
   readonly #waiters = new Set<Waiter>();
   readonly #names = new NamesFeed();
   #phase: Phase = 'unknown';
@@ -128,13 +129,13 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
    * @throws the signal's reason once `signal` aborts.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#dependencies;
+    const { clock, random } = this.#dependencies;
     let failures = 0;
     for (;;) {
       const beginMs = clock.nowMs();
       await this.#attempt(signal);
       failures = clock.nowMs() - beginMs >= stableMs ? 1 : failures + 1;
-      await clock.sleep(this.#backoffMs(failures), signal);
+      await clock.sleep(jitterBelow(backoffMs(reconnectBackoff, failures - 1), random), signal);
     }
   }
 
@@ -162,9 +163,9 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     this.#waiters.add(waiter);
     this.#sendWanted();
     this.#answerWithoutProxy();
-    this.#changed.ring();
+    this.#changed.notify();
     try {
-      return await abortable(promise, signal);
+      return await awaitSignal(promise, signal);
     } finally {
       this.#waiters.delete(waiter);
     }
@@ -176,21 +177,21 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
 
   async stats(signal: AbortSignal): Promise<ProxyStats> {
     while (this.#phase === 'unknown' || this.#phase === 'starting')
-      await this.#changed.wait(signal);
+      await this.#changed.next(signal);
     if (this.#session === undefined) return newProxyStats();
-    return await abortable(this.#session.stats(), signal);
+    return await awaitSignal(this.#session.stats(), signal);
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {
     for (;;) {
       while (this.#phase === 'unknown' || this.#phase === 'starting')
-        await this.#changed.wait(signal);
+        await this.#changed.next(signal);
       const session = this.#session;
       // Without a proxy process there are no proxied connections to wait for.
       if (session === undefined) return;
       const { tellsDrained } = await session.hello;
       const isDrained = tellsDrained
-        ? await abortable(session.drained(taskId), signal)
+        ? await awaitSignal(session.drained(taskId), signal)
         : await this.#pollDrained(session, taskId, signal);
       if (isDrained) return;
     }
@@ -199,15 +200,15 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   async stop(graceMs: number, signal: AbortSignal): Promise<void> {
     this.#wanted = undefined;
     this.#names.clear();
-    this.#changed.ring();
+    this.#changed.notify();
     while (this.#phase === 'unknown' || this.#phase === 'starting')
-      await this.#changed.wait(signal);
+      await this.#changed.next(signal);
     const session = this.#session;
     if (session === undefined) return;
     this.#ending = session;
     session.sendStop(graceMs);
-    await abortable(session.closed, signal);
-    while (this.#session === session) await this.#changed.wait(signal);
+    await awaitSignal(session.closed, signal);
+    while (this.#session === session) await this.#changed.next(signal);
   }
 
   status(): ProxyStatus {
@@ -225,13 +226,13 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     signal.throwIfAborted();
     const names = this.#names;
     for (const part of names.update(nodeId, update)) this.#session?.sendNames(part);
-    this.#changed.ring();
+    this.#changed.notify();
     const isDone = (): boolean => names.isApplied || (this.#phase === 'absent' && !names.isNeeded);
     if (isDone()) return;
     const deadline = { clock: this.#dependencies.clock, durationMs: namesMs, signal };
     try {
       await withDeadline(deadline, async (inner) => {
-        while (!isDone()) await this.#changed.wait(inner);
+        while (!isDone()) await this.#changed.next(inner);
       });
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause, 'timeout')) throw cause;
@@ -248,7 +249,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
   async #pollDrained(session: ProxySession, taskId: string, signal: AbortSignal): Promise<boolean> {
     try {
       for (;;) {
-        const { tasks } = await abortable(session.stats(), signal);
+        const { tasks } = await awaitSignal(session.stats(), signal);
         if (!tasks.some((task) => task.taskId === taskId)) return true;
         await this.#dependencies.clock.sleep(drainPollMs, signal);
       }
@@ -290,7 +291,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     while (!this.#hasPorts() && !this.#names.isNeeded) {
       this.#error = undefined;
       this.#answerWithoutProxy();
-      await this.#changed.wait(signal);
+      await this.#changed.next(signal);
     }
     this.#enter('starting');
     try {
@@ -324,20 +325,20 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
         },
         namesApplied: (sequence) => {
           this.#names.applied(sequence);
-          this.#changed.ring();
+          this.#changed.notify();
         },
       },
     );
     try {
       const deadline = { clock, durationMs: helloMs, signal };
-      const hello = await withDeadline(deadline, (inner) => abortable(session.hello, inner));
+      const hello = await withDeadline(deadline, (inner) => awaitSignal(session.hello, inner));
       if (hello.protocol !== proxyProtocol) {
         await this.#replace(session, hello, signal);
         return;
       }
       log.at('info', 'proxy process is connected', { pid: hello.pid, build: hello.build });
       this.#begin(session, hello.pid);
-      await abortable(session.closed, signal);
+      await awaitSignal(session.closed, signal);
       if (this.#ending === session) log.at('info', 'proxy process stopped', { pid: hello.pid });
       else log.at('warn', 'lost the connection to the proxy process', { pid: hello.pid });
     } finally {
@@ -387,7 +388,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
 
   #enter(phase: Phase): void {
     this.#phase = phase;
-    this.#changed.ring();
+    this.#changed.notify();
   }
 
   #hasPorts(): boolean {
@@ -429,25 +430,5 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     for (const waiter of this.#waiters) {
       if (waiter.sequence <= sequence) waiter.resolve(acknowledge);
     }
-  }
-
-  #backoffMs(failures: number): number {
-    const fullMs = Math.min(backoffMsMax, backoffMsFirst * 2 ** Math.min(failures - 1, 10));
-    return fullMs / 2 + (fullMs / 2) * this.#dependencies.random.unit();
-  }
-}
-
-/** Waits for `promise`, or rejects when `signal` aborts. The underlying work is not cancelled. */
-async function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  signal.throwIfAborted();
-  const aborted = Promise.withResolvers<never>();
-  const onAbort = (): void => {
-    aborted.reject(signal.reason);
-  };
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([promise, aborted.promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
@@ -8,9 +9,8 @@ import type { BalancedEndpoint } from '../routing/balancer.ts';
 import { comparePorts, portKey, type ProxyPortPlan } from '../routing/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
-/** Initial delay before a failed port bind is retried. It doubles after each further failure. */
-const bindRetryMsFirst = 250;
-const bindRetryMsMax = 10_000;
+/** Backoff before a failed port bind is retried. */
+const bindBackoff = { firstMs: 250, maxMs: 10_000 };
 
 export interface PortTableParts {
   readonly clock: Clock;
@@ -136,12 +136,10 @@ export class PortTable {
     if (ports.length === 0) return;
     this.#parts.group.spawn('bind', async (signal) => {
       let waiting = ports;
-      let waitMs = bindRetryMsFirst;
-      while (waiting.length > 0) {
-        await this.#parts.clock.sleep(waitMs, signal);
+      for (let retries = 0; waiting.length > 0; retries += 1) {
+        await this.#parts.clock.sleep(backoffMs(bindBackoff, retries), signal);
         waiting = waiting.filter((port) => !port.isSettled);
         if (await this.#bind(waiting)) this.#parts.failuresChanged();
-        waitMs = Math.min(bindRetryMsMax, waitMs * 2);
       }
     });
   }

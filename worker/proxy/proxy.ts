@@ -7,6 +7,7 @@ import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import {
   newProxyAcknowledge,
@@ -18,7 +19,6 @@ import {
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
 import { planPorts } from '../routing/port-plan.ts';
-import { Bell } from './bell.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
 import { DialDeadlines } from './dial-deadlines.ts';
@@ -47,7 +47,7 @@ export interface ProxyDependencies {
 /** The callers that are waiting for one task's connections to close. */
 interface Drain {
   /** Notified when a connection to the task has closed. */
-  readonly closed: Bell;
+  readonly closed: Wakeup;
   waiting: number;
 }
 
@@ -66,7 +66,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   readonly #connections = new Set<Connection>();
   readonly #owner: ConnectionOwner;
   /** Notified when the number of open connections falls to zero. */
-  readonly #idle = new Bell();
+  readonly #idle = new Wakeup();
   readonly #drains = new Map<string, Drain>();
   readonly #onFailures = new Set<(acknowledge: ProxyAcknowledge) => void>();
   readonly #counts = { accepted: 0, open: 0, connectFailures: 0, bytesUp: 0, bytesDown: 0 };
@@ -141,11 +141,11 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {
-    const drain = this.#drains.get(taskId) ?? { closed: new Bell(), waiting: 0 };
+    const drain = this.#drains.get(taskId) ?? { closed: new Wakeup(), waiting: 0 };
     this.#drains.set(taskId, drain);
     drain.waiting += 1;
     try {
-      while (this.#openTo(taskId) > 0) await drain.closed.wait(signal);
+      while (this.#openTo(taskId) > 0) await drain.closed.next(signal);
     } finally {
       drain.waiting -= 1;
       if (drain.waiting === 0) this.#drains.delete(taskId);
@@ -159,7 +159,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     const deadline = { clock: this.#dependencies.clock, durationMs: graceMs, signal };
     try {
       await withDeadline(deadline, async (inner) => {
-        while (this.#counts.open > 0) await this.#idle.wait(inner);
+        while (this.#counts.open > 0) await this.#idle.next(inner);
       });
     } catch (error) {
       if (!isShoalError(error, 'timeout')) throw error;
@@ -268,7 +268,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   #gaveBack({ target }: BalancedEndpoint): void {
-    this.#drains.get(target.taskId)?.closed.ring();
+    this.#drains.get(target.taskId)?.closed.notify();
   }
 
   #carried(bytes: number): void {
@@ -281,7 +281,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   #countClosed(): void {
     invariant(this.#counts.open > 0, 'a connection must be counted as closed only once');
     this.#counts.open -= 1;
-    if (this.#counts.open === 0) this.#idle.ring();
+    if (this.#counts.open === 0) this.#idle.notify();
   }
 
   #dropConnections(): void {

@@ -1,11 +1,11 @@
+import { backoffMs } from '../../common/pure/backoff.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { avalanche, mixName, type Random } from '../../common/pure/random.ts';
 import type { Target } from './port-plan.ts';
 
-/** After its first failed connect an endpoint is avoided for this long; each further failure doubles it. */
-const avoidMsFirst = 500;
-const avoidMsMax = 15_000;
+/** How long the balancer avoids an endpoint after consecutive failed connects. */
+const avoidBackoff = { firstMs: 500, maxMs: 15_000 };
 
 /**
  * One backend of the balancer. Callers hold it for the life of a connection; only the balancer
@@ -99,8 +99,7 @@ export class Balancer {
   failed(endpoint: BalancedEndpoint, nowMs: number): void {
     const state = this.#own(endpoint);
     state.failures += 1;
-    const avoidMs = Math.min(avoidMsMax, avoidMsFirst * 2 ** Math.min(state.failures - 1, 10));
-    state.avoidUntilMs = nowMs + avoidMs;
+    state.avoidUntilMs = nowMs + backoffMs(avoidBackoff, state.failures - 1);
     this.closed(endpoint);
   }
 
@@ -113,7 +112,7 @@ export class Balancer {
     this.failed(endpoint, nowMs);
     for (const state of this.#current) {
       if (state.target.nodeId !== silent.target.nodeId) continue;
-      state.avoidUntilMs = Math.max(state.avoidUntilMs, nowMs + avoidMsFirst);
+      state.avoidUntilMs = Math.max(state.avoidUntilMs, nowMs + avoidBackoff.firstMs);
     }
   }
 

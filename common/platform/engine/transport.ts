@@ -1,7 +1,11 @@
 import { Pool, type Dispatcher } from 'undici';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
+import { withDeadline } from '../../run/deadline.ts';
+import { NodeClock } from '../clock.ts';
 import { member, parseEngineJson } from './parse.ts';
+
+const clock = new NodeClock();
 
 /**
  * One HTTP request to the engine. `path` starts with `/` and includes the query; `pool` selects the
@@ -59,7 +63,7 @@ export class EngineTransport implements AsyncDisposable {
 
   /** Sends a request and buffers the whole response. */
   async request(call: EngineCall, signal: AbortSignal): Promise<EngineAnswer> {
-    return await withDeadline(call.limitMs, signal, async (bounded) => {
+    return await withEngineDeadline(call.limitMs, signal, async (bounded) => {
       const response = await this.#send(call, bounded, 0);
       const text = await readBounded(response.body);
       refuseFailure(call, response.statusCode, text);
@@ -77,7 +81,7 @@ export class EngineTransport implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>> {
     const ended = new AbortController();
-    const response = await withDeadline(call.limitMs, signal, async (bounded) => {
+    const response = await withEngineDeadline(call.limitMs, signal, async (bounded) => {
       const stop = (): void => {
         ended.abort(bounded.reason);
       };
@@ -125,30 +129,25 @@ export class EngineTransport implements AsyncDisposable {
  * Runs `action` with a signal that also aborts after `limitMs`, and converts its failure into an
  * `EngineApi` error.
  */
-async function withDeadline<T>(
+async function withEngineDeadline<T>(
   limitMs: number,
   signal: AbortSignal,
   action: (bounded: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  signal.throwIfAborted();
-  const deadline = new AbortController();
-  const timer = setTimeout(() => {
-    deadline.abort(new ShoalError('engineUnavailable', 'the engine does not answer'));
-  }, limitMs);
-  const forward = (): void => {
-    deadline.abort(signal.reason);
-  };
-  signal.addEventListener('abort', forward, { once: true });
-  try {
-    return await action(deadline.signal);
-  } catch (error) {
-    signal.throwIfAborted();
-    deadline.signal.throwIfAborted();
-    throw asUnavailable(error);
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', forward);
-  }
+  const deadline = { clock, durationMs: limitMs, signal, error: noAnswer };
+  return await withDeadline(deadline, async (bounded) => {
+    try {
+      return await action(bounded);
+    } catch (error) {
+      signal.throwIfAborted();
+      bounded.throwIfAborted();
+      throw asUnavailable(error);
+    }
+  });
+}
+
+function noAnswer(): ShoalError {
+  return new ShoalError('engineUnavailable', 'the engine does not answer');
 }
 
 /** Wraps a connection error as `engineUnavailable`. A ShoalError is returned unchanged. */

@@ -1,7 +1,8 @@
 import { ShoalError } from '../../pure/errors.ts';
 
 /**
- * One call in flight, seen from both ends: whoever ends it early fails what the client waits for and aborts the handler.
+ * The state of one in-memory RPC, shared by client and server. Ending it early rejects the client's
+ * pending waits and aborts the handler.
  */
 export class MemoryCall {
   readonly #handler = new AbortController();
@@ -10,7 +11,7 @@ export class MemoryCall {
   readonly #onClientAbort: () => void;
   #failure: { readonly error: unknown } | undefined;
 
-  /** @param client when it aborts, the call fails with its reason. */
+  /** @param client the client's signal; its abort fails the call with the same reason */
   constructor(client: AbortSignal) {
     this.#client = client;
     this.#onClientAbort = () => {
@@ -19,12 +20,12 @@ export class MemoryCall {
     client.addEventListener('abort', this.#onClientAbort, { once: true });
   }
 
-  /** What the handler sees: aborts when nobody waits for its answer any more. */
+  /** The RPC handler's signal. It aborts when the client no longer waits for a response. */
   get signal(): AbortSignal {
     return this.#handler.signal;
   }
 
-  /** Gives what `work` gives, or rejects as soon as the call fails; `work` then goes on unheard. */
+  /** Waits for `work`, but rejects as soon as the RPC fails. `work` is not cancelled. */
   async race<T>(work: Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     this.#waiters.add(reject);
@@ -37,7 +38,10 @@ export class MemoryCall {
     }
   }
 
-  /** Ends the call before its answer: the client gets `error`, the handler `cancelled` with `why`. The first one counts. */
+  /**
+   * Fails the RPC: the client gets `error`, and the handler is aborted with `cancelled` and `why`.
+   * Only the first failure counts.
+   */
   fail(error: unknown, why: string): void {
     if (this.#failure !== undefined) return;
     this.#failure = { error };
@@ -45,7 +49,7 @@ export class MemoryCall {
     for (const reject of this.#waiters) reject(error);
   }
 
-  /** Ends the call when the client has all that it wanted. Harmless twice. */
+  /** Ends the RPC after the client has finished with it. Idempotent. */
   end(): void {
     this.#client.removeEventListener('abort', this.#onClientAbort);
     this.fail(new ShoalError('cancelled', 'call has ended'), 'client has finished');

@@ -14,19 +14,22 @@ import { TaskGroup } from '../task-group.ts';
 import { MemoryCall } from './memory-call.ts';
 import { StreamQueue } from './stream-queue.ts';
 
-/** The way between client and server: where a simulator puts delay, loss and partition. */
+/**
+ * The link between an in-memory RPC client and server, where the simulator injects delay, loss and
+ * partitions.
+ */
 export interface RpcLink {
   /**
-   * Resolves when a message of `bytes` has arrived: `up` at the server, `down` at the client. A promise that never settles is a
-   * partition. Messages of one stream go one after the other.
-   * @throws ShoalError `unavailable` when the message is lost with its connection.
+   * Resolves when a message of `bytes` has arrived: `up` at the server, `down` at the client. A
+   * promise that never settles models a partition. Messages of one stream are delivered in order.
+   * @throws ShoalError `unavailable` if the connection breaks and the message is lost
    */
   deliver(direction: 'up' | 'down', bytes: number): Promise<void>;
 }
 
 /**
- * Answers calls within one process as a server on the network would: every message is encoded and decoded, roles, sizes and
- * deadlines are checked, streams have byte credit.
+ * An in-process RPC server that behaves like the gRPC one: it encodes and decodes every message,
+ * enforces roles, sizes and deadlines, and applies backpressure to streams.
  */
 export class MemoryRpcServer implements AsyncDisposable {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
@@ -40,7 +43,7 @@ export class MemoryRpcServer implements AsyncDisposable {
     this.#clock = clock;
   }
 
-  /** A connection of `peer` to this server, over `link` if one is given. */
+  /** Opens a connection from `peer` to this server, over `link` if one is given. */
   channel(peer: PeerIdentity, link?: RpcLink): MemoryRpcChannel {
     const channel = new MemoryRpcChannel({
       handlers: this.#handlers,
@@ -55,7 +58,7 @@ export class MemoryRpcServer implements AsyncDisposable {
     return channel;
   }
 
-  /** Fails all calls as `unavailable`, then waits for their handlers to end. Harmless twice. */
+  /** Fails all calls as `unavailable`, then waits for their handlers to end. Idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const channel of this.#channels) channel.disconnect();
@@ -67,18 +70,21 @@ export class MemoryRpcServer implements AsyncDisposable {
   }
 }
 
-/** What a channel has of its server. */
+/** The server-side state that one in-memory channel uses. */
 interface Connection {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly clock: Clock;
-  /** Runs handlers and deadlines. */
+  /** Runs the RPC handlers and the deadline timers. */
   readonly group: TaskGroup;
   readonly peer: PeerIdentity;
   readonly link: RpcLink | undefined;
   readonly onDisconnect: () => void;
 }
 
-/** Calls one `MemoryRpcServer`. A stream begins when its first message is asked for. */
+/**
+ * A client connection to one `MemoryRpcServer`. A streaming call starts when its first message is
+ * read.
+ */
 export class MemoryRpcChannel implements RpcChannel {
   readonly #connection: Connection;
   readonly #calls = new Set<MemoryCall>();
@@ -88,7 +94,9 @@ export class MemoryRpcChannel implements RpcChannel {
     this.#connection = connection;
   }
 
-  /** Breaks the connection: calls in flight and all later ones fail as `unavailable`. Harmless twice. */
+  /**
+   * Breaks the connection: calls in flight and all later ones fail as `unavailable`. Idempotent.
+   */
   disconnect(): void {
     if (!this.#isConnected) return;
     this.#isConnected = false;
@@ -165,7 +173,7 @@ export class MemoryRpcChannel implements RpcChannel {
     });
   }
 
-  /** Runs the server's half of a call; its failure ends the messages. */
+  /** Runs the server side of an RPC. If it throws, the client's stream ends with that error. */
   #serve(inbound: Inbound, messages: StreamQueue, work: () => Promise<void>): void {
     const { call, name } = inbound;
     this.#connection.group.spawn(name, async () => {
@@ -202,13 +210,13 @@ export class MemoryRpcChannel implements RpcChannel {
     }
   }
 
-  /** @throws when the call has ended already: its handler must not begin. */
+  /** @throws if the RPC has already ended, so that its handler does not start */
   #serverCall(call: MemoryCall): ServerCall {
     call.signal.throwIfAborted();
     return { peer: this.#connection.peer, signal: call.signal };
   }
 
-  /** Waits for the request to arrive; gives the handler, if this peer may call it. */
+  /** Waits for the request to arrive, then returns its handler if the peer's role may call it. */
   async #receive({ call, name, request }: Inbound): Promise<RpcHandler> {
     const { handlers, link, peer } = this.#connection;
     if (link !== undefined) await call.race(link.deliver('up', request.length));
@@ -223,7 +231,7 @@ export class MemoryRpcChannel implements RpcChannel {
     return handler;
   }
 
-  /** Waits for `bytes` to arrive at the client. */
+  /** Sends one response message over the link, and waits for it to reach the client. */
   async #send(call: MemoryCall, bytes: Uint8Array, messages: StreamQueue): Promise<void> {
     const { link } = this.#connection;
     if (link !== undefined) await call.race(link.deliver('down', bytes.length));
@@ -235,7 +243,7 @@ interface OpenCall extends Disposable {
   readonly call: MemoryCall;
 }
 
-/** One request as it comes to the server. */
+/** One RPC request as the server receives it. */
 interface Inbound {
   readonly call: MemoryCall;
   readonly name: string;
@@ -246,7 +254,7 @@ interface Deadline {
   readonly call: MemoryCall;
   readonly method: string;
   readonly deadlineMs: number;
-  /** Its abort stops the timer. */
+  /** Aborting this controller cancels the deadline timer. */
   readonly timer: AbortController;
 }
 
@@ -257,7 +265,10 @@ function bounded(bytes: Uint8Array, method: string): Uint8Array {
   });
 }
 
-/** An expected failure as the wire would carry it: without its cause. A bug stays what it is. */
+/**
+ * Strips the `cause` from a `ShoalError`, as the network would. Other errors are bugs and pass
+ * unchanged.
+ */
 function asReceived(error: unknown): unknown {
   if (!isShoalError(error)) return error ?? new InvariantError('a handler threw undefined');
   return new ShoalError(error.code, error.message, { fields: error.fields });

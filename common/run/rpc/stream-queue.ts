@@ -1,58 +1,65 @@
-/** Messages of one stream between its writer and its reader, one of each, bounded by bytes. */
+import { Wakeup } from '../wakeup.ts';
+
+/**
+ * The message buffer of one in-memory RPC stream, bounded by bytes. It has one writer and one
+ * reader.
+ */
 export class StreamQueue {
   readonly #messages: Uint8Array[] = [];
   readonly #maxBytes: number;
   #bytes = 0;
   #end: { readonly error: unknown } | undefined;
-  #wakeReader: (() => void) | undefined;
-  #wakeWriter: (() => void) | undefined;
+  readonly #readable = new Wakeup();
+  readonly #writable = new Wakeup();
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Bytes that wait for the reader. */
+  /** Total size of the messages that the reader has not taken yet. */
   get bufferedBytes(): number {
     return this.#bytes;
   }
 
-  /** Resolves when `bytes` more fit; a message larger than the bound fits into an empty queue. */
+  /**
+   * Resolves when a message of `bytes` fits into the queue. An empty queue accepts a message of any
+   * size.
+   */
   async room(bytes: number): Promise<void> {
     while (this.#bytes > 0 && this.#bytes + bytes > this.#maxBytes) {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#wakeWriter = resolve;
-      await promise;
+      await this.#writable.next();
     }
   }
 
   push(message: Uint8Array): void {
     this.#messages.push(message);
     this.#bytes += message.length;
-    this.#wakeReader?.();
-  }
-
-  /** No message comes after those that wait; the reader then gets `error`, or the end when it is undefined. */
-  finish(error: unknown): void {
-    this.#end ??= { error };
-    this.#wakeReader?.();
+    this.#readable.notify();
   }
 
   /**
-   * The next message; undefined at the end.
-   * @throws what `finish` was given.
+   * Ends the stream. After the queued messages the reader gets `error`, or a normal end if it is
+   * undefined.
+   */
+  finish(error: unknown): void {
+    this.#end ??= { error };
+    this.#readable.notify();
+  }
+
+  /**
+   * Waits for the next message; undefined at the end of the stream.
+   * @throws the error passed to `finish`
    */
   async take(): Promise<Uint8Array | undefined> {
     for (;;) {
       const message = this.#messages.shift();
       if (message !== undefined) {
         this.#bytes -= message.length;
-        this.#wakeWriter?.();
+        this.#writable.notify();
         return message;
       }
       if (this.#end !== undefined) return this.#ended();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#wakeReader = resolve;
-      await promise;
+      await this.#readable.next();
     }
   }
 

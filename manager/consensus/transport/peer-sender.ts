@@ -1,5 +1,6 @@
 import type { Client, ChannelCredentials, ClientWritableStream, StatusObject } from '@grpc/grpc-js';
 import { openClient } from '../../../common/platform/grpc/open-client.ts';
+import { backoffMs, jitterAround } from '../../../common/pure/backoff.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import {
@@ -15,6 +16,8 @@ import type { Message } from '../../raft/message.ts';
 import type { RefusalNotice } from '../peer-admission.ts';
 import { messagesMethod, raftChannelOptions } from './raft-service.ts';
 import { readRefusal } from './refusal.ts';
+
+const redialBackoff = { firstMs: limits.peerRedialMs, maxMs: limits.peerRedialMsMax };
 
 export interface PeerSenderParts {
   readonly raftId: number;
@@ -223,7 +226,9 @@ export class PeerSender {
     const wasOpen = this.#isOpen;
     // Back off after a short-lived stream: the peer probably rejected it, and would do so again.
     const hasLasted = wasOpen && performance.now() - this.#openedMs > limits.peerRedialMsMax;
-    const waitMs = hasLasted ? 0 : (redialMs ?? this.#backoffMs()) * (0.5 + random.unit());
+    const waitMs = hasLasted
+      ? 0
+      : jitterAround(redialMs ?? backoffMs(redialBackoff, this.#failures), random);
     this.#isOpen = false;
     this.#stream = undefined;
     this.#failures = hasLasted ? 0 : this.#failures + 1;
@@ -236,10 +241,6 @@ export class PeerSender {
     const refusal = readRefusal(ended);
     if (refusal !== undefined) refused(refusal);
     else if (wasOpen) lost();
-  }
-
-  #backoffMs(): number {
-    return Math.min(limits.peerRedialMs * 2 ** this.#failures, limits.peerRedialMsMax);
   }
 
   /** Discards the queued messages, because the peer is unreachable. */

@@ -15,6 +15,8 @@ import {
 } from '../../../common/platform/tls/credentials.ts';
 import { readPeerIdentity, readValidity } from '../../../common/platform/tls/peer-identity.ts';
 import { dropsRoot, isSignedByRoot } from '../../../common/platform/tls/roots.ts';
+import { NodeClock } from '../../../common/platform/clock.ts';
+import { awaitWithin } from '../../../common/run/deadline.ts';
 import { newPeerAnswer } from '../../../proto/gen/raft.ts';
 import type { PeerAnswer, PeerFrame, PeerHello, SnapshotFrame } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';
@@ -253,16 +255,11 @@ async function* contentOf(frames: AsyncIterator<SnapshotFrame>): AsyncIterable<U
 }
 
 async function nextFrame(frames: AsyncIterator<SnapshotFrame>): Promise<SnapshotFrame | undefined> {
-  const { promise, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    reject(new ShoalError('timeout', 'timed out waiting for the next snapshot chunk'));
-  }, limits.peerPieceMs);
-  try {
-    const next = await Promise.race([frames.next(), promise]);
-    return next.done === true ? undefined : next.value;
-  } finally {
-    clearTimeout(timer);
-  }
+  const error = (): Error =>
+    new ShoalError('timeout', 'timed out waiting for the next snapshot chunk');
+  const deadline = { clock: new NodeClock(), durationMs: limits.peerPieceMs, error };
+  const next = await awaitWithin(deadline, frames.next());
+  return next.done === true ? undefined : next.value;
 }
 
 function certificateOf(call: Authenticated): Uint8Array {

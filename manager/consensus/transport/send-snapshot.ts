@@ -3,6 +3,8 @@ import { openClient } from '../../../common/platform/grpc/open-client.ts';
 import { freeBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { NodeClock } from '../../../common/platform/clock.ts';
+import { awaitWithin } from '../../../common/run/deadline.ts';
 import { newSnapshotFrame } from '../../../proto/gen/raft.ts';
 import type { PeerAnswer, PeerHello, SnapshotFrame } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';
@@ -100,14 +102,8 @@ async function put(
   await inTime(Promise.race([written, ended]), limits.peerPieceMs);
 }
 
-async function inTime(work: Promise<void>, limitMs: number): Promise<void> {
-  const { promise, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    reject(new ShoalError('timeout', 'timed out sending a snapshot to the other manager'));
-  }, limitMs);
-  try {
-    await Promise.race([work, promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+function inTime(work: Promise<void>, durationMs: number): Promise<void> {
+  const error = (): Error =>
+    new ShoalError('timeout', 'timed out sending a snapshot to the other manager');
+  return awaitWithin({ clock: new NodeClock(), durationMs, error }, work);
 }

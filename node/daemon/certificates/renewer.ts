@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../../common/ports/metrics.ts';
+import { backoffMs, jitterAround } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
@@ -17,6 +18,8 @@ import { renewCertificate, renewOver } from './renew-request.ts';
 import { timeText } from './clock-fault.ts';
 import { expiryGauges, renewalCounters, type RenewalCounters } from './metrics.ts';
 import { isRefusal, reissue, reissueIfRetired, type ReissueParts } from './reissue.ts';
+
+const retryBackoff = { firstMs: limits.renewRetryMs, maxMs: limits.renewRetryMsMax };
 
 export interface RenewerParts extends RenewerLinks, Pick<ReissueParts, 'managersAt'> {
   readonly nets: ClusterNets;
@@ -77,17 +80,17 @@ export class Renewer implements CertificateRenewer {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, random, identity, isExpelled, metrics = noMetrics } = this.#parts;
     using _ = expiryGauges(metrics, identity);
-    let backoffMs: number = limits.renewRetryMs;
+    let failures = 0;
     while (!signal.aborted && !isExpelled()) {
       const step = this.#plan();
       if (step.kind === 'wait') this.#clearProblem();
       const isDone = step.kind !== 'wait' && (await this.#attempt(step.kind, signal));
-      backoffMs =
-        isDone || step.kind === 'wait'
-          ? limits.renewRetryMs
-          : Math.min(backoffMs * 2, limits.renewRetryMsMax);
+      failures = isDone || step.kind === 'wait' ? 0 : failures + 1;
       if (isDone) continue;
-      const durationMs = step.kind === 'wait' ? step.durationMs : backoffMs * (0.5 + random.unit());
+      const durationMs =
+        step.kind === 'wait'
+          ? step.durationMs
+          : jitterAround(backoffMs(retryBackoff, failures), random);
       await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
     }
   }

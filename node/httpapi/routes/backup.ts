@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
@@ -42,7 +43,7 @@ async function restore({ control }: ApiParts, { request, context }: Call): Promi
   const { query } = request;
   const { nodeId, takenAtMs, isAutolocked } = await control.restore(context, {
     backup,
-    listenAddress: query.get('listenAddr') ?? '0.0.0.0:2377',
+    listenAddress: query.get('listenAddr') ?? defaultListenAddress,
     advertiseAddress: query.get('advertiseAddr') ?? '',
     dataPathAddress: query.get('dataPathAddr') ?? '',
     availability: new JsonFields({ Availability: query.get('availability') }).choiceInAnyCase(

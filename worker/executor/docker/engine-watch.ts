@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi, EngineEvent } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
+import { backoffMs, jitterBelow } from '../../../common/pure/backoff.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
@@ -10,6 +11,8 @@ import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
+
+const reconnectBackoff = { firstMs: limits.engineBackoffMs, maxMs: limits.engineBackoffMsMax };
 
 /**
  * The container events that trigger an inspection. Exec events are excluded, because every health
@@ -177,10 +180,9 @@ export class EngineWatch {
     if (this.#failures === 1 && this.#isAvailable === true) return;
     if (this.#isAvailable !== false) this.#parts.log.at('warn', 'engine is unavailable', { error });
     this.#reportAvailable(false);
-    const doubled = limits.engineBackoffMs * 2 ** Math.min(this.#failures - 1, 16);
-    const longestMs = Math.min(doubled, limits.engineBackoffMsMax);
+    const delayMs = backoffMs(reconnectBackoff, this.#failures - 1);
     await this.#parts.clock
-      .sleep(longestMs * (0.5 + this.#parts.random.unit() / 2), signal)
+      .sleep(jitterBelow(delayMs, this.#parts.random), signal)
       .catch(() => undefined);
   }
 

@@ -1,4 +1,5 @@
 import { limits } from '../../../common/pure/limits.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { ExecutorEvent } from '../contract.ts';
 
 /**
@@ -8,7 +9,7 @@ import type { ExecutorEvent } from '../contract.ts';
 export class ExecutorEventQueue {
   #tasks = new Set<string>();
   #others: ExecutorEvent[] = [];
-  #wake: (() => void) | undefined;
+  readonly #pushed = new Wakeup();
 
   pushContainer(taskId: string): void {
     if (this.#tasks.size >= limits.executorQueueEvents) {
@@ -17,7 +18,7 @@ export class ExecutorEventQueue {
       return;
     }
     this.#tasks.add(taskId);
-    this.#wake?.();
+    this.#pushed.notify();
   }
 
   /**
@@ -28,7 +29,7 @@ export class ExecutorEventQueue {
     this.#others = this.#others.filter((other) => other.kind !== event.kind);
     this.#others.push(event);
     if (event.kind === 'resync') this.#tasks.clear();
-    this.#wake?.();
+    this.#pushed.notify();
   }
 
   /**
@@ -37,7 +38,7 @@ export class ExecutorEventQueue {
    */
   async take(signal: AbortSignal): Promise<readonly ExecutorEvent[]> {
     if (this.#tasks.size === 0 && this.#others.length === 0 && !signal.aborted) {
-      await this.#somethingComes(signal);
+      await this.#pushed.next(signal).catch(() => undefined);
     }
     if (signal.aborted) return [];
     const taken: ExecutorEvent[] = [...this.#others];
@@ -45,20 +46,5 @@ export class ExecutorEventQueue {
     this.#others = [];
     this.#tasks = new Set();
     return taken;
-  }
-
-  async #somethingComes(signal: AbortSignal): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#wake = resolve;
-    const onAbort = (): void => {
-      resolve();
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-    try {
-      await promise;
-    } finally {
-      signal.removeEventListener('abort', onAbort);
-      this.#wake = undefined;
-    }
   }
 }

@@ -1,5 +1,8 @@
 import type { PullProgress } from '../../../common/ports/engine-api.ts';
+import { backoffMs } from '../../../common/pure/backoff.ts';
 import { limits } from '../../../common/pure/limits.ts';
+
+const reportBackoff = { firstMs: limits.pullProgressMs, maxMs: limits.pullProgressMsMax };
 
 interface Layer {
   readonly current: number;
@@ -16,13 +19,13 @@ interface Layer {
 export class PullProgressText {
   readonly #image: string;
   readonly #layers = new Map<string, Layer>();
-  #pauseMs: number = limits.pullProgressMs;
+  #reports = 0;
   #nextMs: number;
   #text: string;
 
   constructor(image: string, nowMs: number) {
     this.#image = image;
-    this.#nextMs = nowMs + this.#pauseMs;
+    this.#nextMs = nowMs + backoffMs(reportBackoff, this.#reports);
     this.#text = `pulling image ${image}`;
   }
 
@@ -40,8 +43,8 @@ export class PullProgressText {
     const text = `pulling image ${this.#image}: ${this.#amount() ?? line.status}`;
     if (text === this.#text) return false;
     this.#text = text;
-    this.#pauseMs = Math.min(this.#pauseMs * 2, limits.pullProgressMsMax);
-    this.#nextMs = nowMs + this.#pauseMs;
+    this.#reports += 1;
+    this.#nextMs = nowMs + backoffMs(reportBackoff, this.#reports);
     return true;
   }
 

@@ -1,6 +1,6 @@
 // A deadline ends the work's signal and waits for the work to heed it.
 import { describe, expect, it } from 'vitest';
-import { withDeadline } from '../../../../common/run/deadline.ts';
+import { awaitWithin, withDeadline } from '../../../../common/run/deadline.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const never = new AbortController().signal;
@@ -33,6 +33,17 @@ describe('withDeadline', () => {
     );
     outer.abort(new Error('enough'));
     await expect(late).rejects.toThrow('enough');
+    expect(clock.nextDueMs()).toBeUndefined();
+  });
+});
+
+describe('awaitWithin', () => {
+  it('stops waiting for a late promise, with the error of the caller', async () => {
+    const clock = new VirtualClock();
+    const deadline = { clock, durationMs: 100, error: () => new Error('too slow') };
+    const late = awaitWithin(deadline, new Promise(() => undefined));
+    await Promise.all([expect(late).rejects.toThrow('too slow'), clock.advance(100)]);
+    expect(await awaitWithin(deadline, Promise.resolve(7))).toBe(7);
     expect(clock.nextDueMs()).toBeUndefined();
   });
 });

@@ -59,3 +59,26 @@ test('a second waiter at the same time is a bug', async () => {
   void wakeup.wait(never);
   await expect(wakeup.wait(never)).rejects.toThrow('one waiter at a time');
 });
+
+test('`next` ignores earlier notifications and wakes every waiter', async () => {
+  const wakeup = new Wakeup();
+  wakeup.notify();
+  const { signal } = new AbortController();
+  const waits = [wakeup.next(signal), wakeup.next()];
+  expect(await isReady(Promise.race(waits))).toBe(false);
+  wakeup.notify();
+  expect(await Promise.all(waits.map(isReady))).toEqual([true, true]);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+});
+
+test('an abort rejects only the `next` that has the signal', async () => {
+  const wakeup = new Wakeup();
+  const controller = new AbortController();
+  const aborted = wakeup.next(controller.signal);
+  const other = wakeup.next(never);
+  controller.abort(new Error('stop'));
+  await expect(aborted).rejects.toThrow('stop');
+  expect(await isReady(other)).toBe(false);
+  wakeup.notify();
+  expect(await isReady(other)).toBe(true);
+});

@@ -1,19 +1,19 @@
-// Turns on virtual time: how many at once, in which order, and what a turn that hangs does to the others.
+// The semaphore on virtual time: how many permits at once, in which order, and what a hung holder does to the others.
 import { expect, test } from 'vitest';
-import { Turns } from '../../../../common/run/turns.ts';
-import type { Turn } from '../../../../common/run/turns.ts';
+import { Semaphore } from '../../../../common/run/semaphore.ts';
+import type { Permit } from '../../../../common/run/semaphore.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const signal = new AbortController().signal;
 
 class Rig {
   readonly clock = new VirtualClock();
-  readonly turns: Turns;
+  readonly turns: Semaphore;
   readonly order: string[] = [];
-  readonly held = new Map<string, Turn>();
+  readonly held = new Map<string, Permit>();
 
   constructor(width: number) {
-    this.turns = new Turns({ clock: this.clock, width, turnMs: 1000 });
+    this.turns = new Semaphore({ clock: this.clock, width, permitMs: 1000 });
   }
 
   async take(name: string, isUrgent = false, until: AbortSignal = signal): Promise<void> {

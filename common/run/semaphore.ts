@@ -1,50 +1,51 @@
 import type { Clock } from '../ports/clock.ts';
 
-/** A turn that was given; giving it back twice is harmless. */
-export interface Turn {
+/** A permit of a semaphore. `end` releases it and is idempotent. */
+export interface Permit {
   end(): void;
 }
 
 interface Waiting {
-  readonly give: (turn: Turn) => void;
+  readonly give: (permit: Permit) => void;
 }
 
-export interface TurnsOptions {
+export interface SemaphoreOptions {
   readonly clock: Clock;
-  /** Turns at one time. */
+  /** Number of permits that may be held at once. */
   readonly width: number;
-  /** After this long a turn no longer keeps the next one back, though it goes on. */
-  readonly turnMs: number;
+  /** A permit is released automatically after this long, even if its holder is still working. */
+  readonly permitMs: number;
 }
 
 /**
- * Lets a few at a time do what would be slower for all if all did it at once. First come, first served; who is `urgent` goes before who is not.
+ * Limits concurrency. Waiters are served in FIFO order, urgent ones first.
  *
- * A turn that lasts too long is not ended, but another begins beside it, so that one that hangs does not hold up all others.
+ * Permits expire after `permitMs` without interrupting their holder, so that hung work cannot block
+ * all other work.
  */
-export class Turns {
-  readonly #options: TurnsOptions;
+export class Semaphore {
+  readonly #options: SemaphoreOptions;
   readonly #urgent = new Set<Waiting>();
   readonly #others = new Set<Waiting>();
   #taken = 0;
 
-  constructor(options: TurnsOptions) {
+  constructor(options: SemaphoreOptions) {
     this.#options = options;
   }
 
-  /** How many wait. */
+  /** Number of callers that wait for a permit. */
   get waiting(): number {
     return this.#urgent.size + this.#others.size;
   }
 
   /**
-   * Waits for a turn. The caller ends it.
-   * @throws the reason of `signal`; no turn is held then
+   * Waits for a permit, which the caller must release with `end`.
+   * @throws the reason of `signal`; no permit is held then
    */
-  async take(signal: AbortSignal, isUrgent = false): Promise<Turn> {
+  async take(signal: AbortSignal, isUrgent = false): Promise<Permit> {
     signal.throwIfAborted();
     if (this.#taken < this.#options.width) return this.#begin();
-    const { promise, resolve, reject } = Promise.withResolvers<Turn>();
+    const { promise, resolve, reject } = Promise.withResolvers<Permit>();
     const waiting: Waiting = { give: resolve };
     const queue = isUrgent ? this.#urgent : this.#others;
     queue.add(waiting);
@@ -59,7 +60,7 @@ export class Turns {
     }
   }
 
-  #begin(): Turn {
+  #begin(): Permit {
     this.#taken += 1;
     const timer = new AbortController();
     let isHeld = true;
@@ -71,7 +72,7 @@ export class Turns {
       this.#next();
     };
     void this.#options.clock
-      .sleep(this.#options.turnMs, timer.signal)
+      .sleep(this.#options.permitMs, timer.signal)
       .then(release, () => undefined);
     return { end: release };
   }
@@ -87,4 +88,4 @@ export class Turns {
   }
 }
 
-const over = new Error('the turn is over');
+const over = new Error('the permit was released');
