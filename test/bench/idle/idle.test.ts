@@ -54,7 +54,7 @@ test.each(sizes)(
         `${name} idle with ${String(count)} tasks: PSS ${megabytes.toFixed(0)} MB (aim ${String(aims[name])}), ` +
           `CPU ${percent.toFixed(2)} % of a core`,
       );
-      if (isFull) expect(megabytes).toBeLessThan(aims[name]);
+      if (isFull) expect.soft(megabytes).toBeLessThan(aims[name]);
     }
     await call('DELETE', `/services/idle-${String(count)}`);
   },
