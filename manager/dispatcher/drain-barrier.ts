@@ -191,7 +191,7 @@ export class DrainBarrier {
     for (const { revision, deadlineMs, lagging } of this.#gates) {
       if (deadlineMs > nowMs) break;
       for (const nodeId of lagging) {
-        log.at('warn', 'node does not follow the endpoints in time', { nodeId, revision });
+        log.at('warn', 'node did not acknowledge endpoints in time', { nodeId, revision });
         this.#suspects.set(nodeId, revision);
         this.#waitNoMoreFor(nodeId);
       }

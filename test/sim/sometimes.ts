@@ -80,5 +80,5 @@ export const sometimes: readonly string[] = [
   'log: this manager is being demoted; transferring leadership',
   'log: node is down',
   'log: removing a container without a task',
-  'log: node does not follow the endpoints in time',
+  'log: node did not acknowledge endpoints in time',
 ];

@@ -20,7 +20,7 @@ import type { Reader } from '../../../lib/dispatcher-rig.ts';
 import { putValue } from '../../../lib/store-fixture.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
-const slowWarning = 'node does not follow the endpoints in time';
+const slowWarning = 'node did not acknowledge endpoints in time';
 
 let rig: DispatcherRig;
 

@@ -34,7 +34,7 @@ import type { Reader } from '../../../lib/dispatcher-rig.ts';
 import { nodeId } from '../../../lib/store-proposer.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
-const slowWarning = 'node does not follow the endpoints in time';
+const slowWarning = 'node did not acknowledge endpoints in time';
 const addressOfB = '10.0.0.2:2377';
 
 /** How manager A reaches manager B now. */
