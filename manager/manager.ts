@@ -268,7 +268,7 @@ export class Manager implements AsyncDisposable {
       if (message.kind === 'removed') this.#parts.removedFromCluster(message.incarnation);
       else if (message.kind === 'refused') refused(message);
       else if (message.kind === 'unsent') unsent(message);
-      else this.#hear(message);
+      else this.#onGroupMessage(message);
     });
     this.#proposer.onLeadership((leadership) => {
       this.#leadership = leadership;
@@ -348,7 +348,9 @@ export class Manager implements AsyncDisposable {
     await this.#proposer[Symbol.asyncDispose]();
   }
 
-  #hear(message: Exclude<GroupMessage, { kind: 'removed' | 'refused' | 'unsent' }>): void {
+  #onGroupMessage(
+    message: Exclude<GroupMessage, { kind: 'removed' | 'refused' | 'unsent' }>,
+  ): void {
     this.#membership.hear(message);
     if (message.kind !== 'members') return;
     if (message.confState.voters.includes(this.#parts.raftId)) this.#votes.resolve();

@@ -202,7 +202,7 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
-    this.#sessions.require(request.sessionId, call);
+    this.#sessions.current(request.sessionId, call);
     const periodMs = this.#detector.heartbeatPeriodMs;
     this.#detector.recordHeartbeat(call.peer.nodeId, periodMs, request.returning);
     this.#exchange.publish(call.peer.nodeId);
@@ -214,7 +214,7 @@ export class Dispatcher implements DispatcherServer {
     request: AssignmentsRequest,
     call: ServerCall,
   ): AsyncIterable<AssignmentsMessage> {
-    const session = this.#sessions.require(request.sessionId, call);
+    const session = this.#sessions.current(request.sessionId, call);
     const { nodeId } = session;
     const feed = taskFeed(nodeId);
     const view = (): StoreView => this.#view;
@@ -230,7 +230,7 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async *endpoints(request: EndpointsRequest, call: ServerCall): AsyncIterable<EndpointsMessage> {
-    const session = this.#sessions.require(request.sessionId, call);
+    const session = this.#sessions.current(request.sessionId, call);
     const feed = endpointFeed();
     const view = (): StoreView => this.#view;
     const told = (progress: EndpointProgress): void => {
@@ -247,7 +247,7 @@ export class Dispatcher implements DispatcherServer {
     request: ReportStatusRequest,
     call: ServerCall,
   ): Promise<ReportStatusResponse> {
-    const { nodeId } = this.#sessions.require(request.sessionId, call);
+    const { nodeId } = this.#sessions.current(request.sessionId, call);
     const unknownTasks = await this.#writer.report(nodeId, request.reports, call.signal);
     return newReportStatusResponse({ unknownTasks });
   }
@@ -256,14 +256,14 @@ export class Dispatcher implements DispatcherServer {
     request: AcknowledgeEndpointsRequest,
     call: ServerCall,
   ): Promise<AcknowledgeEndpointsResponse> {
-    const { nodeId } = this.#sessions.require(request.sessionId, call);
+    const { nodeId } = this.#sessions.current(request.sessionId, call);
     this.#acknowledge(nodeId, request.version);
     this.#exchange.publish(nodeId);
     return newAcknowledgeEndpointsResponse();
   }
 
   async describe(request: DescribeRequest, call: ServerCall): Promise<DescribeResponse> {
-    const { nodeId } = this.#sessions.require(request.sessionId, call);
+    const { nodeId } = this.#sessions.current(request.sessionId, call);
     const { description } = request;
     const ready = { state: NodeState.nodeReady, message: '', description };
     await this.#writer.setStatus(nodeId, ready, call.signal);
@@ -275,7 +275,7 @@ export class Dispatcher implements DispatcherServer {
    * @throws ShoalError `notFound` if `sessionId` is not that node's current session
    */
   sessionSignal(sessionId: string, call: ServerCall): AbortSignal {
-    return this.#sessions.require(sessionId, call).ended.signal;
+    return this.#sessions.current(sessionId, call).ended.signal;
   }
 
   get #view(): StoreView {

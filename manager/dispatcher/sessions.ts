@@ -80,7 +80,7 @@ export class Sessions {
    * Returns the calling node's session.
    * @throws ShoalError `notFound` if `sessionId` is not the node's current session, or has ended
    */
-  require(sessionId: string, call: ServerCall): NodeSession {
+  current(sessionId: string, call: ServerCall): NodeSession {
     const session = this.#sessions.get(call.peer.nodeId);
     if (session === undefined || session.id !== sessionId || session.ended.signal.aborted) {
       throw new ShoalError('notFound', 'session is not known');
