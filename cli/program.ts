@@ -7,6 +7,7 @@ import { describeCommand } from './describe-command.ts';
 import { exitCodes } from './commands/context.ts';
 import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
+import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
 import type { CommandInfo } from './render/command-info.ts';
@@ -80,6 +81,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addBackupVerbs(program, run);
   const lazy = new LazyCommands();
   addServiceVerbs(program, { run, lazy });
+  addJobVerbs(program, { run, lazy });
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });

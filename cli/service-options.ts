@@ -18,12 +18,17 @@ export function addCreateOptions(create: Command): void {
   create
     .option('--name <name>', 'name of the service (default: made up)')
     .addOption(
-      choiceOption('--mode <mode>', 'replicas, or one task on each node (default replicated)', [
-        'replicated',
-        'global',
-      ]),
+      choiceOption(
+        '--mode <mode>',
+        'replicas or one task on each node; the tasks of a job run to completion (default replicated)',
+        ['replicated', 'global', 'replicated-job', 'global-job'],
+      ),
     )
     .option('--replicas <count>', 'tasks to run (default 1)')
+    .option(
+      '--max-concurrent <count>',
+      'tasks of a replicated job that run at a time (default: --replicas)',
+    )
     .option(
       '-p, --publish <port>',
       '8080:80[/udp] or published=8080,target=80,… (repeatable)',
@@ -56,7 +61,8 @@ export function addUpdateOptions(update: Command): void {
     .option('--args <words>', 'arguments for the entry point of the image, as one text')
     .option('--force', 'replace the tasks even if nothing of them changes')
     .option('--rollback', 'take it back to what it was before the last change')
-    .option('--replicas <count>', 'tasks to run');
+    .option('--replicas <count>', 'tasks to run')
+    .option('--max-concurrent <count>', 'tasks of a replicated job that run at a time');
   addPairOptions(update, 'env', ['<name=value>', '<name>'], 'environment variable');
   addPairOptions(update, 'label', ['<key=value>', '<key>'], 'label of the service');
   addPairOptions(update, 'container-label', ['<key=value>', '<key>'], 'label of the containers');

@@ -1,3 +1,4 @@
+import type { Calendar } from '../common/pure/calendar.ts';
 import type { Entropy } from '../common/ports/entropy.ts';
 import type { ClusterApi, ClusterEvent } from '../common/ports/cluster-api.ts';
 import type { Clock } from '../common/ports/clock.ts';
@@ -45,6 +46,7 @@ import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { GlobalDecider } from './orchestrator/global/global.ts';
+import { CronDecider } from './orchestrator/job/cron.ts';
 import { JobDecider } from './orchestrator/job/job.ts';
 import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
@@ -72,6 +74,7 @@ export interface ManagerParts {
   readonly dialer: RpcDialer;
   readonly entropy: Entropy;
   readonly signer: NodeSigner;
+  readonly calendar: Calendar;
   /**
    * The key file to re-encrypt when the unlock key changes. Absent if the manager's keys are not on
    * disk.
@@ -208,6 +211,7 @@ export class Manager implements AsyncDisposable {
       proposer: this.#proposer,
       logs: this.#logs,
       calls,
+      calendar: parts.calendar,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) =>
         takeBackup({ proposer: this.#proposer, store: this.#store, clock }, signal),
@@ -583,7 +587,8 @@ export class Manager implements AsyncDisposable {
 
   #controlLoop(): ControlLoop {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
-    const deciders = (this.#parts.deciders ?? standardDeciders)();
+    const cron = new CronDecider(this.#parts.calendar);
+    const deciders = [...(this.#parts.deciders ?? standardDeciders)(), cron];
     const names = deciders.map(({ name }) => name);
     return new ControlLoop({
       deciders,

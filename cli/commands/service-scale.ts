@@ -3,6 +3,7 @@ import { at, type Json, numberAt } from '../render/json-fields.ts';
 import { readService } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, getService, printWarnings } from './resources.ts';
+import { editMode } from './spec/mode.ts';
 import { parseCount } from './spec/quantities.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
 
@@ -84,9 +85,9 @@ async function scaleService(
 ): Promise<string> {
   const current = await getService(context, service, signal);
   const { id, mode } = readService(current);
-  if (mode !== 'replicated') {
+  if (mode !== 'replicated' && mode !== 'replicated job') {
     throw new ScaleError(
-      `scale can only be used with replicated services, and this one is ${mode}`,
+      `scale can only be used with replicated services and jobs, and this one is ${mode}`,
     );
   }
   const path = `${apiPath('services', id)}/update`;
@@ -98,5 +99,5 @@ async function scaleService(
 
 /** Returns the spec with a new replica count, preserving fields that this CLI does not know. */
 function withReplicas(spec: Json, replicas: number): Json {
-  return { ...(spec as object), Mode: { Replicated: { Replicas: replicas } } };
+  return { ...(spec as object), Mode: editMode(at(spec, 'Mode'), { replicas: String(replicas) }) };
 }

@@ -1,7 +1,7 @@
 import { type Ending, type ProgressStep, startProgress, stepProgress } from '../render/progress.ts';
 import { progressScreen } from '../render/progress-screen.ts';
 import { printable } from '../render/text.ts';
-import { readService, readTask } from '../render/views.ts';
+import { isJob, readService, readTask } from '../render/views.ts';
 import {
   CliError,
   type CommandContext,
@@ -9,6 +9,7 @@ import {
   exitCodes,
   type ProgressScreen,
 } from './context.ts';
+import { followJob } from './follow-job.ts';
 import { apiPath, getService, isNotFound, listTasks } from './resources.ts';
 
 /** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
@@ -28,6 +29,8 @@ export interface WaitOptions {
   readonly flags: WaitFlags;
   /** Whether the user requested the rollback, so that it does not count as a failure. */
   readonly isRollbackWanted?: boolean;
+  /** The run of a job to wait for. By default the one that the deploy started. */
+  readonly iteration?: number;
 }
 
 const endingCodes = {
@@ -47,7 +50,7 @@ const endingCodes = {
 export async function waitForService(
   context: CommandContext,
   serviceId: string,
-  { flags, isRollbackWanted = false }: WaitOptions,
+  { flags, isRollbackWanted = false, iteration }: WaitOptions,
   signal: AbortSignal,
 ): Promise<void> {
   if (flags.detach === true) {
@@ -58,7 +61,7 @@ export async function waitForService(
     flags.quiet === true
       ? { ...context, err: (): void => undefined, openScreen: (): undefined => undefined }
       : context;
-  const ending = await followService(shown, { serviceId, isRollbackWanted }, signal);
+  const ending = await followService(shown, { serviceId, isRollbackWanted, iteration }, signal);
   const message = ending.kind === 'converged' ? '' : ending.message;
   if (flags.json === true) printVerdict(context, serviceId, { outcome: ending.kind, message });
   if (ending.kind === 'converged') return;
@@ -76,11 +79,12 @@ function printVerdict(
 interface Followed {
   readonly serviceId: string;
   readonly isRollbackWanted: boolean;
+  readonly iteration: number | undefined;
 }
 
 async function followService(
   context: CommandContext,
-  { serviceId, isRollbackWanted }: Followed,
+  { serviceId, isRollbackWanted, iteration }: Followed,
   signal: AbortSignal,
 ): Promise<Ending> {
   let progress = startProgress;
@@ -90,6 +94,7 @@ async function followService(
     for (;;) {
       const service = readService(await getService(context, serviceId, signal));
       name = service.name;
+      if (isJob(service)) return await followJob(context, { service, iteration, pollMs }, signal);
       const filters = { service: [serviceId], '_up-to-date': ['true'] };
       const tasks = await listTasks(context, filters, signal);
       const nowMs = context.clock.nowMs();

@@ -4,7 +4,7 @@ import { portsText, replicasText, sortServices } from './service-list.ts';
 import { renderTable } from './table.ts';
 import { sortTasks, taskName, type TaskNames } from './task-list.ts';
 import { familiarImage, printable } from './text.ts';
-import type { InfoView, NodeView, ServiceView, TaskView } from './views.ts';
+import { isJob, type InfoView, type NodeView, type ServiceView, type TaskView } from './views.ts';
 
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
@@ -114,8 +114,11 @@ function nodeProblem(node: NodeView): string {
 }
 
 function isShort(service: ServiceView): boolean {
-  const isJob = service.mode === 'replicated job' || service.mode === 'global job';
-  return !isJob && service.status !== undefined && service.status.running < service.status.desired;
+  return (
+    !isJob(service) &&
+    service.status !== undefined &&
+    service.status.running < service.status.desired
+  );
 }
 
 /**

@@ -47,6 +47,8 @@ export interface TaskView {
   readonly nodeId: string;
   /** The slot number, starting at 1; 0 for a task of a global service. */
   readonly slot: number;
+  /** The run of a job that the task belongs to; 0 for other tasks. */
+  readonly jobIteration: number;
   readonly image: string;
   readonly state: string;
   readonly desiredState: string;
@@ -116,6 +118,10 @@ export function readService(value: Json): ServiceView {
   };
 }
 
+export function isJob({ mode }: ServiceView): boolean {
+  return mode === 'replicated job' || mode === 'global job';
+}
+
 function readMode(value: Json): ServiceMode {
   const mode = at(value, 'Spec', 'Mode');
   if (at(mode, 'Global') !== undefined) return 'global';
@@ -156,6 +162,7 @@ export function readTask(value: Json): TaskView {
     serviceId: textAt(value, 'ServiceID'),
     nodeId: textAt(value, 'NodeID'),
     slot: numberAt(value, 'Slot') ?? 0,
+    jobIteration: numberAt(value, 'JobIteration', 'Index') ?? 0,
     image: textAt(value, 'Spec', 'ContainerSpec', 'Image'),
     state: textAt(value, 'Status', 'State'),
     desiredState: textAt(value, 'DesiredState'),

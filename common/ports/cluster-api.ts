@@ -22,6 +22,7 @@ import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { TokenApi } from './token-api.ts';
+import type { Schedule } from '../pure/calendar.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 
@@ -80,6 +81,8 @@ export interface ServiceView {
   readonly lifecycle: ServiceLifecycle | undefined;
   /** The runs of a job. Other services have none. */
   readonly job?: ServiceJob | undefined;
+  /** The `shoal.cron.*` labels of a cron job, with defaults. */
+  readonly cron?: (Schedule & { readonly overlap: string }) | undefined;
   readonly status: ServiceStatusView | undefined;
 }
 
@@ -254,6 +257,15 @@ export interface ClusterApi {
     options?: ServiceUpdateOptions,
   ): Promise<{ readonly warnings: readonly string[] }>;
   removeService(context: RequestContext, ref: string): Promise<void>;
+  /**
+   * Starts a run of a job. `replace` stops the active runs; without it they may cause a `conflict`.
+   * `invalidArgument` for a service that is not a job.
+   */
+  runJob(
+    context: RequestContext,
+    ref: string,
+    options: { readonly replace: boolean },
+  ): Promise<{ readonly id: string; readonly iteration: number }>;
 
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>>;
   getTask(context: RequestContext, ref: string): Promise<TaskView>;

@@ -5,6 +5,9 @@ const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'se
   ['shoal.lb.mode', 'service'],
   ['shoal.lb.proxy-protocol', 'service'],
   ['shoal.lb.affinity', 'service'],
+  ['shoal.cron.schedule', 'service'],
+  ['shoal.cron.timezone', 'service'],
+  ['shoal.cron.overlap', 'service'],
   ...hostOptionLabels.map((name) => [name, 'both'] as const),
 ]);
 

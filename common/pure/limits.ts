@@ -53,6 +53,8 @@ export const limits = {
   serviceReplicas: 1_000_000,
   /** Newest runs of a job that are kept with their tasks, and so with their logs. */
   jobRunsKept: 5,
+  /** Runs of one job that may be active together with `shoal.cron.overlap=allow`. */
+  jobRunsActive: 20,
   /** Networks of one service. */
   serviceNetworks: 100,
   /**

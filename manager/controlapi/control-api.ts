@@ -1,3 +1,4 @@
+import type { Calendar } from '../../common/pure/calendar.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { ServiceId, SetId } from '../../common/pure/ids.ts';
@@ -70,6 +71,8 @@ import {
 } from './views.ts';
 import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
+import { newJobWarnings, runJobChange } from './job.ts';
+import { checkCron } from './validate/cron.ts';
 
 export interface ControlApiParts extends ManagersSeen {
   readonly proposer: ProposerPort;
@@ -77,6 +80,7 @@ export interface ControlApiParts extends ManagersSeen {
   /** Sends RPCs from this manager to nodes. If absent, `channelTo` throws. */
   readonly calls?: Pick<CallBroker, 'channelTo'>;
   readonly ca: CaParts;
+  readonly calendar: Calendar;
   /** Absent if this manager has no key file. */
   readonly unlockKey?: Pick<UnlockKeySync, 'sync'> | undefined;
   readonly takeBackup: (signal: AbortSignal) => Promise<Uint8Array>;
@@ -199,10 +203,15 @@ export class ControlApi implements ClusterApi {
     spec: ServiceSpec,
   ): Promise<{ readonly id: string; readonly warnings: readonly string[] }> {
     const serviceId = this.#parts.newServiceId();
-    const id = await submitChange(this.#parts, context, (view) =>
-      createServiceChange(view, serviceId, spec),
-    );
-    return { id, warnings: serviceLabelWarnings(spec) };
+    const id = await submitChange(this.#parts, context, (view) => {
+      checkCron(spec, {
+        calendar: this.#parts.calendar,
+        nowMs: view.clusterMs,
+        current: undefined,
+      });
+      return createServiceChange(view, serviceId, spec);
+    });
+    return { id, warnings: [...serviceLabelWarnings(spec), ...newJobWarnings(spec)] };
   }
 
   listServices(
@@ -233,14 +242,36 @@ export class ControlApi implements ClusterApi {
   ): Promise<{ readonly warnings: readonly string[] }> {
     const update: ServiceUpdate =
       options?.rollback === true ? { kind: 'rollback' } : { kind: 'spec', spec };
-    const warnings = await submitChange(this.#parts, context, (view) =>
-      updateServiceChange(view, ref, version, update),
-    );
+    const warnings = await submitChange(this.#parts, context, (view) => {
+      const change = updateServiceChange(view, ref, version, update);
+      if (update.kind === 'spec') {
+        const { spec: current } = findService(view, ref).current;
+        checkCron(spec, { calendar: this.#parts.calendar, nowMs: view.clusterMs, current });
+      }
+      return change;
+    });
     return { warnings };
   }
 
   removeService(context: RequestContext, ref: string): Promise<void> {
     return submitAnyway(this.#parts, context, (view) => removeServiceChange(view, ref));
+  }
+
+  runJob(
+    context: RequestContext,
+    ref: string,
+    { replace }: { readonly replace: boolean },
+  ): Promise<{ readonly id: string; readonly iteration: number }> {
+    return submitChange(this.#parts, context, (view) => {
+      const service = findService(view, ref);
+      const change = runJobChange(service, replace);
+      // In a stale view, `ref` may match the start of an id although it is a new service's name.
+      return {
+        ...change,
+        result: { id: service.id, iteration: change.result },
+        needsFreshView: true,
+      };
+    });
   }
 
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>> {

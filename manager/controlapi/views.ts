@@ -10,6 +10,7 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from './node-status.ts';
 import { previousRevision } from './service-update.ts';
+import { cronOf } from '../store/cron-labels.ts';
 import { latestRun } from '../store/job.ts';
 import { isLive } from '../store/task-state.ts';
 
@@ -65,6 +66,7 @@ export function serviceView(row: ServiceRow, tasks: ServiceTasks | undefined): S
     endpoint: row.endpoint,
     lifecycle: row.lifecycle,
     job: row.job,
+    cron: cronOf(row.current.spec),
     status: tasks && (row.job === undefined ? serviceStatus : jobStatus)(row, tasks),
   };
 }

@@ -292,7 +292,7 @@ export class LeaderTerm {
     const nowMs = clock.nowMs();
     const budget = seat.budget.next();
     const clusterMs = this.#time.at(view.clusterMs, { nowMs, wallMs: clock.wallMs() });
-    const time = { nowMs, clusterMs };
+    const time = { nowMs, clusterMs, wallMs: clock.wallMs() };
     const decision = seat.decider.decide(view, item.key, time, budget);
     const tookMs = clock.nowMs() - nowMs;
     seat.budget.learn(budget, tookMs);

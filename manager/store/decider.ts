@@ -8,6 +8,8 @@ export interface DecideTime {
   readonly nowMs: number;
   /** Cluster time, for stored timestamps and deadlines. */
   readonly clusterMs: number;
+  /** The leader's wall clock, for schedules that name a time of day. It may jump. */
+  readonly wallMs?: number;
 }
 
 /** Limits the work of one `decide` call. It counts rows, not time. */

@@ -1,4 +1,5 @@
 import type { ClusterApi, ClusterEvent } from '../../common/ports/cluster-api.ts';
+import { systemCalendar } from '../../common/platform/calendar.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
@@ -174,6 +175,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     dialer: parts.net.dialer,
     entropy,
     signer: new ThreadSigner(),
+    calendar: systemCalendar,
     keyFile: parts.keyFile,
     removedFromCluster: parts.removed,
     consensus,

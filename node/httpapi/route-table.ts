@@ -12,6 +12,7 @@ import { distributionRoutes } from './routes/distribution.ts';
 import { doctorRoutes } from './routes/doctor.ts';
 import { eventRoutes } from './routes/events.ts';
 import { infoRoutes } from './routes/info.ts';
+import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
@@ -47,6 +48,7 @@ export function allRoutes(
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...doctorRoutes(parts),
+    ...jobRoutes(parts, lists),
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
   ];

@@ -1,3 +1,4 @@
+import { systemCalendar } from '../../common/platform/calendar.ts';
 import type { RequestContext } from '../../common/ports/cluster-api.ts';
 import type { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
@@ -69,6 +70,7 @@ export class ControlRig {
   readonly silent = new Set<string>();
   readonly api: ControlApi = new ControlApi({
     ca: noCa,
+    calendar: systemCalendar,
     proposer: this.proposer,
     logs: noLogs,
     leaderNodeId: () => 'n1',

@@ -64,7 +64,7 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
   return {
     mode: newServiceMode({ mode: parseMode(options) }),
     endpoint: newEndpointSpec({ ports: list(options.get('ports')).map(parsePort) }),
-    labels: parseLabels(options.get('labels')),
+    labels: new Map([...parseLabels(options.get('labels')), ...cronLabels(options)]),
     update: parseUpdate(options),
     rollback: parseUpdate(options),
     task: newTaskSpec({
@@ -148,4 +148,11 @@ function parseMode(options: ReadonlyMap<string, string>): ServiceMode['mode'] {
   if (mode !== 'replicated-job') return { kind: 'replicated', value: { replicas } };
   const maxConcurrent = Number(options.get('concurrent') ?? replicas);
   return { kind: 'replicatedJob', value: { maxConcurrent, totalCompletions: replicas } };
+}
+
+/** `schedule=30_2_*_*_* timezone=Europe/Berlin overlap=allow`; an empty value leaves the label out. */
+function cronLabels(options: ReadonlyMap<string, string>): readonly [string, string][] {
+  return ['schedule', 'timezone', 'overlap']
+    .map((name): [string, string] => [`shoal.cron.${name}`, options.get(name) ?? ''])
+    .filter(([, value]) => value !== '');
 }

@@ -1,5 +1,7 @@
+import { systemCalendar } from '../../common/platform/calendar.ts';
 import { Allocator } from '../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../manager/orchestrator/global/global.ts';
+import { CronDecider } from '../../manager/orchestrator/job/cron.ts';
 import { JobDecider } from '../../manager/orchestrator/job/job.ts';
 import { ReaperDecider } from '../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../manager/orchestrator/replicated/replicated.ts';
@@ -60,6 +62,7 @@ export class DeciderWorld {
     replicated: () => new ReplicatedDecider(),
     global: () => new GlobalDecider(),
     job: () => new JobDecider(),
+    cron: () => new CronDecider(systemCalendar),
     update: () => new UpdateDecider(hasRoom),
     restart: () => new RestartDecider(),
     reaper: () => new ReaperDecider(),
@@ -133,6 +136,11 @@ export class DeciderWorld {
     },
     desire: ({ words: [name = '', state = ''] }) => {
       this.#rig.desire(this.#taskNamed(name), TaskState[state as keyof typeof TaskState]);
+      return [];
+    },
+    // Lets time pass until `clock 2027-03-28T01:00:00Z`.
+    clock: ({ words: [time = ''] }) => {
+      this.#rig.advance(Date.parse(time) - this.#rig.fixture.wallMs);
       return [];
     },
     advance: ({ words: [duration = ''] }) => {

@@ -192,6 +192,17 @@ export class FakeCluster implements ClusterApi {
     return this.#do(`removeNode ${ref}${force ? ' by force' : ''}`, () => undefined);
   }
 
+  runJob(
+    _: RequestContext,
+    ref: string,
+    { replace }: { readonly replace: boolean },
+  ): Promise<{ id: string; iteration: number }> {
+    return this.#do(`runJob ${ref}${replace ? ' replacing' : ''}`, () => {
+      const { meta, job } = this.#service(ref);
+      return { id: meta.id, iteration: job?.runs.length ?? 0 };
+    });
+  }
+
   removeService(_: RequestContext, ref: string): Promise<void> {
     return this.#do(`removeService ${ref}`, () => {
       this.services.delete(this.#service(ref).meta.id);

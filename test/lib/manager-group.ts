@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import { systemCalendar } from '../../common/platform/calendar.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { DialedChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
@@ -299,6 +300,7 @@ export class ManagerGroup {
       dialer: this.#dialer(member.number),
       entropy,
       signer: noSigner,
+      calendar: systemCalendar,
       knownManagers: member.known,
       managerAddress: addressOf(member.host),
       removedFromCluster: (incarnation) => {

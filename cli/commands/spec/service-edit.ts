@@ -1,10 +1,9 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { at, type Json, listAt, numberAt, textAt } from '../../render/json-fields.ts';
 import { usageError } from '../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
+import { editMode } from './mode.ts';
 import { parseMount } from './mount.ts';
 import { parsePublish, type PortSpec } from './publish.ts';
-import { parseCount } from './quantities.ts';
 import {
   containerFields,
   type Draft,
@@ -31,6 +30,7 @@ export interface EditFlags extends TemplateFlags, HostOptionFlags {
   /** Replace the tasks even if their spec does not change. */
   readonly force?: boolean;
   readonly replicas?: string;
+  readonly maxConcurrent?: string;
   readonly envAdd?: readonly string[];
   readonly envRm?: readonly string[];
   readonly labelAdd?: readonly string[];
@@ -171,15 +171,6 @@ function editPlacement(placement: Json, flags: EditFlags): Draft | undefined {
   const removed = new Set<Json>(flags.constraintRm ?? []);
   const left = [...new Set(constraints)].filter((constraint) => !removed.has(constraint));
   return merge(placement, { Constraints: isConstrained ? left : undefined, MaxReplicas });
-}
-
-function editMode(mode: Json, flags: EditFlags): Draft | undefined {
-  if (flags.replicas === undefined) return undefined;
-  if (at(mode, 'Replicated') === undefined) {
-    throw usageError('--replicas can only be used with replicated services');
-  }
-  const Replicas = parseCount('--replicas', flags.replicas, limits.serviceReplicas);
-  return { Replicated: { Replicas } };
 }
 
 function editPolicy(policy: Json, fields: Draft | undefined): Draft | undefined {

@@ -1,9 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { usageError } from '../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
+import { buildMode, type ModeFlags } from './mode.ts';
 import { parseMount } from './mount.ts';
 import { parsePublish } from './publish.ts';
-import { parseCount } from './quantities.ts';
 import {
   containerFields,
   type Draft,
@@ -23,11 +22,8 @@ import {
 import { parseEnv, parsePairs } from './shell-words.ts';
 
 /** The unparsed flags of `service create`. A repeatable flag is a list of all its values. */
-export interface ServiceFlags extends TemplateFlags, HostOptionFlags {
+export interface ServiceFlags extends ModeFlags, TemplateFlags, HostOptionFlags {
   readonly name?: string;
-  /** `replicated`, which is the default, or `global`. */
-  readonly mode?: string;
-  readonly replicas?: string;
   readonly publish?: readonly string[];
   readonly env?: readonly string[];
   readonly label?: readonly string[];
@@ -75,15 +71,6 @@ export function buildServiceSpec(line: ServiceCommandLine): Draft {
       Ports: (flags.publish ?? []).flatMap(parsePublish),
     },
   });
-}
-
-function buildMode(flags: ServiceFlags): Draft {
-  const Replicas = given(flags.replicas, (text) =>
-    parseCount('--replicas', text, limits.serviceReplicas),
-  );
-  if (flags.mode !== 'global') return { Replicated: draft({ Replicas }) };
-  if (Replicas === undefined) return { Global: {} };
-  throw usageError('--replicas conflicts with --mode global, which runs one task on each node');
 }
 
 function buildContainer({ flags, image, args, fileEnv, variable }: ServiceCommandLine): Draft {

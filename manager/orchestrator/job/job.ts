@@ -122,7 +122,7 @@ function decideJob(scope: JobScope, budget: Budget): Decision {
 function readInFlight({ view, tasks }: JobScope): readonly Read[] {
   const task = tasks.find(
     ({ id, desiredState, reportedState }) =>
-      desiredState === TaskState.shutdown &&
+      desiredState >= TaskState.shutdown &&
       reportedState !== TaskState.complete &&
       view.isInFlight({ table: Table.tasks, key: id, facet: Facet.desired }),
   );

@@ -87,7 +87,7 @@ function planGlobal({ view, service, tasks }: RunInput): RunPlan {
   for (const slot of slots.values()) {
     const node = view.node(slot.nodeId);
     const state = nodeSlotState(slot);
-    if (node !== undefined) counts[state] += 1;
+    if (node !== undefined || state === 'active') counts[state] += 1;
     if (node !== undefined && (state === 'complete' || state === 'failed')) continue;
     const step = planNode({ view, service, node, slot, matches, freshness });
     if (step.kind === 'create') starts.push({ slot, isWaiting: step.isWaiting });

@@ -76,3 +76,15 @@ describe('job', () => {
     await runScript('job/runs.txt');
   });
 });
+
+describe('cron', () => {
+  test('a run fires once at its time, and one missed run is made up', async () => {
+    await runScript('job/cron.txt');
+  });
+  test('the overlap label decides what happens to a run that is still active', async () => {
+    await runScript('job/overlap.txt');
+  });
+  test('a run fires once on the days when summer time starts and ends', async () => {
+    await runScript('job/summer-time.txt');
+  });
+});

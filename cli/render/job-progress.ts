@@ -1,0 +1,38 @@
+import { countSlots, type JobView, tasksOfRun } from './jobs.ts';
+import { reportedSlotsMax, type Verdict } from './progress.ts';
+import { shortId } from './text.ts';
+import type { TaskView } from './views.ts';
+
+export interface RunObservation {
+  readonly job: JobView;
+  readonly iteration: number;
+  /** The tasks of all runs. */
+  readonly tasks: readonly TaskView[];
+  /** The completions that a replicated job needs. */
+  readonly total: number | undefined;
+}
+
+/** Describes the present state of a run, and says whether the wait for it is over. */
+export function runProgress(seen: RunObservation): {
+  readonly lines: readonly string[];
+  readonly verdict: Verdict;
+} {
+  const { job, iteration } = seen;
+  const tasks = tasksOfRun(seen.tasks, iteration);
+  const complete = tasks.filter((task) => task.state === 'complete');
+  const total = seen.total ?? countSlots(job, tasks);
+  const errors = tasks.filter((task) => task.error !== '').slice(0, reportedSlotsMax);
+  const lines = [
+    ...errors.toReversed().map((task) => `task ${shortId(task.id)}: ${task.state}: ${task.error}`),
+    `job progress: ${String(countSlots(job, complete))} out of ${String(total)} complete`,
+  ];
+  // A run that is no longer listed was pushed out by newer ones.
+  const state = job.runs.find((run) => run.iteration === iteration)?.state ?? 'replaced';
+  if (state === 'active') return { lines, verdict: { kind: 'waiting' } };
+  if (state === 'complete')
+    return { lines: [...lines, 'job complete'], verdict: { kind: 'converged' } };
+  const cause = errors[0] === undefined ? '' : `: ${errors[0].error}`;
+  const outcome = state === 'failed' ? `failed${cause}` : 'was replaced by a newer run';
+  const message = `run ${String(iteration)} of job ${job.name} ${outcome}`;
+  return { lines, verdict: { kind: 'failed', message } };
+}

@@ -1,0 +1,98 @@
+import { limits } from '../../../common/pure/limits.ts';
+import { JobTrigger, Table, type ServiceJob } from '../../../proto/gen/objects.ts';
+import { cronOf, isScheduled, type Overlap } from '../../store/cron-labels.ts';
+import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import { isActiveRun } from '../../store/job.ts';
+import { keyPages } from '../../store/key-pages.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { readServiceSpec } from '../slot/drafts.ts';
+import { parseKey, serviceKey } from '../slot/keys.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
+
+/** A run that is this late was missed, because no manager was the leader at its time. */
+const missedAfterMs = 10_000;
+
+/**
+ * Decider that starts the runs of cron jobs.
+ *
+ * The time of the next run is stored. One change set starts the run and moves that time past the
+ * present. So a run fires once whichever manager leads, and an outage of any length is followed by
+ * one run.
+ */
+export class CronDecider implements Decider {
+  readonly name = 'cron';
+  readonly derivedIndex = undefined;
+  readonly #calendar: Calendar;
+
+  constructor(calendar: Calendar) {
+    this.#calendar = calendar;
+  }
+
+  keysOf(event: StoreEvent): readonly string[] {
+    const service = event.table === Table.services ? event.after : undefined;
+    return service !== undefined && isScheduled(service.current.spec)
+      ? [serviceKey(service.id)]
+      : [];
+  }
+
+  allKeys(view: StoreView): Iterable<readonly string[]> {
+    return keyPages(view.eachService(), ({ id, current }) =>
+      isScheduled(current.spec) ? serviceKey(id) : undefined,
+    );
+  }
+
+  decide(view: StoreView, key: string, now: DecideTime): Decision {
+    const scope = parseKey(key);
+    const service = scope && view.service(scope.serviceId);
+    const cron = service && cronOf(service.current.spec);
+    if (service?.job === undefined || cron === undefined) return noDecision;
+    const { job } = service;
+    // A new leader's cluster time lags behind until a change set is applied.
+    const timeMs = Math.max(now.clusterMs, now.wallMs ?? 0);
+    const lateMs = timeMs - job.nextRunAtMs;
+    if (lateMs < 0) return { ...noDecision, wakeAtMs: now.nowMs + wakeInMs(-lateMs) };
+    const isNewSchedule = job.nextRunAtMs === 0;
+    const step = isNewSchedule
+      ? { reason: 'cron schedule set', job }
+      : planDueRun(job, cron.overlap, lateMs);
+    if (step === undefined) return noDecision;
+    const next = this.#calendar.next(cron, isNewSchedule ? service.current.writtenAtMs : timeMs);
+    if (next.kind !== 'at') return noDecision;
+    return decisionOf(service, step.reason, { ...step.job, nextRunAtMs: next.atMs });
+  }
+}
+
+/** Long waits are split, so that a wall clock that is corrected meanwhile is noticed. */
+function wakeInMs(remainingMs: number): number {
+  return Math.min(remainingMs, limits.loopResyncMs);
+}
+
+/** Returns undefined when a missed run has to wait for the end of an active one. */
+function planDueRun(
+  job: ServiceJob,
+  overlap: Overlap,
+  lateMs: number,
+): { readonly reason: string; readonly job: ServiceJob } | undefined {
+  const scheduledAtMs = job.nextRunAtMs;
+  const before = overlap === 'replace' ? withRunsReplaced(job) : job;
+  const activeMax = overlap === 'allow' ? limits.jobRunsActive : 1;
+  if (before.runs.filter(isActiveRun).length < activeMax) {
+    const cause = { trigger: JobTrigger.bySchedule, scheduledAtMs };
+    return { reason: 'cron run', job: withNewRun(before, cause) };
+  }
+  // After an outage the active run may have ended long ago, and its agent has yet to report that.
+  if (lateMs >= missedAfterMs) return undefined;
+  return {
+    reason: 'cron run skipped: an earlier run is still active',
+    job: { ...job, skippedRuns: job.skippedRuns + 1, lastSkippedAtMs: scheduledAtMs },
+  };
+}
+
+function decisionOf(service: ServiceRow, reason: string, job: ServiceJob): Decision {
+  const reads = [readServiceSpec(service.id, service), ...readJob(service)];
+  const sets = [{ reason, reads, claims: [], ops: [putJob(service, job)] }];
+  return { sets, wakeAtMs: undefined, more: true };
+}

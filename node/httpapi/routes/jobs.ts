@@ -1,0 +1,50 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import type { Route } from '../call.ts';
+import type { ListReplies } from '../list-reply.ts';
+import type { ApiParts } from '../parts.ts';
+import { booleanParameter } from '../query.ts';
+import { jsonReply } from '../reply.ts';
+import { writeJob } from '../shapes/job.ts';
+
+const jobsOnly = new Map([['mode', ['replicated-job', 'global-job']]]);
+
+/** `/shoal/jobs`: the runs of jobs, which the Docker API does not show. */
+export function jobRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
+  const deadlineMs = limits.apiRequestMs;
+  return [
+    {
+      method: 'GET',
+      path: '/shoal/jobs',
+      role: 'read-only',
+      deadlineMs,
+      handle: async ({ context, request }) => {
+        const jobs = await control.cluster().listServices(context, jobsOnly, false);
+        return lists.reply(jobs, (job) => JSON.stringify(writeJob(job)), request.signal);
+      },
+    },
+    {
+      method: 'GET',
+      path: '/shoal/jobs/:id',
+      role: 'read-only',
+      deadlineMs,
+      handle: async ({ context, params }) => {
+        const service = await control.cluster().getService(context, params['id'] ?? '');
+        if (service.job === undefined)
+          throw new ShoalError('invalidArgument', `service ${service.spec.name} is not a job`);
+        return jsonReply(200, writeJob(service));
+      },
+    },
+    {
+      method: 'POST',
+      path: '/shoal/jobs/:id/run',
+      role: 'operator',
+      deadlineMs,
+      handle: async ({ context, params, request }) => {
+        const replace = booleanParameter(request.query, 'replace');
+        const started = await control.cluster().runJob(context, params['id'] ?? '', { replace });
+        return jsonReply(201, { ID: started.id, Iteration: started.iteration });
+      },
+    },
+  ];
+}
