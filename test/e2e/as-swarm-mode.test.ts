@@ -4,11 +4,13 @@
  *
  * The cases are data: test/testdata/as-swarm-mode, in the form that as-swarm-mode/script.ts describes. `SHOAL_CASES='node|api'`
  * runs only the files of which the name matches, and in a long run `SHOAL_CLIENT=28` only the clients of that version.
+ * Files named `*.long.txt` belong to the long run.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage } from '../integration/lib/test-image.ts';
+import { isLongRun } from '../lib/long-run.ts';
 import { describeDifference, expectedOf } from './as-swarm-mode/compare.ts';
 import { readScripts } from './as-swarm-mode/read-scripts.ts';
 import { isFor, Side, type Results } from './as-swarm-mode/side.ts';
@@ -16,7 +18,9 @@ import { findDockerClients } from './lib/clients.ts';
 import { ShoalNode } from './lib/shoal-node.ts';
 
 const image = 'web:1';
-const scripts = readScripts(process.env['SHOAL_CASES'] ?? '');
+const scripts = readScripts(process.env['SHOAL_CASES'] ?? '').filter(
+  ({ name }) => isLongRun || !name.endsWith('.long'),
+);
 const scriptsLimitMs = 600_000;
 
 let engines: readonly Dockerd[] = [];

@@ -8,6 +8,7 @@ import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
+import { jobSteps } from './smoke/job-steps.ts';
 import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
@@ -29,6 +30,9 @@ describe('a worker that leaves', () => {
 });
 describe('a stack', () => {
   stackSteps(cluster);
+});
+describe('jobs', () => {
+  jobSteps(cluster);
 });
 describe('the routing mesh', () => {
   meshSteps(cluster);

@@ -20,6 +20,7 @@ import type { SimOptions } from './options.ts';
 import type { PeerMember, PeerNetwork } from './peer-network.ts';
 import type { PlantedParts } from './planted-parts.ts';
 import type { SimClock } from './sim-clock.ts';
+import { minuteCalendar } from './calendar.ts';
 
 export interface SimManagerParts extends ManagerLaunch {
   readonly node: Machine;
@@ -170,6 +171,7 @@ function newManager(
     entropy,
     recoversAs: identity.recoversAs,
     signer: noSigner,
+    calendar: minuteCalendar,
     keyFile: parts.keyFile,
     knownManagers: identity.managers,
     managerAddress: identity.advertiseAddress,

@@ -69,6 +69,8 @@ export interface SimOptions {
   readonly sharedClients: number;
   /** Clients who use secrets, configs and networks: two at most. */
   readonly stackClients: number;
+  /** 1: a client runs jobs and cron jobs. */
+  readonly jobClients: number;
   /** How long faults and traffic last. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -154,6 +156,8 @@ export function drawOptions(seed: number): SimOptions {
     disasters: oneOf(random, [0, 0, 0, 1]),
     handOverMs: oneOf(random, [0.03, 0.03, 0.3, 5]),
     stackClients: oneOf(seededRandom(seed).fork('stacks'), [0, 1, 2, 2]),
+    // The low seeds are fixed in tests for the rare things that they reach without jobs.
+    jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
   };
 }
@@ -162,7 +166,7 @@ export function drawOptions(seed: number): SimOptions {
 export function calmOptions(seed: number): SimOptions {
   const noise = { linkBreaks: 0, peerLost: 0, peerTwice: 0, peerOvertaken: 0 };
   const engine = { refusedCalls: 0, lostAnswers: 0 };
-  return { ...drawOptions(seed), ...noise, ...engine, faults: [], stackClients: 0 };
+  return { ...drawOptions(seed), ...noise, ...engine, faults: [], stackClients: 0, jobClients: 0 };
 }
 
 export function oneOf<Item>(random: Random, items: readonly Item[]): Item {

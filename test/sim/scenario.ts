@@ -7,6 +7,7 @@ import { findUnsettled, hasBadTask } from './checks/final.ts';
 import { findLeftovers } from './checks/leftovers.ts';
 import { CliClient } from './cli-client.ts';
 import { loseMajority } from './disaster.ts';
+import { JobClient } from './job-client.ts';
 import { Nemesis } from './nemesis.ts';
 import { oneOf } from './options.ts';
 import type { Plan } from './plan.ts';
@@ -65,13 +66,15 @@ export class Scenario {
     if (world.options.autolock > 0)
       world.spawn('unlock key', () => new Admin(world).rotateUnlockKeyUntil(untilMs));
     world.spawn('visitor', () => this.#visitAtTimes());
+    const jobs = world.options.jobClients > 0 ? [new JobClient(world)] : [];
     await Promise.all(
-      [...this.#clients, this.#shared, ...this.#stacks].map((client) =>
+      [...this.#clients, this.#shared, ...this.#stacks, ...jobs].map((client) =>
         client.run(startMs, untilMs),
       ),
     );
     world.trace.add('world', 'heals');
     this.nemesis.heal();
+    for (const client of jobs) await client.finish(this.#convergenceMs);
     const isWell = await this.#converge();
     const isLost = isWell && world.options.disasters > 0 && (await loseMajority(world));
     if (isWell && (!isLost || (await this.#converge()))) await this.#lastLook();

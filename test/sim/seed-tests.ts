@@ -14,12 +14,16 @@ export async function runWell(replay: Replay): Promise<RunResult> {
   return result;
 }
 
-/** Declares a test for each seed, and one that the seeds together come across `rareThings`. */
-export function testFixedSeeds(seeds: readonly number[], rareThings: readonly string[]): void {
+/** Declares a test for each seed, and one that the seeds together come across `rareThings`. `set` overrides options, as `--set` does. */
+export function testFixedSeeds(
+  seeds: readonly number[],
+  rareThings: readonly string[],
+  set?: string,
+): void {
   const seen = new Set<string>();
 
   test.each(seeds)('fixed seed %i', async (seed) => {
-    for (const name of (await runWell(parseReplay(seed, {}))).seen) seen.add(name);
+    for (const name of (await runWell(parseReplay(seed, { set }))).seen) seen.add(name);
   });
 
   test('the fixed seeds reach every rare thing that is declared', () => {

@@ -16,6 +16,7 @@ const simpler: readonly Partial<SimOptions>[] = [
   { skewMs: 0 },
   { disasters: 0 },
   { stackClients: 0 },
+  { jobClients: 0 },
   { trailingEntries: 5000 },
   { workers: 0 },
   { workers: 1 },

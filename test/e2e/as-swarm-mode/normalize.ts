@@ -22,7 +22,7 @@ export function normalized(text: string, hostname: string): string {
     .replaceAll(/\b(10\.\d+\.0)\.\d+\/24\b/g, '$1.N/24')
     .replaceAll(/^([ \t*]*)(?:[a-z0-9]{12})(?=\s|$)/gm, '$1SHORTID')
     .replaceAll(
-      /^(?:overall progress|verify: Waiting|rollback: |\d+\/\d+:|[a-z0-9]{12}:).*(?:\n|$)/gm,
+      /^(?:overall progress|job progress|active tasks|ID: [a-z]+ *$|verify: Waiting|rollback: |\d+\/\d+:|[a-z0-9]{12}:).*(?:\n|$)/gm,
       '',
     )
     .replaceAll(/[ \t]+/g, ' ')

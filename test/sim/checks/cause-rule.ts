@@ -1,6 +1,7 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { nodeMatcher } from '../../../manager/store/constraint.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
+import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import {
@@ -44,6 +45,7 @@ export class CauseRule {
     if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
     const service = this.#services.get(task.serviceId);
     if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
+    if (service.job !== undefined && !isInActiveRun(service, task)) return;
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =
       after.desiredState === TaskState.remove
@@ -56,6 +58,10 @@ export class CauseRule {
 function follow<Row>(rows: Map<string, Row>, { key, after }: StoreEvent): void {
   if (after === undefined) rows.delete(key);
   else rows.set(key, after as Row);
+}
+
+function isInActiveRun({ job }: ServiceRow, { jobIteration }: TaskRow): boolean {
+  return job?.runs.some((run) => run.iteration === jobIteration && isActiveRun(run)) === true;
 }
 
 function isWanted({ desiredState }: TaskRow): boolean {

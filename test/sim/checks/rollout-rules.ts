@@ -419,7 +419,8 @@ function put<Value>(map: Map<string, Value>, key: string, value: Value | undefin
 }
 
 function slotKey(task: TaskRow): string {
-  return task.slot === 0 ? `${task.serviceId}/${task.nodeId}/0` : `${task.serviceId}//${task.slot}`;
+  const slot = task.slot === 0 ? `${task.nodeId}/0` : `/${task.slot}`;
+  return `${task.serviceId}/${slot}/${task.jobIteration}`;
 }
 
 function slotName(task: TaskRow): string {

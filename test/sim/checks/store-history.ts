@@ -7,6 +7,7 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { Trace } from '../trace.ts';
 import { CauseRule } from './cause-rule.ts';
+import { JobRules } from './job-rules.ts';
 import { ResourceRules } from './resource-rules.ts';
 import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
@@ -45,6 +46,7 @@ export class StoreHistory {
   readonly #rollouts: RolloutRules;
   readonly #rules: TaskRules;
   readonly #causes: CauseRule;
+  readonly #jobs: JobRules;
   readonly #resources: ResourceRules;
   /** Digest of the events of each revision. */
   readonly #digests = new Map<number, string>();
@@ -57,6 +59,7 @@ export class StoreHistory {
     this.#parts = parts;
     this.#rollouts = new RolloutRules(complain, seen, isTimeTrue);
     this.#rules = new TaskRules(complain, (id) => this.#rollouts.maySpareTwo(id));
+    this.#jobs = new JobRules(complain, seen);
     this.#causes = new CauseRule(complain);
     this.#resources = new ResourceRules(complain);
   }
@@ -111,6 +114,7 @@ export class StoreHistory {
     this.#digests.set(revision, digest);
     this.#newest = Math.max(this.#newest, revision);
     this.#causes.note(events);
+    this.#jobs.note(events);
     this.#resources.note(events);
     for (const event of events) {
       this.#rules.note(event);

@@ -144,7 +144,7 @@ export class TaskRules {
   #followSlot(before: TaskRow | undefined, after: TaskRow | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
-    const key = `${task.serviceId}/${task.slot === 0 ? task.nodeId : task.slot}`;
+    const key = `${task.serviceId}/${task.slot === 0 ? task.nodeId : task.slot}/${task.jobIteration}`;
     const tasks = this.#wanted.get(key) ?? new Set<string>();
     this.#wanted.set(key, tasks);
     if (after?.desiredState === TaskState.running) tasks.add(task.id);
