@@ -66,7 +66,7 @@ function addInspect(group: Command, kind: DataKind, run: RunBody): void {
     .command('inspect')
     .description(`show ${kind.noun}s ${data} their data, as JSON unless --pretty`)
     .argument(`<${kind.noun}...>`, 'names or ids')
-    .option('--pretty', 'print text for people')
+    .option('--pretty', 'print human-readable text')
     .addOption(jsonOption('print JSON, which is the default'))
     .addOption(inspectFormatOption())
     .action(async (refs: string[], flags: InspectFlags) => {

@@ -20,8 +20,12 @@ export function addNodeVerbs(program: Command, { run, lazy }: VerbPorts): void {
   lazy.add(program, node, () => {
     addListing(node, run);
     addUpdate(node, run);
-    addRoleChange(node.command('promote').description('make workers managers'), 'manager', run);
-    addRoleChange(node.command('demote').description('make managers workers'), 'worker', run);
+    addRoleChange(
+      node.command('promote').description('promote workers to managers'),
+      'manager',
+      run,
+    );
+    addRoleChange(node.command('demote').description('demote managers to workers'), 'worker', run);
     addRemove(node, run);
   });
 }
@@ -40,9 +44,9 @@ function addListing(node: Command, run: RunBody): void {
     });
   node
     .command('inspect')
-    .description('show all about nodes, as JSON unless --pretty')
-    .argument('<node...>', 'host names or ids; self is the node that is asked')
-    .option('--pretty', 'print text for people')
+    .description('show the details of nodes, as JSON unless --pretty')
+    .argument('<node...>', 'host names or ids; self is this node')
+    .option('--pretty', 'print human-readable text')
     .addOption(jsonOption('print JSON, which is the default'))
     .addOption(inspectFormatOption())
     .action(async (nodes: string[], flags: InspectFlags) => {
@@ -53,9 +57,9 @@ function addListing(node: Command, run: RunBody): void {
     .command('ps')
     .description('list the tasks of nodes')
     .argument('[node...]', 'host names or ids (default: this node)')
-    .option('-f, --filter <key=value>', 'only those that match (repeatable)', collect)
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
     .option('-q, --quiet', 'print ids only')
-    .option('--no-trunc', 'print ids, images and errors whole')
+    .option('--no-trunc', 'do not truncate ids, images and errors')
     .addOption(jsonOption())
     .addOption(listFormatOption())
     .action(async (nodes: string[], flags: ServicePsFlags) => {
@@ -69,7 +73,7 @@ function addUpdate(group: Command, run: RunBody): void {
   group
     .command('update')
     .description('change the availability, role or labels of a node')
-    .argument('<node>', 'host name or id; self is the node that is asked')
+    .argument('<node>', 'host name or id; self is this node')
     .addOption(choiceOption('--availability <state>', 'whether the node takes tasks', states))
     .addOption(choiceOption('--role <role>', 'role of the node', ['worker', 'manager']))
     .option('--label-add <key=value>', 'add or change: label of the node (repeatable)', collect)

@@ -16,7 +16,7 @@ export function addWaitOptions(command: Command): void {
 /** Adds the options of `service create`, without those about waiting. */
 export function addCreateOptions(create: Command): void {
   create
-    .option('--name <name>', 'name of the service (default: made up)')
+    .option('--name <name>', 'name of the service (default: generated)')
     .addOption(
       choiceOption(
         '--mode <mode>',
@@ -59,8 +59,8 @@ export function addUpdateOptions(update: Command): void {
   update
     .option('--image <image>', 'image of the containers')
     .option('--args <words>', 'arguments for the entry point of the image, as one text')
-    .option('--force', 'replace the tasks even if nothing of them changes')
-    .option('--rollback', 'take it back to what it was before the last change')
+    .option('--force', 'replace the tasks even if their spec is unchanged')
+    .option('--rollback', 'roll back to the previous spec')
     .option('--replicas <count>', 'tasks to run')
     .option('--max-concurrent <count>', 'tasks of a replicated job that run at a time');
   addPairOptions(update, 'env', ['<name=value>', '<name>'], 'environment variable');
@@ -148,7 +148,7 @@ function addHealthOptions(command: Command): void {
 
 function addPlacementOptions(command: Command): void {
   command
-    .option('--replicas-max-per-node <count>', 'tasks on one node (default 0: no bound)')
+    .option('--replicas-max-per-node <count>', 'tasks on one node (default 0: no limit)')
     .option('--limit-cpu <processors>', 'the most a task may use, such as 0.5')
     .option('--limit-memory <bytes>', 'the most a task may use, such as 64m')
     .option('--reserve-cpu <processors>', 'what a node must have left for a task')

@@ -55,7 +55,7 @@ function addLists(service: Command, run: RunBody): void {
     .command('ls')
     .alias('list')
     .description('list services')
-    .option('-f, --filter <key=value>', 'only those that match (repeatable)', collect)
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
     .option('-q, --quiet', 'print ids only')
     .addOption(jsonOption())
     .addOption(listFormatOption())
@@ -67,9 +67,9 @@ function addLists(service: Command, run: RunBody): void {
     .command('ps')
     .description('list the tasks of services')
     .argument('<service...>', 'names or ids')
-    .option('-f, --filter <key=value>', 'only those that match (repeatable)', collect)
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
     .option('-q, --quiet', 'print ids only')
-    .option('--no-trunc', 'print ids, images and errors whole')
+    .option('--no-trunc', 'do not truncate ids, images and errors')
     .addOption(jsonOption())
     .addOption(listFormatOption())
     .action(async (services: string[], flags: ServicePsFlags) => {
@@ -81,9 +81,9 @@ function addLists(service: Command, run: RunBody): void {
 function addInspect(service: Command, run: RunBody): void {
   service
     .command('inspect')
-    .description('show all about services, as JSON unless --pretty')
+    .description('show the details of services, as JSON unless --pretty')
     .argument('<service...>', 'names or ids')
-    .option('--pretty', 'print text for people')
+    .option('--pretty', 'print human-readable text')
     .addOption(jsonOption('print JSON, which is the default'))
     .addOption(inspectFormatOption())
     .action(async (services: string[], flags: InspectFlags) => {
@@ -95,17 +95,17 @@ function addInspect(service: Command, run: RunBody): void {
 function addLogs(service: Command, run: RunBody): void {
   service
     .command('logs')
-    .description('show what the tasks of a service wrote')
+    .description('show the logs of a service or task')
     .argument('<service|task>', 'name or id')
-    .option('-f, --follow', 'go on with what comes, until interrupted')
-    .option('--since <time>', 'only what came after, such as 2026-11-24T12:00:00Z or 42m')
-    .option('-n, --tail <count>', 'only so many of the last lines (default all)')
+    .option('-f, --follow', 'follow the logs until interrupted')
+    .option('--since <time>', 'only lines after this time, such as 2026-11-24T12:00:00Z or 42m')
+    .option('-n, --tail <count>', 'number of lines from the end (default all)')
     .option('-t, --timestamps', 'print the time of each line')
-    .option('--details', 'print what the log driver adds')
+    .option('--details', 'print the extra details of the log driver')
     .option('--no-resolve', 'print ids instead of names')
     .option('--no-task-ids', 'print no ids of tasks')
     .option('--no-trunc', 'print ids whole')
-    .option('--raw', 'print what the containers wrote and nothing else')
+    .option('--raw', 'print the raw output, without prefixes')
     .addOption(jsonOption('print a line of JSON for each line'))
     .action(async (target: string, flags: ServiceLogsFlags) => {
       const { runServiceLogs } = await import('./commands/service-logs.ts');
@@ -131,7 +131,7 @@ function addUpdate(service: Command, { run, lazy }: VerbPorts): void {
 function addRollback(service: Command, run: RunBody): void {
   const rollback = service
     .command('rollback')
-    .description('take a service back to what it was before the last change')
+    .description('roll a service back to its previous spec')
     .argument('<service>', 'name or id');
   addWaitOptions(rollback);
   rollback.action(async (name: string, flags: WaitFlags) => {
@@ -143,7 +143,7 @@ function addRollback(service: Command, run: RunBody): void {
 function addScale(service: Command, run: RunBody): void {
   const scale = service
     .command('scale')
-    .description('set how many tasks services have')
+    .description('set the number of replicas of services')
     .argument('<service=replicas...>', 'such as web=6');
   addWaitOptions(scale);
   scale.action(async (targets: string[], flags: WaitFlags) => {

@@ -20,8 +20,8 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
   addCa(program, run);
   program
     .command('leave')
-    .description('take this node out of its swarm')
-    .option('-f, --force', 'leave even as a manager: the last one takes the swarm with it')
+    .description('leave the swarm')
+    .option('-f, --force', 'leave even as a manager; the last manager erases the swarm')
     .action(async (flags: { force?: boolean }) => {
       const { runLeave } = await import('./commands/leave.ts');
       await run((context, signal) => runLeave(context, flags, signal));
@@ -71,7 +71,7 @@ function addInit(program: Command, run: RunBody): void {
     .option('--cert-expiry <duration>', 'lifetime of node certificates (default 2160h)')
     .option('--task-history-limit <count>', 'ended tasks to keep of each slot (default 5)')
     .option('--autolock', 'encrypt the keys of managers: a restarted manager needs the unlock key')
-    .option('--force-new-cluster', 'go on as the only manager, when most of them are lost')
+    .option('--force-new-cluster', 'recover from a lost quorum, with this node as the only manager')
     .addOption(availabilityOption())
     .action(async (flags: InitFlags) => {
       const { runInit } = await import('./commands/init.ts');
@@ -93,7 +93,7 @@ export function availabilityOption(): Option {
 function addJoin(program: Command, run: RunBody): void {
   program
     .command('join')
-    .description('take this node into a swarm, as what the token says')
+    .description('join a swarm as a worker or a manager, depending on the token')
     .argument('<manager...>', 'addresses of managers, tried in turn, such as 10.0.0.1:2377')
     .requiredOption('--token <token>', 'what "shoal join-token" prints on a manager')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
@@ -132,7 +132,7 @@ function addCa(program: Command, run: RunBody): void {
 function addJoinToken(program: Command, run: RunBody): void {
   program
     .command('join-token')
-    .description('print how a further node joins the swarm')
+    .description('print the command that joins a node to the swarm')
     .addArgument(new Argument('<role>', 'as what').choices(['worker', 'manager']))
     .option('-q, --quiet', 'print the token only')
     .option('--rotate', 'replace the token first; nodes that have joined stay')
