@@ -2,6 +2,7 @@ import { hostOptionLabels } from './host-options.ts';
 
 /** Every `shoal.*` label of a service, and whether it also works as a container label. A feature with a new label adds it here. */
 const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'service' | 'both'>([
+  ['shoal.depends-on', 'service'],
   ['shoal.lb.mode', 'service'],
   ['shoal.lb.proxy-protocol', 'service'],
   ['shoal.lb.affinity', 'service'],

@@ -16,6 +16,7 @@ import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
+import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
@@ -45,6 +46,7 @@ export function updateServiceChange(
   if (row.current.version !== version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   const given = update.kind === 'rollback' ? previousSpec(row) : newSpec(view, row, update.spec);
+  checkDependencies(view, given, row.current.spec);
   const networks = resolveNetworks(view, given, row.current.spec);
   const wanted = networks.spec;
   checkPortsFree(view, wanted, row.id);
@@ -67,7 +69,7 @@ export function updateServiceChange(
       ...networks.ops,
     ],
     result: [...serviceLabelWarnings(wanted), ...dormantLabelWarnings(wanted)],
-    needsFreshView: publishesPorts(wanted),
+    needsFreshView: publishesPorts(wanted) || hasDependencies(wanted),
   };
 }
 

@@ -16,6 +16,7 @@ import { secretReads } from './secret.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
+import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 
@@ -55,6 +56,7 @@ export function createServiceChange(
 ): Change<string> {
   checkServiceSpec(given);
   checkRunnable(view, given);
+  checkDependencies(view, given);
   checkBalancing(given, { level: view.level });
   const { spec, reads: networkReads } = resolveNetworks(view, withHostOptions(given));
   const taken = serviceNamed(view, spec.name);
@@ -75,7 +77,7 @@ export function createServiceChange(
       createOp({ kind: 'service', value: newService({ id, spec, job: jobAfterDeploy(spec) }) }),
     ],
     result: id,
-    needsFreshView: publishesPorts(spec),
+    needsFreshView: publishesPorts(spec) || hasDependencies(spec),
   };
 }
 

@@ -3,9 +3,10 @@ import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
 import { newTaskSpec } from '../../proto/gen/specs.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
+import { shownError } from '../orchestrator/slot/hold-reason.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { taskError, taskState } from '../store/task-state.ts';
+import { taskState } from '../store/task-state.ts';
 import { isJobSpec, shownDesiredState, shownSlot } from '../store/job.ts';
 
 /** A task as the API shows it. */
@@ -56,7 +57,7 @@ function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
     state,
     timestampMs: shownTimestampMs(task, state),
     message: task.message === '' ? implied : task.message,
-    error: taskError(task, view),
+    error: shownError(task, view),
     containerId: task.containerId,
     pid: task.pid,
     exitCode: task.exitCode,

@@ -18,19 +18,21 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
+import { dependentsAffectedBy, placementHold } from '../store/dependencies.ts';
 import { taskOf, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { holdService } from './hold-service.ts';
 import { NodeIndex } from './node-index.ts';
 import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
- * A preassigned task is only confirmed on its node.
+ * A preassigned task is only confirmed on its node. Tasks that wait for a dependency stay unassigned.
  *
  * It writes only placement facets. Each change set requires the spec and status of its target nodes
  * to be unchanged, so no task lands on a node that was drained or lost in the meantime.
@@ -40,6 +42,12 @@ export class Scheduler implements Decider {
   readonly derivedIndex: NodeIndex = new NodeIndex();
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    const dependents = dependentsAffectedBy(event, view).map(({ id }) => `service/${id}`);
+    return [...dependents, ...this.#keysOfCapacity(event, view)];
+  }
+
+  /** Services whose tasks began to wait, or may fit after the event. */
+  #keysOfCapacity(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [...this.allKeys(view)].flat();
     const task = taskOf(event);
     if (task === undefined) return [];
@@ -63,6 +71,16 @@ export class Scheduler implements Decider {
     const index = this.#indexOf(view);
     const waiting = index.waitingOf(id);
     if (waiting.length === 0) return noDecision;
+    const hold = placementHold(view, service, now.clusterMs);
+    if (hold !== undefined) {
+      const held = holdService(waiting, hold.reason, budget);
+      const drafts = [...draftsOf(held, now), ...explanationOf(service, held.unplaced)];
+      return {
+        sets: drafts.map(({ reads, claims, ops }) => ({ reason: hold.reason, reads, claims, ops })),
+        wakeAtMs: hold.restMs === undefined ? undefined : now.nowMs + hold.restMs,
+        more: held.unplaced === undefined,
+      };
+    }
     budget.spend(index.nodeCount >> 4);
     const placement = placeService({ id, view, index, clusterMs: now.clusterMs }, waiting, budget);
     const sets = [...draftsOf(placement, now), ...explanationOf(service, placement.unplaced)];

@@ -54,7 +54,7 @@ export function referencesOf({ task }: ServiceSpec): readonly string[] {
 }
 
 /**
- * Case-insensitive index key for finding networks, secrets or configs by name. It is not a bucket.
+ * Case-insensitive index key for finding services, networks, secrets or configs by name. It is not a bucket.
  */
 export function nameKey(name: string): string {
   return `name/${name.toLowerCase()}`;

@@ -17,7 +17,7 @@ import type { SecretRow } from './tables/secrets.ts';
 /** The type of the rows of `TableKey`. */
 export type RowIn<TableKey extends Table> = TableKey extends StoredTable ? RowOf[TableKey] : never;
 
-type NamedTable = (typeof Table)['networks' | 'secrets' | 'configs' | 'apiTokens'];
+type NamedTable = (typeof Table)['services' | 'networks' | 'secrets' | 'configs' | 'apiTokens'];
 
 /**
  * Typed access to the rows of every table. A view implements the abstract methods; the others are shorthands, which a new table does not
@@ -130,7 +130,7 @@ export abstract class TableView {
     return this.rowsBy(Table.services, bucket);
   }
 
-  /** Returns the networks, secrets or configs called `name`, ignoring case. */
+  /** Returns the services, networks, secrets or configs called `name`, ignoring case. */
   named<TableKey extends NamedTable>(table: TableKey, name: string): readonly RowOf[TableKey][] {
     return this.rowsBy(table, nameKey(name));
   }

@@ -2882,7 +2882,10 @@ export function readTask(reader: Reader): Task {
 
 export interface TaskDesired {
   readonly state: TaskState;
-  /** While the state is READY: cluster time at which the delay began, and its length. 0 = no delay pending. */
+  /**
+   * While the state is READY: cluster time at which the delay began, and its length. 0 = no delay pending.
+   * A replacement keeps `delay_ms` while it is RUNNING, as the basis of the crash-loop backoff.
+   */
   readonly delaySinceMs: number;
   readonly delayMs: number;
   /**

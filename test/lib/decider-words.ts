@@ -64,7 +64,11 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
   return {
     mode: newServiceMode({ mode: parseMode(options) }),
     endpoint: newEndpointSpec({ ports: list(options.get('ports')).map(parsePort) }),
-    labels: new Map([...parseLabels(options.get('labels')), ...cronLabels(options)]),
+    labels: new Map([
+      ...parseLabels(options.get('labels')),
+      ...cronLabels(options),
+      ...dependencyLabels(options),
+    ]),
     update: parseUpdate(options),
     rollback: parseUpdate(options),
     task: newTaskSpec({
@@ -89,6 +93,15 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
       }),
     }),
   };
+}
+
+/** The labels for the options `depends` and `stack`. */
+function dependencyLabels(options: ReadonlyMap<string, string>): (readonly [string, string])[] {
+  const labels = { depends: 'shoal.depends-on', stack: 'com.docker.stack.namespace' };
+  return Object.entries(labels).flatMap(([option, label]) => {
+    const value = options.get(option);
+    return value === undefined ? [] : [[label, value] as const];
+  });
 }
 
 /** Undefined when nothing is said of updates. */

@@ -6,13 +6,14 @@ import { JobDecider } from '../../manager/orchestrator/job/job.ts';
 import { ReaperDecider } from '../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../manager/orchestrator/restart/restart.ts';
+import { holdReason, shownError } from '../../manager/orchestrator/slot/hold-reason.ts';
 import { UpdateDecider } from '../../manager/orchestrator/update/update.ts';
 import { hasRoom } from '../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../manager/scheduler/scheduler.ts';
 import type { Decider, Draft } from '../../manager/store/decider.ts';
 import { createOp, deleteOp, giveBack, take } from '../../manager/store/ops.ts';
 import type { TaskRow } from '../../manager/store/rows.ts';
-import { isPlaced, taskError, taskState } from '../../manager/store/task-state.ts';
+import { isPlaced, taskState } from '../../manager/store/task-state.ts';
 import type { Claim, Op } from '../../proto/gen/changeset.ts';
 import {
   newCluster,
@@ -158,6 +159,9 @@ export class DeciderWorld {
     run: ({ words: [service = ''] }) => this.#run(service),
     runs: ({ words: [id = ''] }) => describeRuns(this.#rig.view.service(id as never)?.job),
     tasks: ({ words: [service = ''] }) => this.#tasks(service),
+    held: ({ words: [name = ''] }) => [
+      holdReason(this.#rig.view, this.#taskNamed(name), this.#rig.fixture.wallMs) ?? 'not held',
+    ],
     claims: ({ words: [prefix = ''] }) => this.#claims(prefix),
   };
 
@@ -300,7 +304,7 @@ export class DeciderWorld {
   #tasks(service: string): readonly string[] {
     this.#nameTasks();
     return this.#rig.tasks(service).map((task) => {
-      const error = taskError(task, this.#rig.view);
+      const error = shownError(task, this.#rig.view);
       const words = [
         this.#nameOf(task.id),
         taskStateName(taskState(task)),
@@ -431,7 +435,10 @@ function describeDesired(
   desired: { readonly state: TaskState; readonly delayMs: number } | undefined,
 ): string {
   if (desired === undefined) return '';
-  const delay = desired.delayMs === 0 ? '' : ` after ${desired.delayMs} ms`;
+  const delay =
+    desired.delayMs === 0 || desired.state !== TaskState.ready
+      ? ''
+      : ` after ${desired.delayMs} ms`;
   return `desired=${taskStateName(desired.state)}${delay}`;
 }
 

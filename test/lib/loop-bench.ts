@@ -65,6 +65,8 @@ export class LoopBench {
   /** How many sets had been proposed at each turn that the loop gave away. */
   readonly turns: number[] = [];
   controller = new AbortController();
+  /** Differs for each leadership, so that none repeats an id. */
+  #seed = 6;
   #ended: Promise<void> = Promise.resolve();
 
   /** The deciders of one leadership. */
@@ -75,6 +77,7 @@ export class LoopBench {
       sliced: () => undefined,
       passed: () => undefined,
     };
+    this.#seed += 1;
     const loop = new ControlLoop({
       deciders,
       proposer: this.proposer,
@@ -85,7 +88,7 @@ export class LoopBench {
         return Promise.resolve();
       },
       clock: this.clock,
-      random: seededRandom(7),
+      random: seededRandom(this.#seed),
       log: { at: () => undefined, with: () => this.#log() },
       metrics,
       options: { fixedBudgetRows: 10_000 },

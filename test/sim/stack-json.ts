@@ -23,13 +23,14 @@ export function resourceBody({ kind, name }: Resource, serial: string): object {
 
 export function stackServiceBody(
   name: string,
-  { image, replicas, endpointMode, order, failureAction }: StackService,
+  { image, replicas, endpointMode, order, failureAction, dependsOn }: StackService,
   uses: readonly FoundResource[],
 ): object {
   const ofKind = (wanted: Resource['kind']): FoundResource[] =>
     uses.filter(({ kind }) => kind === wanted);
   return {
     Name: name,
+    Labels: dependsOn === undefined ? {} : { 'shoal.depends-on': dependsOn },
     TaskTemplate: {
       ContainerSpec: {
         Image: image,

@@ -18,6 +18,8 @@ export interface StackService {
   readonly order: 'stop-first' | 'start-first';
   readonly failureAction: 'pause' | 'continue';
   readonly uses: readonly Resource[];
+  /** The value of `shoal.depends-on`. */
+  readonly dependsOn?: string;
 }
 
 export type StackAction =
@@ -51,6 +53,7 @@ export const stackServiceNames: readonly string[] = ['api', 'db', 'queue', 'cach
 
 const networks = resources('network', ['front', 'back', 'small', 'small', 'overlap']);
 const files = [...resources('secret', ['key', 'token']), ...resources('config', ['settings'])];
+const dependencies: Readonly<Record<string, string>> = { api: 'db', queue: 'cache:healthy' };
 const replicasMax = 4;
 
 /** The clients act in rounds, at nearly the same time, so that one removes what another begins to use. */
@@ -87,7 +90,7 @@ function drawAction(
     deployed.delete(name);
     return { kind: 'removeStack', name, uses: before.uses };
   }
-  const service = drawService(random, before);
+  const service = withDependency(name, drawService(random, before));
   deployed.set(name, service);
   return { kind: 'deploy', name, service };
 }
@@ -107,6 +110,14 @@ function drawService(random: Random, before: StackService | undefined): StackSer
       ...files.filter(() => random.below(2) === 0),
     ],
   };
+}
+
+/** Half of the specs of `api` and `queue` depend on other services, which come and go independently. */
+function withDependency(name: string, service: StackService): StackService {
+  const dependsOn = dependencies[name];
+  return dependsOn === undefined || service.failureAction === 'pause'
+    ? service
+    : { ...service, dependsOn };
 }
 
 function resources(kind: Resource['kind'], names: readonly string[]): Resource[] {

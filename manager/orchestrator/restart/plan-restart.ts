@@ -7,8 +7,9 @@ import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
+import { backoffDelayMs } from './backoff.ts';
 import { isSilent, nodeLoss, type NodeLoss } from './node-health.ts';
-import { restartDelayMs, shouldRestart } from './policy.ts';
+import { shouldRestart } from './policy.ts';
 
 /**
  * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
@@ -172,7 +173,7 @@ function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Rep
   const { view, slot, freshness, isUpdating } = input;
   const isStale = freshness.isStale(task);
   const isLost = nodeLoss(view, task) !== undefined;
-  const ownDelayMs = isLost ? restOfDelayMs(task, now) : restartDelayMs(task);
+  const ownDelayMs = isLost ? restOfDelayMs(task, now) : backoffDelayMs(task);
   const delayMs = isStale ? 0 : ownDelayMs;
   const isStopping = slot.tasks.some((other) =>
     other === task ? mustStop(view, task) : isStillStopping(view, other),

@@ -125,7 +125,8 @@ function draftOf(input: DraftInput): Draft {
   const { step, view, service, slot } = input;
   const others = slot.tasks.filter((task) => task !== step.task);
   if (step.kind === 'start') {
-    const op = putDesired(step.task, { state: TaskState.running });
+    // The task keeps its delay, which the crash-loop backoff doubles for the next replacement.
+    const op = putDesired(step.task, { state: TaskState.running, delayMs: step.task.delayMs });
     const reads = readSilence(view, others);
     return { reason: 'replacement starts', reads, claims: [], ops: [op] };
   }

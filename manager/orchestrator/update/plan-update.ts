@@ -2,11 +2,13 @@ import { limits } from '../../../common/pure/limits.ts';
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
+import { updateHold, type Hold } from '../../store/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
+import { withHold } from './held-update.ts';
 import { isIdle, isPending, msUntilStuck, passingSlots, type RoomCheck } from './pending-slots.ts';
 import { failureIn, settledAtMs, type SlotProgress } from './slot-progress.ts';
 import {
@@ -75,7 +77,9 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const status = begin(input.service, seen, now);
   if (!isInProgress(status) || status === undefined) return nothing;
   const slots = status === before ? seen : input.look(status);
-  return proceed({ ...input, before, status, slots }, now);
+  const isDue = slots.some((slot) => slot.isDue);
+  const hold = isDue ? updateHold(input.view, input.service, now.clusterMs) : undefined;
+  return proceed({ ...input, before, status: withHold(status, hold), slots, hold }, now);
 }
 
 const nothing: UpdatePlan = {
@@ -132,6 +136,8 @@ interface Work extends Omit<UpdateInput, 'look'> {
   readonly before: ServiceLifecycle | undefined;
   readonly status: ServiceLifecycle;
   readonly slots: readonly SlotProgress[];
+  /** Set while the update waits for a dependency. It then replaces only unassigned tasks. */
+  readonly hold: Hold | undefined;
 }
 
 function proceed(work: Work, now: DecideTime): UpdatePlan {
@@ -240,6 +246,11 @@ function nextSlots(
   { due, settings }: { readonly due: readonly SlotProgress[]; readonly settings: UpdateSettings },
   now: DecideTime,
 ): { readonly slots: readonly SlotProgress[]; readonly wakeAtMs: number | undefined } {
+  if (work.hold !== undefined) {
+    const { restMs } = work.hold;
+    const wakeAtMs = restMs === undefined ? undefined : now.nowMs + restMs;
+    return { slots: due.filter(isIdle), wakeAtMs };
+  }
   const { busy, wakeAtMs } = busySlots(work, settings, now);
   const free = settings.parallelism - busy.length;
   if (free > 0 || due.length === 0) return { slots: due.slice(0, Math.max(0, free)), wakeAtMs };

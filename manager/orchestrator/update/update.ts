@@ -10,6 +10,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
+import { dependentsAffectedBy } from '../../store/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';
@@ -54,6 +55,12 @@ export class UpdateDecider implements Decider {
   }
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    const held = dependentsAffectedBy(event, view).filter((row) => isInProgress(row.lifecycle));
+    return [...held.map(({ id }) => serviceKey(id)), ...this.#keysOfProgress(event, view)];
+  }
+
+  /** Services whose update the event may start or advance. */
+  #keysOfProgress(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return concernsUpdate(event) ? [serviceKey(event.key)] : [];
     if (event.table === Table.nodes) {
       // A node that reconnects may still run a global service's task with an outdated spec.

@@ -1,7 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
 import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { portsKey, referencesOf } from '../buckets.ts';
+import { nameKey, portsKey, referencesOf } from '../buckets.ts';
+import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
@@ -55,7 +56,11 @@ export const services: TableDescription<ServiceRow, Service> = {
   ],
   levelOf: ({ spec }) => (spec === undefined ? 1 : specLevel(spec)),
   references: (row) => referencesOf(row.current.spec),
-  keys: (row) => (publishesPorts(row) ? [portsKey] : []),
+  keys: (row) => [
+    nameKey(row.current.spec.name),
+    ...(publishesPorts(row) ? [portsKey] : []),
+    ...dependenciesOf(row.current.spec).map(({ name }) => dependentsKey(name)),
+  ],
   create(message, at) {
     const { spec } = message;
     if (spec === undefined) return { kind: 'invalid', message: 'a service needs a spec' };

@@ -2,6 +2,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
+import { heldMessage } from '../../../manager/orchestrator/update/held-update.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
@@ -24,6 +25,7 @@ import type { World } from '../world.ts';
 import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';
 import { heldAddresses } from './holders.ts';
+import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
 
 /** Changes that a manager may lack while there are always new ones. */
@@ -102,6 +104,7 @@ function unsettledService(view: StoreView, service: ServiceRow): string[] {
   return [
     ...unsettledSlots(view, service),
     ...unsettledUpdate(view, service),
+    ...needlessWait(view, service),
     ...(hasBadTask(view, service)
       ? unexplained(view, service)
       : tasks.filter(isWanted).flatMap((task) => unsettledTask(service, task, view))),
@@ -184,6 +187,8 @@ function mayEnd(tasks: readonly TaskRow[]): boolean {
 function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   const { current, lifecycle } = service;
   if (!isInProgress(lifecycle)) return false;
+  // `needlessWait` checks that the dependency is really missing.
+  if (heldMessage(lifecycle) !== undefined) return true;
   const { update, rollback } = current.spec;
   const config = lifecycle?.updateState === UpdateState.updating ? update : rollback;
   // Of a smaller ratio there are soon too many.

@@ -8,6 +8,7 @@ import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { Trace } from '../trace.ts';
 import { CauseRule } from './cause-rule.ts';
 import { JobRules } from './job-rules.ts';
+import { OrderRules } from './order-rules.ts';
 import { ResourceRules } from './resource-rules.ts';
 import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
@@ -47,6 +48,7 @@ export class StoreHistory {
   readonly #rules: TaskRules;
   readonly #causes: CauseRule;
   readonly #jobs: JobRules;
+  readonly #order: OrderRules;
   readonly #resources: ResourceRules;
   /** Digest of the events of each revision. */
   readonly #digests = new Map<number, string>();
@@ -61,6 +63,7 @@ export class StoreHistory {
     this.#rules = new TaskRules(complain, (id) => this.#rollouts.maySpareTwo(id));
     this.#jobs = new JobRules(complain, seen);
     this.#causes = new CauseRule(complain);
+    this.#order = new OrderRules(complain, seen);
     this.#resources = new ResourceRules(complain);
   }
 
@@ -115,6 +118,7 @@ export class StoreHistory {
     this.#newest = Math.max(this.#newest, revision);
     this.#causes.note(events);
     this.#jobs.note(events);
+    this.#order.note(events);
     this.#resources.note(events);
     for (const event of events) {
       this.#rules.note(event);

@@ -15,6 +15,9 @@ describe('restart', () => {
   test('a replacement prepares during the delay and starts after it', async () => {
     await runScript('restart/delay.txt');
   });
+  test('a crash loop backs off', async () => {
+    await runScript('restart/backoff.txt');
+  });
   test('the policy decides whether there is a replacement', async () => {
     await runScript('restart/policy.txt');
   });
@@ -50,6 +53,15 @@ describe('update', () => {
   });
   test('tasks that run what is asked for stay', async () => {
     await runScript('update/fresh.txt');
+  });
+});
+
+describe('depends-on', () => {
+  test('new tasks wait for their dependencies', async () => {
+    await runScript('depends-on/start.txt');
+  });
+  test('a redeployed stack is updated in order', async () => {
+    await runScript('depends-on/redeploy.txt');
   });
 });
 

@@ -1,0 +1,50 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { dependenciesOf, dependsOnLabel, parseDependencies } from '../../store/dependency-label.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/**
+ * Validates `shoal.depends-on`. An unchanged label passes, so that a service can still be updated
+ * if an older release stored a bad one. A dependency need not exist yet.
+ *
+ * @param current the spec that this one replaces, if any
+ * @throws ShoalError `invalidSpec {field}` for bad syntax or a cycle; `levelTooLow` while a manager that ignores the label could become the leader
+ */
+export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): void {
+  if (spec.labels.get(dependsOnLabel) === current?.labels.get(dependsOnLabel)) return;
+  const parsed = parseDependencies(spec);
+  if (typeof parsed === 'string') throw refusal(parsed);
+  const cycle = findCycle(view, spec);
+  if (cycle !== undefined) throw refusal(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
+  if (view.level >= 2 || parsed.length === 0) return;
+  throw new ShoalError(
+    'levelTooLow',
+    `label ${dependsOnLabel} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,
+  );
+}
+
+/** True when the spec has dependencies. The search for a cycle then needs an up-to-date view. */
+export function hasDependencies(spec: ServiceSpec): boolean {
+  return dependenciesOf(spec).length > 0;
+}
+
+/** Returns the shortest path of dependencies that leads back to `spec`, as `a -> b -> a`. */
+function findCycle(view: StoreView, spec: ServiceSpec): string | undefined {
+  const seen = new Set<string>();
+  const queue = [{ from: spec, path: spec.name }];
+  for (const { from, path } of queue) {
+    for (const { name } of dependenciesOf(from)) {
+      if (name.toLowerCase() === spec.name.toLowerCase()) return `${path} -> ${name}`;
+      const [service] = view.named(Table.services, name);
+      if (service === undefined || seen.has(service.id)) continue;
+      seen.add(service.id);
+      queue.push({ from: service.current.spec, path: `${path} -> ${name}` });
+    }
+  }
+  return undefined;
+}
+
+function refusal(message: string): ShoalError {
+  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
+}

@@ -1,0 +1,20 @@
+import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import type { Hold } from '../../store/dependencies.ts';
+
+const heldPattern = /^(?:update|rollback) waiting for /;
+
+/**
+ * Returns `status` with a message that says what the update waits for, or with the usual message
+ * once `hold` has ended. Returns `status` itself if its message is already right.
+ */
+export function withHold(status: ServiceLifecycle, hold: Hold | undefined): ServiceLifecycle {
+  if (hold === undefined && heldMessage(status) === undefined) return status;
+  const word = status.updateState === UpdateState.updating ? 'update' : 'rollback';
+  const message = `${word} ${hold?.reason ?? 'in progress'}`;
+  return message === status.message ? status : { ...status, message };
+}
+
+/** The message of an update that waits for a dependency; undefined for any other status. */
+export function heldMessage(status: ServiceLifecycle | undefined): string | undefined {
+  return status !== undefined && heldPattern.test(status.message) ? status.message : undefined;
+}

@@ -1,0 +1,161 @@
+import {
+  Facet,
+  JobRunState,
+  NodeState,
+  Table,
+  TaskState,
+  UpdateState,
+} from '../../proto/gen/objects.ts';
+import { dependenciesOf, dependentsKey, stackLabel, type Dependency } from './dependency-label.ts';
+import type { StoreEvent } from './events.ts';
+import { hasJobCompleted, isJobSpec, latestRun } from './job.ts';
+import type { ServiceRow, TaskRow } from './rows.ts';
+import { isPlaced } from './task-state.ts';
+import type { StoreView } from './view.ts';
+
+/** Why a service may not start new tasks yet. */
+export interface Hold {
+  /** The text for users, such as `waiting for shop_db to be healthy`. */
+  readonly reason: string;
+  /** Milliseconds until the hold ends by itself. Undefined if only a change in the store ends it. */
+  readonly restMs: number | undefined;
+}
+
+/**
+ * `docker stack deploy` updates a stack's services one by one, in no fixed order. A rollout waits
+ * this long after its own spec was written, so that it sees the new specs of its dependencies.
+ */
+const stackDeployMs = 5000;
+
+/**
+ * Returns why the scheduler may not assign the service's pending tasks, or undefined.
+ *
+ * Every new task waits for the `healthy` dependencies. Only the first tasks of a new task spec, or
+ * of a job's run, also wait for jobs and for updates of the dependencies. A migration that fails
+ * later therefore does not prevent the replacement of a task whose version already runs.
+ */
+export function placementHold(
+  view: StoreView,
+  service: ServiceRow,
+  clusterMs: number,
+): Hold | undefined {
+  const dependencies = dependenciesOf(service.current.spec);
+  if (dependencies.length === 0) return undefined;
+  return hasBegun(view, service)
+    ? healthHold(view, dependencies)
+    : rolloutHold(view, service, clusterMs);
+}
+
+/**
+ * Returns why a rolling update may not replace further tasks, or undefined. A rollback waits only
+ * for the `healthy` dependencies, without which its new tasks would not be assigned.
+ */
+export function updateHold(
+  view: StoreView,
+  service: ServiceRow,
+  clusterMs: number,
+): Hold | undefined {
+  return isRolledBack(service)
+    ? healthHold(view, dependenciesOf(service.current.spec))
+    : rolloutHold(view, service, clusterMs);
+}
+
+/** Returns the services whose hold the event may begin, change or end. */
+export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readonly ServiceRow[] {
+  const dependentsOf = (name: string): readonly ServiceRow[] =>
+    view.rowsBy(Table.services, dependentsKey(name));
+  if (event.table === Table.tasks) {
+    const task = event.after ?? event.before;
+    if (task === undefined || isServing(event.before) === isServing(event.after)) return [];
+    return dependentsOf(task.revision.spec.name);
+  }
+  if (event.table !== Table.services) return [];
+  const { before, after, facets } = event;
+  const dependents = dependentsOf((after ?? before)?.current.spec.name ?? '');
+  if (before === undefined || after === undefined || !facets.includes(Facet.spec))
+    return dependents;
+  const isDependent = [before, after].some((row) => dependenciesOf(row.current.spec).length > 0);
+  return isDependent ? [...dependents, after] : dependents;
+}
+
+/** True when a task of the current task spec, or of a job's newest run, has been assigned to a node. */
+function hasBegun(view: StoreView, service: ServiceRow): boolean {
+  const run = latestRun(service);
+  const isCurrent = ({ jobIteration, revision }: TaskRow): boolean =>
+    run === undefined
+      ? revision.spec.task === service.current.spec.task || isRolledBack(service)
+      : jobIteration === run.iteration;
+  return view.tasksOfService(service.id).some((task) => isPlaced(task) && isCurrent(task));
+}
+
+function isRolledBack({ lifecycle }: ServiceRow): boolean {
+  return (lifecycle?.updateState ?? UpdateState.updateNone) >= UpdateState.rollbackStarted;
+}
+
+function healthHold(view: StoreView, dependencies: readonly Dependency[]): Hold | undefined {
+  const healthy = dependencies.filter(({ condition }) => condition === 'healthy');
+  return holdFor(healthy.flatMap((dependency) => unmet(view, dependency) ?? []));
+}
+
+function rolloutHold(view: StoreView, service: ServiceRow, clusterMs: number): Hold | undefined {
+  const dependencies = dependenciesOf(service.current.spec);
+  const waits = dependencies.flatMap((one) => unmet(view, one) ?? unfinished(view, one) ?? []);
+  if (waits.length > 0) return holdFor(waits);
+  const { spec, writtenAtMs } = service.current;
+  const restMs = Math.min(stackDeployMs, writtenAtMs + stackDeployMs - clusterMs);
+  if (restMs <= 0 || !spec.labels.has(stackLabel)) return undefined;
+  // On a stack's first deployment, no dependency has an older version that could be mistaken for the new one.
+  const isNew = ({ name }: Dependency): boolean =>
+    service.previous === undefined &&
+    (serviceCalled(view, name)?.createdAtMs ?? 0) > writtenAtMs - stackDeployMs;
+  if (dependencies.every(isNew)) return undefined;
+  return { reason: 'waiting for the rest of the stack to be deployed', restMs };
+}
+
+function holdFor(waits: readonly string[]): Hold | undefined {
+  if (waits.length === 0) return undefined;
+  return { reason: `waiting for ${waits.join(' and ')}`, restMs: undefined };
+}
+
+/** Describes the dependency's condition if it is not met. */
+function unmet(view: StoreView, { name, condition }: Dependency): string | undefined {
+  const service = serviceCalled(view, name);
+  if (service === undefined) return `${name} to be created`;
+  if (condition === 'healthy') {
+    const isHealthy = view
+      .tasksOfService(service.id)
+      .some((task) => isServing(task) && !isOnLostNode(view, task));
+    return isHealthy ? undefined : `${name} to be healthy`;
+  }
+  if (!isJobSpec(service.current.spec)) return `${name} to complete (it is not a job)`;
+  if (hasJobCompleted(service)) return undefined;
+  const hasFailed = latestRun(service)?.state === JobRunState.runFailed;
+  return `${name} to complete${hasFailed ? ' (its last run failed)' : ''}`;
+}
+
+/** Describes the dependency's update if it is in progress or paused. */
+function unfinished(view: StoreView, { name }: Dependency): string | undefined {
+  const state = serviceCalled(view, name)?.lifecycle?.updateState;
+  if (state === UpdateState.updating || state === UpdateState.rollbackStarted)
+    return `${name} to finish its update`;
+  if (state === UpdateState.paused || state === UpdateState.rollbackPaused)
+    return `${name} to finish its update (it is paused)`;
+  return undefined;
+}
+
+function serviceCalled(view: StoreView, name: string): ServiceRow | undefined {
+  return view.named(Table.services, name)[0];
+}
+
+/** A task is RUNNING only after its health check has passed, and has an error while it is stopped as unhealthy. */
+function isServing(task: TaskRow | undefined): boolean {
+  return (
+    task?.reportedState === TaskState.running &&
+    task.desiredState === TaskState.running &&
+    task.error === ''
+  );
+}
+
+function isOnLostNode(view: StoreView, { nodeId }: TaskRow): boolean {
+  return (view.node(nodeId)?.status.state ?? NodeState.nodeDown) === NodeState.nodeDown;
+}

@@ -1,0 +1,52 @@
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+
+export const dependsOnLabel = 'shoal.depends-on';
+
+/** The label by which `docker stack deploy` marks the services of a stack. */
+export const stackLabel = 'com.docker.stack.namespace';
+
+/** One entry of `shoal.depends-on`. */
+export interface Dependency {
+  /** The full name of the service, including the stack's prefix. */
+  readonly name: string;
+  readonly condition: 'healthy' | 'completed';
+}
+
+/** Bounds the work of checking one service's dependencies. */
+const dependenciesMax = 64;
+const entryPattern = /^([a-z0-9][\w-]{0,62})\s*(?::\s*(healthy|completed))?$/i;
+
+/**
+ * Parses `shoal.depends-on=db:healthy,migrate:completed`. An entry without a condition means
+ * `healthy`. Returns an error message for a bad value.
+ */
+export function parseDependencies({ labels }: ServiceSpec): readonly Dependency[] | string {
+  const value = labels.get(dependsOnLabel)?.trim() ?? '';
+  if (value === '') return [];
+  const entries = value.split(',', dependenciesMax + 1).map((entry) => entry.trim());
+  if (entries.length > dependenciesMax)
+    return `label ${dependsOnLabel} names more than ${dependenciesMax} services`;
+  const stack = labels.get(stackLabel) ?? '';
+  const dependencies: Dependency[] = [];
+  for (const entry of entries) {
+    const [, name, condition] = entryPattern.exec(entry) ?? [];
+    if (name === undefined)
+      return `invalid entry ${JSON.stringify(entry.slice(0, 100))} in label ${dependsOnLabel}: must be SERVICE, SERVICE:healthy or SERVICE:completed, separated by commas`;
+    dependencies.push({
+      name: stack === '' ? name : `${stack}_${name}`,
+      condition: condition?.toLowerCase() === 'completed' ? 'completed' : 'healthy',
+    });
+  }
+  return dependencies;
+}
+
+/** The dependencies of a service. An older release stored the label unchecked, so a bad value counts as absent. */
+export function dependenciesOf(spec: ServiceSpec): readonly Dependency[] {
+  const parsed = parseDependencies(spec);
+  return typeof parsed === 'string' ? [] : parsed;
+}
+
+/** Index key of the services that depend on the service called `name`. It is not a bucket. */
+export function dependentsKey(name: string): string {
+  return `dependents/${name.toLowerCase()}`;
+}
