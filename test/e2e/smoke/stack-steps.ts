@@ -16,6 +16,16 @@ export function stackSteps(cluster: Cluster): void {
     await stack.pushImage();
   });
 
+  test('holds edge back until db exists', async () => {
+    await stack.deploy('db');
+    const format = ['--no-trunc', '--format', '{{.CurrentState}}: {{.Error}}'];
+    await expect
+      .poll(
+        () => cluster.bed.host(1).mustDocker('service', 'ps', 'shop_edge', ...format),
+        patiently,
+      )
+      .toMatch(/^Pending .*waiting for shop_db to be created/);
+  });
   test('converges, and its published port answers', async () => {
     await stack.deploy();
     await stack.converged(...allRunning);

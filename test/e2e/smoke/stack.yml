@@ -19,6 +19,8 @@ services:
     networks: [front]
     ports: ['8081:80']
     deploy:
+      labels:
+        shoal.depends-on: db:healthy
       placement:
         constraints: [node.hostname == n1]
   api:

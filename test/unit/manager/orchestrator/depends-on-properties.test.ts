@@ -28,7 +28,7 @@ const step = fc.record({
 class Stack {
   bench = new LoopBench();
   rig = this.bench.rig;
-  #members;
+  readonly #members;
   #serial = 0;
 
   constructor(members) {
