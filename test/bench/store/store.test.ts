@@ -1,5 +1,6 @@
 // Runs the bench of the store once, small; `SHOAL_BENCH=full` runs it with a million tasks. Only a collapse fails here.
 import { describe, expect, it } from 'vitest';
+import { describePlacement, measurePlacement } from './placement.ts';
 import { describeStore, measureStore } from './store.ts';
 import { describeWaiting, measureWaiting } from './waiting.ts';
 
@@ -21,5 +22,14 @@ describe('tasks that wait for a node', () => {
     const bench = await measureWaiting(services * 1000);
     console.log(describeWaiting(bench));
     expect(bench.node.sets).toBeLessThanOrEqual(services);
+  });
+});
+
+describe('placement', () => {
+  it.each(isFull ? [10_000, 100_000] : [400])('spreads %i tasks evenly', async (tasks) => {
+    const bench = await measurePlacement({ tasks, nodes: tasks / 20 });
+    console.log(describePlacement(bench));
+    expect(bench.scheduler.tasksPerNode).toEqual([20]);
+    expect(bench.all.tasksPerNode).toEqual([20]);
   });
 });

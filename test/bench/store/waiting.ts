@@ -45,7 +45,7 @@ const replicas = 1000;
 const restTurns = 200;
 
 /** Applies one set a turn, so that the loop decides on what is in flight as it does over a log. */
-class TurnProposer implements ProposerPort {
+export class TurnProposer implements ProposerPort {
   readonly #store: Store;
   #last: Promise<void> = Promise.resolve();
   sets = 0;
@@ -133,7 +133,7 @@ export async function measureWaiting(tasks: number): Promise<WaitingBench> {
   return { fill, node: more };
 }
 
-function apply(
+export function apply(
   store: Store,
   data: Uint8Array,
 ): ReturnType<Store['apply']>['results'][0]['outcome'] {
