@@ -36,6 +36,8 @@ interface Figures {
   readonly wallMs: number;
   /** Processor time of the main thread. */
   readonly cpuMs: number;
+  /** The part of `wallMs` spent in the deciders. The rest is the loop and the store. */
+  readonly decidingMs: number;
   /** The distinct numbers of tasks that the nodes received. */
   readonly tasksPerNode: readonly number[];
 }
@@ -46,6 +48,9 @@ export interface PlacementBench extends Size {
   /** All controllers, from a service without tasks until all assignments are applied. */
   readonly all: Figures;
 }
+
+/** Turns without an applied change set after which the loop is at rest. */
+const restTurns = 200;
 
 export async function measurePlacement(size: Size): Promise<PlacementBench> {
   const store = cluster(size);
@@ -90,7 +95,9 @@ async function leadUntil(
 ): Promise<Figures> {
   const controller = new AbortController();
   const proposer = new TurnProposer(store);
-  let settled = 0;
+  const started = readClocks();
+  let ended = started;
+  let decidingMs = 0;
   const loop = new ControlLoop({
     deciders,
     proposer,
@@ -106,31 +113,43 @@ async function leadUntil(
         deciders.map(({ name }) => name),
       ),
       settled: () => {
-        settled += 1;
+        ended = readClocks();
+      },
+      decided: (_, tookMs) => {
+        decidingMs += tookMs;
       },
     },
     options: { fixedBudgetRows: undefined },
   });
-  const started = { ms: performance.now(), cpu: process.threadCpuUsage() };
   const leading = loop.lead(1, controller.signal);
-  // The tasks are counted only when no change set is in flight, so that counting adds little.
+  // The tasks are counted only when the loop is at rest, so that counting is not measured.
   const isOver = (): boolean => {
-    if (settled === 0 || settled < proposer.sets) return false;
     const rows = store.view.services().flatMap(({ id }) => store.view.tasksOfService(id));
     return rows.length === tasks && rows.every(isDone);
   };
-  while (!isOver()) await turn();
-  const wallMs = performance.now() - started.ms;
-  const { user, system } = process.threadCpuUsage(started.cpu);
+  for (let before; before !== ended || !isOver();) {
+    before = ended;
+    for (let turns = 0; turns < restTurns; turns += 1) await turn();
+  }
   controller.abort();
   await leading.catch(() => undefined);
   const counts = store.view.nodes().map(({ id }) => store.view.tasksOfNode(id).length);
-  return { wallMs, cpuMs: (user + system) / 1000, tasksPerNode: [...new Set(counts)] };
+  return {
+    wallMs: ended.wallMs - started.wallMs,
+    cpuMs: ended.cpuMs - started.cpuMs,
+    decidingMs,
+    tasksPerNode: [...new Set(counts)],
+  };
+}
+
+function readClocks(): { readonly wallMs: number; readonly cpuMs: number } {
+  const { user, system } = process.threadCpuUsage();
+  return { wallMs: performance.now(), cpuMs: (user + system) / 1000 };
 }
 
 export function describePlacement({ tasks, nodes, scheduler, all }: PlacementBench): string {
-  const times = ({ wallMs, cpuMs }: Figures): string =>
-    `${wallMs.toFixed(0)} ms (${cpuMs.toFixed(0)} ms of processor time)`;
+  const times = ({ wallMs, cpuMs, decidingMs }: Figures): string =>
+    `${wallMs.toFixed(0)} ms (${cpuMs.toFixed(0)} ms of processor time, ${decidingMs.toFixed(0)} ms deciding)`;
   return `${tasks} tasks on ${nodes} nodes: scheduler ${times(scheduler)}; all controllers ${times(all)}; load ${loadavg()[0]?.toFixed(1)}`;
 }
 
