@@ -411,7 +411,8 @@ export type ToProxyMessage =
   | { readonly kind: 'stats'; readonly value: ProxyStatsRequest }
   /** Requests one `drained` frame when a task has no open connections. Older proxies ignore it. */
   | { readonly kind: 'drain'; readonly value: ProxyDrain }
-  | { readonly kind: 'names'; readonly value: ProxyNames };
+  | { readonly kind: 'names'; readonly value: ProxyNames }
+  | { readonly kind: 'certificates'; readonly value: ProxyCertificates };
 
 /** Frames from the daemon to the proxy process. */
 export interface ToProxy {
@@ -478,13 +479,19 @@ export function writeToProxy(writer: Writer, value: ToProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'certificates': {
+      const mark = writer.begin(58);
+      writeProxyCertificates(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readToProxy(reader: Reader): ToProxy {
   const value: Draft<ToProxy> = {
@@ -530,6 +537,12 @@ export function readToProxy(reader: Reader): ToProxy {
         reader.leave(outerEnd);
         break;
       }
+      case 58: {
+        const outerEnd = reader.enter('certificates');
+        value.message = { kind: 'certificates', value: readProxyCertificates(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, toProxyFields, unknown);
     }
@@ -543,7 +556,8 @@ export type FromProxyMessage =
   | { readonly kind: 'acknowledge'; readonly value: ProxyAcknowledge }
   | { readonly kind: 'stats'; readonly value: ProxyStats }
   | { readonly kind: 'drained'; readonly value: ProxyDrain }
-  | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied };
+  | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied }
+  | { readonly kind: 'certificatesApplied'; readonly value: ProxyCertificatesApplied };
 
 /** Frames from the proxy process to the daemon. */
 export interface FromProxy {
@@ -604,13 +618,19 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'certificatesApplied': {
+      const mark = writer.begin(50);
+      writeProxyCertificatesApplied(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5];
+const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readFromProxy(reader: Reader): FromProxy {
   const value: Draft<FromProxy> = {
@@ -647,6 +667,12 @@ export function readFromProxy(reader: Reader): FromProxy {
       case 42: {
         const outerEnd = reader.enter('namesApplied');
         value.message = { kind: 'namesApplied', value: readProxyNamesApplied(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 50: {
+        const outerEnd = reader.enter('certificatesApplied');
+        value.message = { kind: 'certificatesApplied', value: readProxyCertificatesApplied(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -748,6 +774,11 @@ export function readProxyHello(reader: Reader): ProxyHello {
 export interface ProxyEndpoints {
   readonly version: number;
   readonly sets: readonly EndpointSet[];
+  /**
+   * The HTTP routes. They share `version` with the sets, so one acknowledgement confirms that neither a new connection nor a new request goes
+   * to a removed task. Absent means no routes.
+   */
+  readonly http: ProxyHttp | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -757,6 +788,7 @@ export function newProxyEndpoints(fields: Partial<ProxyEndpoints> = {}): ProxyEn
   const value: ProxyEndpoints = {
     version: fields.version ?? 0,
     sets: fields.sets ?? noItems,
+    http: fields.http,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -780,15 +812,21 @@ export function writeProxyEndpoints(writer: Writer, value: ProxyEndpoints): void
     writeEndpointSet(writer, item);
     writer.finish(mark);
   }
+  if (value.http !== undefined) {
+    const mark = writer.begin(26);
+    writeProxyHttp(writer, value.http);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyEndpointsFields: readonly number[] = [1, 2];
+const proxyEndpointsFields: readonly number[] = [1, 2, 3];
 
 export function readProxyEndpoints(reader: Reader): ProxyEndpoints {
   const value: Draft<ProxyEndpoints> = {
     version: 0,
     sets: noItems,
+    http: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -803,8 +841,576 @@ export function readProxyEndpoints(reader: Reader): ProxyEndpoints {
         reader.leave(outerEnd);
         break;
       }
+      case 26: {
+        const outerEnd = reader.enter('http');
+        value.http = readProxyHttp(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, proxyEndpointsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The complete HTTP route table of a node. The proxy saves it in its endpoints file, so it must hold no secret. */
+export interface ProxyHttp {
+  readonly routes: readonly ProxyRoute[];
+  /** The port for plain HTTP. The proxy listens on it while any route exists. With 0 it does not listen. */
+  readonly httpPort: number;
+  /** The port for HTTPS. The proxy listens on it while a route with `tls` exists. With 0 it does not listen. */
+  readonly httpsPort: number;
+  /** IP addresses or CIDR ranges of the clients whose `Forwarded` and `X-Forwarded-*` headers the proxy believes. */
+  readonly trustedProxies: readonly string[];
+  /** When true, the proxy appends one JSON line per request to `access.log` in its directory. */
+  readonly accessLog: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyHttp of `fields`, with defaults for the rest. */
+export function newProxyHttp(fields: Partial<ProxyHttp> = {}): ProxyHttp {
+  const value: ProxyHttp = {
+    routes: fields.routes ?? noItems,
+    httpPort: fields.httpPort ?? 0,
+    httpsPort: fields.httpsPort ?? 0,
+    trustedProxies: fields.trustedProxies ?? noItems,
+    accessLog: fields.accessLog ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyHttp(value: ProxyHttp): Uint8Array {
+  const writer = new Writer();
+  writeProxyHttp(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyHttp(bytes: Uint8Array): ProxyHttp {
+  return readProxyHttp(new Reader(bytes, 'ProxyHttp'));
+}
+
+export function writeProxyHttp(writer: Writer, value: ProxyHttp): void {
+  for (const item of value.routes) {
+    const mark = writer.begin(10);
+    writeProxyRoute(writer, item);
+    writer.finish(mark);
+  }
+  if (value.httpPort !== 0) writer.uint32(16, value.httpPort, 'ProxyHttp.httpPort');
+  if (value.httpsPort !== 0) writer.uint32(24, value.httpsPort, 'ProxyHttp.httpsPort');
+  for (const item of value.trustedProxies) writer.string(34, item);
+  if (value.accessLog) writer.bool(40, value.accessLog);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readProxyHttp(reader: Reader): ProxyHttp {
+  const value: Draft<ProxyHttp> = {
+    routes: noItems,
+    httpPort: 0,
+    httpsPort: 0,
+    trustedProxies: noItems,
+    accessLog: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('routes');
+        value.routes = reader.added('routes', value.routes, readProxyRoute(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.httpPort = reader.uint32('httpPort');
+        break;
+      case 24:
+        value.httpsPort = reader.uint32('httpsPort');
+        break;
+      case 34:
+        value.trustedProxies = reader.added('trustedProxies', value.trustedProxies, reader.string('trustedProxies'));
+        break;
+      case 40:
+        value.accessLog = reader.bool('accessLog');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyHttpFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/**
+ * Sends the requests for some hosts and a path prefix to one service. An exact host wins over a wildcard, then the longest path prefix wins.
+ * If two routes claim the same host and prefix, the lower service id wins.
+ */
+export interface ProxyRoute {
+  readonly serviceId: string;
+  readonly serviceName: string;
+  /** Lower-case ASCII host names without port or trailing dot. `*.example.com` matches exactly one more label. */
+  readonly hosts: readonly string[];
+  /** Matches whole path segments: `/api` matches `/api` and `/api/x`, but not `/apix`. Empty and `/` match every path. */
+  readonly pathPrefix: string;
+  /** When true, the task receives the path without `path_prefix`. */
+  readonly stripPath: boolean;
+  /** When true, the proxy speaks HTTP/2 without TLS to the tasks, as gRPC needs. Otherwise it speaks HTTP/1.1. */
+  readonly h2c: boolean;
+  /** When true, a cookie keeps each client on one task. */
+  readonly sticky: boolean;
+  /** When true, the route is served on the HTTPS port and plain HTTP gets a 308 redirect. The certificate comes from `ProxyCertificates`. */
+  readonly tls: boolean;
+  /** The healthy tasks that this node can reach. Without any, the proxy answers 503. */
+  readonly backends: readonly ProxyBackend[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyRoute of `fields`, with defaults for the rest. */
+export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
+  const value: ProxyRoute = {
+    serviceId: fields.serviceId ?? '',
+    serviceName: fields.serviceName ?? '',
+    hosts: fields.hosts ?? noItems,
+    pathPrefix: fields.pathPrefix ?? '',
+    stripPath: fields.stripPath ?? false,
+    h2c: fields.h2c ?? false,
+    sticky: fields.sticky ?? false,
+    tls: fields.tls ?? false,
+    backends: fields.backends ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyRoute(value: ProxyRoute): Uint8Array {
+  const writer = new Writer();
+  writeProxyRoute(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyRoute(bytes: Uint8Array): ProxyRoute {
+  return readProxyRoute(new Reader(bytes, 'ProxyRoute'));
+}
+
+export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.serviceName !== '') writer.string(18, value.serviceName);
+  for (const item of value.hosts) writer.string(26, item);
+  if (value.pathPrefix !== '') writer.string(34, value.pathPrefix);
+  if (value.stripPath) writer.bool(40, value.stripPath);
+  if (value.h2c) writer.bool(48, value.h2c);
+  if (value.sticky) writer.bool(56, value.sticky);
+  if (value.tls) writer.bool(64, value.tls);
+  for (const item of value.backends) {
+    const mark = writer.begin(74);
+    writeProxyBackend(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+export function readProxyRoute(reader: Reader): ProxyRoute {
+  const value: Draft<ProxyRoute> = {
+    serviceId: '',
+    serviceName: '',
+    hosts: noItems,
+    pathPrefix: '',
+    stripPath: false,
+    h2c: false,
+    sticky: false,
+    tls: false,
+    backends: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.serviceName = reader.string('serviceName');
+        break;
+      case 26:
+        value.hosts = reader.added('hosts', value.hosts, reader.string('hosts'));
+        break;
+      case 34:
+        value.pathPrefix = reader.string('pathPrefix');
+        break;
+      case 40:
+        value.stripPath = reader.bool('stripPath');
+        break;
+      case 48:
+        value.h2c = reader.bool('h2c');
+        break;
+      case 56:
+        value.sticky = reader.bool('sticky');
+        break;
+      case 64:
+        value.tls = reader.bool('tls');
+        break;
+      case 74: {
+        const outerEnd = reader.enter('backends');
+        value.backends = reader.added('backends', value.backends, readProxyBackend(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, proxyRouteFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ProxyBackend {
+  readonly taskId: string;
+  /** The task's ingress address, without prefix length. */
+  readonly address: string;
+  readonly port: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyBackend of `fields`, with defaults for the rest. */
+export function newProxyBackend(fields: Partial<ProxyBackend> = {}): ProxyBackend {
+  const value: ProxyBackend = {
+    taskId: fields.taskId ?? '',
+    address: fields.address ?? '',
+    port: fields.port ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyBackend(value: ProxyBackend): Uint8Array {
+  const writer = new Writer();
+  writeProxyBackend(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyBackend(bytes: Uint8Array): ProxyBackend {
+  return readProxyBackend(new Reader(bytes, 'ProxyBackend'));
+}
+
+export function writeProxyBackend(writer: Writer, value: ProxyBackend): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.address !== '') writer.string(18, value.address);
+  if (value.port !== 0) writer.uint32(24, value.port, 'ProxyBackend.port');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyBackendFields: readonly number[] = [1, 2, 3];
+
+export function readProxyBackend(reader: Reader): ProxyBackend {
+  const value: Draft<ProxyBackend> = {
+    taskId: '',
+    address: '',
+    port: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 18:
+        value.address = reader.string('address');
+        break;
+      case 24:
+        value.port = reader.uint32('port');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyBackendFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** All certificates and pending ACME challenges of a node. Each message replaces the previous one. The proxy keeps it in memory only. */
+export interface ProxyCertificates {
+  /** Set by the daemon's proxy client, which counts the messages that it sends. */
+  readonly sequence: number;
+  readonly certificates: readonly ProxyCertificate[];
+  readonly challenges: readonly ProxyChallenge[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyCertificates of `fields`, with defaults for the rest. */
+export function newProxyCertificates(fields: Partial<ProxyCertificates> = {}): ProxyCertificates {
+  const value: ProxyCertificates = {
+    sequence: fields.sequence ?? 0,
+    certificates: fields.certificates ?? noItems,
+    challenges: fields.challenges ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyCertificates(value: ProxyCertificates): Uint8Array {
+  const writer = new Writer();
+  writeProxyCertificates(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyCertificates(bytes: Uint8Array): ProxyCertificates {
+  return readProxyCertificates(new Reader(bytes, 'ProxyCertificates'));
+}
+
+export function writeProxyCertificates(writer: Writer, value: ProxyCertificates): void {
+  if (value.sequence !== 0) writer.uint64(8, value.sequence, 'ProxyCertificates.sequence');
+  for (const item of value.certificates) {
+    const mark = writer.begin(18);
+    writeProxyCertificate(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.challenges) {
+    const mark = writer.begin(26);
+    writeProxyChallenge(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyCertificatesFields: readonly number[] = [1, 2, 3];
+
+export function readProxyCertificates(reader: Reader): ProxyCertificates {
+  const value: Draft<ProxyCertificates> = {
+    sequence: 0,
+    certificates: noItems,
+    challenges: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sequence = reader.uint64('sequence');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('certificates');
+        value.certificates = reader.added('certificates', value.certificates, readProxyCertificate(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('challenges');
+        value.challenges = reader.added('challenges', value.challenges, readProxyChallenge(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, proxyCertificatesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ProxyCertificate {
+  /**
+   * The TLS server names to answer with this certificate, written like `ProxyRoute.hosts`. An exact name wins over a wildcard, then the first
+   * certificate wins. The proxy refuses the handshake for a name that has no certificate or no route with `tls`.
+   */
+  readonly hosts: readonly string[];
+  /** The leaf certificate followed by its intermediates, in PEM. */
+  readonly chainPem: string;
+  /** The unencrypted private key, in PEM. */
+  readonly keyPem: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyCertificate of `fields`, with defaults for the rest. */
+export function newProxyCertificate(fields: Partial<ProxyCertificate> = {}): ProxyCertificate {
+  const value: ProxyCertificate = {
+    hosts: fields.hosts ?? noItems,
+    chainPem: fields.chainPem ?? '',
+    keyPem: fields.keyPem ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyCertificate(value: ProxyCertificate): Uint8Array {
+  const writer = new Writer();
+  writeProxyCertificate(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyCertificate(bytes: Uint8Array): ProxyCertificate {
+  return readProxyCertificate(new Reader(bytes, 'ProxyCertificate'));
+}
+
+export function writeProxyCertificate(writer: Writer, value: ProxyCertificate): void {
+  for (const item of value.hosts) writer.string(10, item);
+  if (value.chainPem !== '') writer.string(18, value.chainPem);
+  if (value.keyPem !== '') writer.string(26, value.keyPem);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyCertificateFields: readonly number[] = [1, 2, 3];
+
+export function readProxyCertificate(reader: Reader): ProxyCertificate {
+  const value: Draft<ProxyCertificate> = {
+    hosts: noItems,
+    chainPem: '',
+    keyPem: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hosts = reader.added('hosts', value.hosts, reader.string('hosts'));
+        break;
+      case 18:
+        value.chainPem = reader.string('chainPem');
+        break;
+      case 26:
+        value.keyPem = reader.string('keyPem');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyCertificateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/**
+ * An ACME HTTP-01 challenge (RFC 8555, section 8.3). On the HTTP port, the proxy answers `GET /.well-known/acme-challenge/<token>` for `host`
+ * with `key_authorization`, before any routing or redirect. A request for another token is routed like any request.
+ */
+export interface ProxyChallenge {
+  readonly host: string;
+  readonly token: string;
+  readonly keyAuthorization: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyChallenge of `fields`, with defaults for the rest. */
+export function newProxyChallenge(fields: Partial<ProxyChallenge> = {}): ProxyChallenge {
+  const value: ProxyChallenge = {
+    host: fields.host ?? '',
+    token: fields.token ?? '',
+    keyAuthorization: fields.keyAuthorization ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyChallenge(value: ProxyChallenge): Uint8Array {
+  const writer = new Writer();
+  writeProxyChallenge(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyChallenge(bytes: Uint8Array): ProxyChallenge {
+  return readProxyChallenge(new Reader(bytes, 'ProxyChallenge'));
+}
+
+export function writeProxyChallenge(writer: Writer, value: ProxyChallenge): void {
+  if (value.host !== '') writer.string(10, value.host);
+  if (value.token !== '') writer.string(18, value.token);
+  if (value.keyAuthorization !== '') writer.string(26, value.keyAuthorization);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyChallengeFields: readonly number[] = [1, 2, 3];
+
+export function readProxyChallenge(reader: Reader): ProxyChallenge {
+  const value: Draft<ProxyChallenge> = {
+    host: '',
+    token: '',
+    keyAuthorization: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.host = reader.string('host');
+        break;
+      case 18:
+        value.token = reader.string('token');
+        break;
+      case 26:
+        value.keyAuthorization = reader.string('keyAuthorization');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyChallengeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Confirms that new TLS handshakes and challenge requests use the `ProxyCertificates` with this sequence number. */
+export interface ProxyCertificatesApplied {
+  readonly sequence: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyCertificatesApplied of `fields`, with defaults for the rest. */
+export function newProxyCertificatesApplied(fields: Partial<ProxyCertificatesApplied> = {}): ProxyCertificatesApplied {
+  const value: ProxyCertificatesApplied = {
+    sequence: fields.sequence ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyCertificatesApplied(value: ProxyCertificatesApplied): Uint8Array {
+  const writer = new Writer();
+  writeProxyCertificatesApplied(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyCertificatesApplied(bytes: Uint8Array): ProxyCertificatesApplied {
+  return readProxyCertificatesApplied(new Reader(bytes, 'ProxyCertificatesApplied'));
+}
+
+export function writeProxyCertificatesApplied(writer: Writer, value: ProxyCertificatesApplied): void {
+  if (value.sequence !== 0) writer.uint64(8, value.sequence, 'ProxyCertificatesApplied.sequence');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyCertificatesAppliedFields: readonly number[] = [1];
+
+export function readProxyCertificatesApplied(reader: Reader): ProxyCertificatesApplied {
+  const value: Draft<ProxyCertificatesApplied> = {
+    sequence: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sequence = reader.uint64('sequence');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyCertificatesAppliedFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -814,7 +1420,10 @@ export function readProxyEndpoints(reader: Reader): ProxyEndpoints {
 /** Confirms that the proxy's listeners and load balancing use this version. */
 export interface ProxyAcknowledge {
   readonly version: number;
-  /** Published ports that could not be bound, and why. */
+  /**
+   * Published ports that could not be bound, and why.
+   * The ports of HTTP routes appear here with the protocol `http` or `https`.
+   */
   readonly failures: readonly PortFailure[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -1236,6 +1845,8 @@ export interface ProxyStats {
   readonly bytesDown: number;
   readonly tasks: readonly TaskConnections[];
   readonly dns: DnsStats | undefined;
+  /** One entry for each service that has a route now. Requests that matched no route are counted under an empty service id. */
+  readonly http: readonly HttpStats[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1250,6 +1861,7 @@ export function newProxyStats(fields: Partial<ProxyStats> = {}): ProxyStats {
     bytesDown: fields.bytesDown ?? 0,
     tasks: fields.tasks ?? noItems,
     dns: fields.dns,
+    http: fields.http ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1282,10 +1894,15 @@ export function writeProxyStats(writer: Writer, value: ProxyStats): void {
     writeDnsStats(writer, value.dns);
     writer.finish(mark);
   }
+  for (const item of value.http) {
+    const mark = writer.begin(66);
+    writeHttpStats(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readProxyStats(reader: Reader): ProxyStats {
   const value: Draft<ProxyStats> = {
@@ -1296,6 +1913,7 @@ export function readProxyStats(reader: Reader): ProxyStats {
     bytesDown: 0,
     tasks: noItems,
     dns: undefined,
+    http: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1328,8 +1946,196 @@ export function readProxyStats(reader: Reader): ProxyStats {
         reader.leave(outerEnd);
         break;
       }
+      case 66: {
+        const outerEnd = reader.enter('http');
+        value.http = reader.added('http', value.http, readHttpStats(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, proxyStatsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Counts of one service's HTTP requests. They start at zero when the proxy process starts or the service gets a route. */
+export interface HttpStats {
+  readonly serviceId: string;
+  readonly serviceName: string;
+  /**
+   * Responses by status class, including those that the proxy itself generated. A request that the client abandoned before the response
+   * counts as 4xx.
+   */
+  readonly informational: number;
+  readonly successful: number;
+  readonly redirections: number;
+  readonly clientErrors: number;
+  readonly serverErrors: number;
+  /** Requests by the time until their response headers: one bucket for each bound of `httpLatencyBoundsMs`, then one for all slower requests. */
+  readonly latencyBuckets: readonly HttpLatencyBucket[];
+  readonly latencySumMs: number;
+  /** Attempts that failed and were repeated. */
+  readonly retries: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HttpStats of `fields`, with defaults for the rest. */
+export function newHttpStats(fields: Partial<HttpStats> = {}): HttpStats {
+  const value: HttpStats = {
+    serviceId: fields.serviceId ?? '',
+    serviceName: fields.serviceName ?? '',
+    informational: fields.informational ?? 0,
+    successful: fields.successful ?? 0,
+    redirections: fields.redirections ?? 0,
+    clientErrors: fields.clientErrors ?? 0,
+    serverErrors: fields.serverErrors ?? 0,
+    latencyBuckets: fields.latencyBuckets ?? noItems,
+    latencySumMs: fields.latencySumMs ?? 0,
+    retries: fields.retries ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHttpStats(value: HttpStats): Uint8Array {
+  const writer = new Writer();
+  writeHttpStats(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHttpStats(bytes: Uint8Array): HttpStats {
+  return readHttpStats(new Reader(bytes, 'HttpStats'));
+}
+
+export function writeHttpStats(writer: Writer, value: HttpStats): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.serviceName !== '') writer.string(18, value.serviceName);
+  if (value.informational !== 0) writer.uint64(24, value.informational, 'HttpStats.informational');
+  if (value.successful !== 0) writer.uint64(32, value.successful, 'HttpStats.successful');
+  if (value.redirections !== 0) writer.uint64(40, value.redirections, 'HttpStats.redirections');
+  if (value.clientErrors !== 0) writer.uint64(48, value.clientErrors, 'HttpStats.clientErrors');
+  if (value.serverErrors !== 0) writer.uint64(56, value.serverErrors, 'HttpStats.serverErrors');
+  for (const item of value.latencyBuckets) {
+    const mark = writer.begin(66);
+    writeHttpLatencyBucket(writer, item);
+    writer.finish(mark);
+  }
+  if (!Object.is(value.latencySumMs, 0)) writer.double(73, value.latencySumMs);
+  if (value.retries !== 0) writer.uint64(80, value.retries, 'HttpStats.retries');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const httpStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function readHttpStats(reader: Reader): HttpStats {
+  const value: Draft<HttpStats> = {
+    serviceId: '',
+    serviceName: '',
+    informational: 0,
+    successful: 0,
+    redirections: 0,
+    clientErrors: 0,
+    serverErrors: 0,
+    latencyBuckets: noItems,
+    latencySumMs: 0,
+    retries: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.serviceName = reader.string('serviceName');
+        break;
+      case 24:
+        value.informational = reader.uint64('informational');
+        break;
+      case 32:
+        value.successful = reader.uint64('successful');
+        break;
+      case 40:
+        value.redirections = reader.uint64('redirections');
+        break;
+      case 48:
+        value.clientErrors = reader.uint64('clientErrors');
+        break;
+      case 56:
+        value.serverErrors = reader.uint64('serverErrors');
+        break;
+      case 66: {
+        const outerEnd = reader.enter('latencyBuckets');
+        value.latencyBuckets = reader.added('latencyBuckets', value.latencyBuckets, readHttpLatencyBucket(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 73:
+        value.latencySumMs = reader.double('latencySumMs');
+        break;
+      case 80:
+        value.retries = reader.uint64('retries');
+        break;
+      default:
+        unknown = reader.skip(tag, httpStatsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface HttpLatencyBucket {
+  /** The requests in this bucket alone: the counts are not cumulative. */
+  readonly count: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HttpLatencyBucket of `fields`, with defaults for the rest. */
+export function newHttpLatencyBucket(fields: Partial<HttpLatencyBucket> = {}): HttpLatencyBucket {
+  const value: HttpLatencyBucket = {
+    count: fields.count ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHttpLatencyBucket(value: HttpLatencyBucket): Uint8Array {
+  const writer = new Writer();
+  writeHttpLatencyBucket(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHttpLatencyBucket(bytes: Uint8Array): HttpLatencyBucket {
+  return readHttpLatencyBucket(new Reader(bytes, 'HttpLatencyBucket'));
+}
+
+export function writeHttpLatencyBucket(writer: Writer, value: HttpLatencyBucket): void {
+  if (value.count !== 0) writer.uint64(8, value.count, 'HttpLatencyBucket.count');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const httpLatencyBucketFields: readonly number[] = [1];
+
+export function readHttpLatencyBucket(reader: Reader): HttpLatencyBucket {
+  const value: Draft<HttpLatencyBucket> = {
+    count: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.count = reader.uint64('count');
+        break;
+      default:
+        unknown = reader.skip(tag, httpLatencyBucketFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -12,18 +12,22 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
   newProxyAcknowledge,
+  newProxyCertificates,
   newProxyEndpoints,
   newProxyStats,
   type PortFailure,
   type ProxyAcknowledge,
+  type ProxyCertificates,
   type ProxyHello,
+  type ProxyHttp,
   type ProxyStats,
 } from '../../proto/gen/node.ts';
+import { httpListenPorts } from '../routing/http/listen-ports.ts';
 import { planPorts } from '../routing/port-plan.ts';
 import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
-import type { ProxyStatus, PublishedPorts, ServiceNames } from './port.ts';
-import { encodeEndpoints, ProxySession } from './session.ts';
+import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
+import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts';
 
 /** Timeout for a new proxy process to accept a connection, long enough for a slow machine. */
 const startMs = 20_000;
@@ -97,7 +101,7 @@ interface Wanted {
  *
  * The other methods make progress only while `run` is running.
  */
-export class ProxyClient implements PublishedPorts, ServiceNames {
+export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertificates {
   readonly #dependencies: ClientDependencies;
   /** Notified whenever the client's state changes. */
   readonly #changed = new Wakeup();
@@ -113,6 +117,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
    * is sent next.
    */
   #inFlight: Wanted | undefined;
+  /** The newest certificates message, which every newly connected proxy receives. */
+  #certificates: Uint8Array | undefined;
+  #certificatesSequence = 0;
+  #certificatesApplied = 0;
   #isReplacing = false;
   #sequence = 0;
   #pid = 0;
@@ -143,13 +151,14 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     version: number,
     sets: readonly EndpointSet[],
     signal: AbortSignal,
+    http?: ProxyHttp,
   ): Promise<ProxyAcknowledge> {
     signal.throwIfAborted();
     if (this.#waiters.size >= limits.proxyRequests) {
       throw new ShoalError('tooBusy', 'too many pending requests to the proxy');
     }
     const plan = planPorts(sets);
-    const endpoints = encodeEndpoints(newProxyEndpoints({ version, sets }));
+    const endpoints = encodeEndpoints(newProxyEndpoints({ version, sets, http }));
     this.#sequence += 1;
     const { promise, resolve } = Promise.withResolvers<ProxyAcknowledge>();
     const waiter = { sequence: this.#sequence, resolve };
@@ -157,7 +166,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
       sequence: this.#sequence,
       version,
       endpoints,
-      needsProxy: plan.ports.length > 0,
+      needsProxy: plan.ports.length > 0 || httpListenPorts(http).length > 0,
       planFailures: plan.failures,
     };
     this.#waiters.add(waiter);
@@ -169,6 +178,18 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     } finally {
       this.#waiters.delete(waiter);
     }
+  }
+
+  async setCertificates(
+    value: Pick<ProxyCertificates, 'certificates' | 'challenges'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const sequence = this.#certificatesSequence + 1;
+    this.#certificates = encodeCertificates(newProxyCertificates({ ...value, sequence }));
+    this.#certificatesSequence = sequence;
+    this.#session?.sendEncoded(this.#certificates);
+    while (this.#certificatesApplied < sequence && (this.#phase !== 'absent' || this.#hasPorts()))
+      await this.#changed.next(signal);
   }
 
   namesSink(nodeId: string): NetworkSink {
@@ -199,6 +220,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
 
   async stop(graceMs: number, signal: AbortSignal): Promise<void> {
     this.#wanted = undefined;
+    this.#certificates = undefined;
     this.#names.clear();
     this.#changed.notify();
     while (this.#phase === 'unknown' || this.#phase === 'starting')
@@ -323,6 +345,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
         acknowledged: (acknowledge) => {
           if (this.#session === session) this.#acknowledged(acknowledge);
         },
+        certificatesApplied: (sequence) => {
+          this.#certificatesApplied = sequence;
+          this.#changed.notify();
+        },
         namesApplied: (sequence) => {
           this.#names.applied(sequence);
           this.#changed.notify();
@@ -371,6 +397,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     this.#pid = pid;
     this.#error = undefined;
     this.#isReplacing = false;
+    if (this.#certificates !== undefined) session.sendEncoded(this.#certificates);
     this.#sendWanted();
     for (const part of this.#names.whole()) session.sendNames(part);
     this.#enter('connected');
@@ -402,7 +429,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames {
     if (this.#session === undefined || this.#inFlight !== undefined) return;
     if (this.#wanted === undefined) return;
     this.#inFlight = this.#wanted;
-    this.#session.sendEndpoints(this.#wanted.endpoints);
+    this.#session.sendEncoded(this.#wanted.endpoints);
   }
 
   #acknowledged(acknowledge: ProxyAcknowledge): void {

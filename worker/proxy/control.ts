@@ -8,6 +8,7 @@ import {
   decodeToProxy,
   encodeFromProxy,
   newFromProxy,
+  newProxyCertificatesApplied,
   newProxyDrain,
   newProxyHello,
   newProxyNamesApplied,
@@ -74,7 +75,7 @@ export class ProxyControl implements AsyncDisposable {
     const { proxy, snapshot, log } = this.#dependencies;
     const last = await snapshot.load();
     if (last === undefined) return;
-    await proxy.apply(last.version, last.sets, signal);
+    await proxy.apply(last.version, last.sets, signal, last.http);
     log.at('info', 'restored the endpoints of the previous run', { version: last.version });
   }
 
@@ -139,6 +140,12 @@ export class ProxyControl implements AsyncDisposable {
       case 'names':
         this.#receiveNames(session, message.value);
         return;
+      case 'certificates': {
+        this.#dependencies.proxy.certificates.replace(message.value);
+        const value = newProxyCertificatesApplied({ sequence: message.value.sequence });
+        this.#send({ kind: 'certificatesApplied', value });
+        return;
+      }
       case 'stats':
         this.#group.spawn('stats', async (signal) => {
           const { proxy, dnsStats } = this.#dependencies;
@@ -208,7 +215,12 @@ export class ProxyControl implements AsyncDisposable {
    */
   async #follow(endpoints: ProxyEndpoints, signal: AbortSignal): Promise<void> {
     const { proxy, snapshot } = this.#dependencies;
-    const acknowledge = await proxy.apply(endpoints.version, endpoints.sets, signal);
+    const acknowledge = await proxy.apply(
+      endpoints.version,
+      endpoints.sets,
+      signal,
+      endpoints.http,
+    );
     if (this.#isStopping) return;
     await snapshot.save(endpoints);
     this.#acknowledge(acknowledge);

@@ -1,6 +1,12 @@
 import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
-import type { PortFailure, ProxyAcknowledge, ProxyStats } from '../../proto/gen/node.ts';
+import type {
+  PortFailure,
+  ProxyAcknowledge,
+  ProxyCertificates,
+  ProxyHttp,
+  ProxyStats,
+} from '../../proto/gen/node.ts';
 
 /** The status of this node's proxy and its published ports. */
 export interface ProxyStatus {
@@ -25,6 +31,7 @@ export interface PublishedPorts {
    * Replaces all served endpoint sets. Resolves when the listeners and balancers use these sets or
    * newer ones, so that no new connection goes to a removed endpoint. Ports that cannot be bound
    * are listed in the result and retried in the background.
+   * @param http replaces the HTTP routes in the same step. Omitting it removes all routes.
    * @throws ShoalError `tooBusy` when too many calls are pending, `limitExceeded` when the sets are
    *   too large; the signal's reason when it aborts first.
    */
@@ -32,6 +39,7 @@ export interface PublishedPorts {
     version: number,
     sets: readonly EndpointSet[],
     signal: AbortSignal,
+    http?: ProxyHttp,
   ): Promise<ProxyAcknowledge>;
   /**
    * Returns the proxy's counters since it started, and the open connections of each task, including
@@ -41,7 +49,7 @@ export interface PublishedPorts {
    */
   stats(signal: AbortSignal): Promise<ProxyStats>;
   /**
-   * Resolves when the task has no TCP connection that is open or being dialled. UDP flows do not
+   * Resolves when the task has no HTTP request in flight and no TCP connection that is open or being dialled. UDP flows do not
    * count. To rule out new connections, first wait for the `apply` that removes the task.
    * @throws ShoalError `tooBusy` when too many calls are pending; the signal's reason when it
    *   aborts first.
@@ -62,4 +70,19 @@ export interface ServiceNames {
    * node `nodeId`.
    */
   namesSink(nodeId: string): NetworkSink;
+}
+
+/** The certificates and ACME challenges of this node's HTTP routes, as the agent sees them. */
+export interface RouteCertificates {
+  /**
+   * Replaces all certificates and challenges. Resolves when the proxy uses them or newer ones, or
+   * when no proxy runs and none is needed. Every proxy process that starts later gets them too,
+   * even if this call fails with an abort. Until the first call, a running proxy keeps what it has.
+   * @throws ShoalError `limitExceeded` when they do not fit in one frame; the signal's reason when
+   *   it aborts first.
+   */
+  setCertificates(
+    value: Pick<ProxyCertificates, 'certificates' | 'challenges'>,
+    signal: AbortSignal,
+  ): Promise<void>;
 }

@@ -14,10 +14,12 @@ import {
   newProxyStats,
   newTaskConnections,
   type ProxyAcknowledge,
+  type ProxyHttp,
   type ProxyStats,
   type TaskConnections,
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
+import { CertificateTable } from '../routing/http/certificate-table.ts';
 import { planPorts } from '../routing/port-plan.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
@@ -59,6 +61,7 @@ interface Drain {
  * no backend accepts, the client is reset.
  */
 export class Proxy implements PublishedPorts, AsyncDisposable {
+  readonly certificates: CertificateTable = new CertificateTable();
   readonly #dependencies: ProxyDependencies;
   readonly #group = new TaskGroup();
   readonly #ports: PortTable;
@@ -105,6 +108,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     version: number,
     sets: readonly EndpointSet[],
     signal: AbortSignal,
+    _http?: ProxyHttp,
   ): Promise<ProxyAcknowledge> {
     const turn = Promise.withResolvers<void>();
     const previous = this.#applied;

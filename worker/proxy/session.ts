@@ -11,6 +11,7 @@ import {
   newToProxy,
   type FromProxyMessage,
   type ProxyAcknowledge,
+  type ProxyCertificates,
   type ProxyEndpoints,
   type ProxyHello,
   type ProxyNames,
@@ -28,6 +29,7 @@ interface Waiter<T> {
 interface SessionHandlers {
   acknowledged(acknowledge: ProxyAcknowledge): void;
   namesApplied(sequence: number): void;
+  certificatesApplied(sequence: number): void;
 }
 
 /** The daemon's side of one connection to a proxy process. */
@@ -71,9 +73,9 @@ export class ProxySession {
     return this.#closed.promise;
   }
 
-  /** @param endpoints a message encoded by `encodeEndpoints`. */
-  sendEndpoints(endpoints: Uint8Array): void {
-    this.#channel.send(endpoints);
+  /** @param message the result of `encodeEndpoints` or `encodeCertificates`. */
+  sendEncoded(message: Uint8Array): void {
+    this.#channel.send(message);
   }
 
   sendNames(value: ProxyNames): void {
@@ -133,6 +135,9 @@ export class ProxySession {
       case 'namesApplied':
         this.#handlers.namesApplied(message.value.sequence);
         return;
+      case 'certificatesApplied':
+        this.#handlers.certificatesApplied(message.value.sequence);
+        return;
       case 'stats':
         this.#stats.shift()?.resolve(message.value);
         return;
@@ -164,6 +169,13 @@ export function encodeEndpoints(value: ProxyEndpoints): Uint8Array {
   const endpoints = encode({ kind: 'endpoints', value });
   checkFrameLength(endpoints.length);
   return endpoints;
+}
+
+/** @throws ShoalError `limitExceeded` when the certificates do not fit in one frame. */
+export function encodeCertificates(value: ProxyCertificates): Uint8Array {
+  const certificates = encode({ kind: 'certificates', value });
+  checkFrameLength(certificates.length);
+  return certificates;
 }
 
 function encode(message: ToProxyMessage): Uint8Array {
