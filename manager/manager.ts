@@ -215,6 +215,8 @@ export class Manager implements AsyncDisposable {
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) =>
         takeBackup({ proposer: this.#proposer, store: this.#store, clock }, signal),
+      timeline: () => this.#store.timeline(),
+      wallMs: () => clock.wallMs(),
       leaderNodeId: () => this.#leaderNodeId,
       isReachable: ({ id }) => id === parts.nodeId || this.#others.isAnswering(id),
       canGo: ({ lifecycle }) => this.#canGo(lifecycle.raftId),

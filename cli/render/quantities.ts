@@ -20,15 +20,4 @@ function shortDuration(nanoseconds: number): string {
   return size < 1e6 ? `${String(nanoseconds / 1e3)}µs` : `${String(nanoseconds / 1e6)}ms`;
 }
 
-const byteUnits: readonly string[] = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
-/** Bytes as Docker's client writes them (go-units `BytesSize`): four significant digits, such as `1.944GiB`. */
-export function humanBytes(bytes: number): string {
-  let size = bytes;
-  let unit = 0;
-  while (size >= 1024 && unit < byteUnits.length - 1) {
-    size /= 1024;
-    unit += 1;
-  }
-  return `${String(Number(size.toPrecision(4)))}${byteUnits[unit] ?? ''}`;
-}
+export { humanBytes } from '../../common/pure/byte-size.ts';

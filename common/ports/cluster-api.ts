@@ -18,6 +18,8 @@ import type {
   ServiceSpec,
   TaskSpec,
 } from '../../proto/gen/specs.ts';
+import type { ServiceExplanation } from '../../proto/http/explanation.ts';
+import type { TimelineReport } from '../../proto/http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
@@ -130,6 +132,14 @@ export interface ServiceUpdateOptions {
    * {service}` if there is none.
    */
   readonly rollback: boolean;
+}
+
+export interface TimelineQuery {
+  /** A service's name or id; empty selects the whole cluster. */
+  readonly service: string;
+  readonly sinceMs?: number | undefined;
+  /** Keeps only this many of the newest entries. */
+  readonly limit?: number | undefined;
 }
 
 /** Selects the logs to read: those of all tasks of a service, or of one task. */
@@ -266,6 +276,11 @@ export interface ClusterApi {
     ref: string,
     options: { readonly replace: boolean },
   ): Promise<{ readonly id: string; readonly iteration: number }>;
+
+  /** Says why each task of the service that should run does not. */
+  explainService(context: RequestContext, ref: string): Promise<ServiceExplanation>;
+  /** The recent changes of the cluster, in words. */
+  timeline(context: RequestContext, query: TimelineQuery): Promise<TimelineReport>;
 
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>>;
   getTask(context: RequestContext, ref: string): Promise<TaskView>;

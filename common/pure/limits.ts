@@ -20,6 +20,10 @@ export const limits = {
   timelineBytes: 4_194_304,
   /** Changes that one timeline record lists. */
   timelineChanges: 8,
+  /** What `shoal explain` lists: groups of waiting tasks, and tasks and suggested changes per group. */
+  explainGroups: 50,
+  explainTasks: 100,
+  explainChanges: 3,
   /** Newest spec revisions of a service that are kept even if no task runs them. */
   specRevisions: 10,
   /** Snapshot records encoded or decoded in one event-loop iteration. */

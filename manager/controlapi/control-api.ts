@@ -18,6 +18,7 @@ import type {
   ServiceUpdateOptions,
   ServiceView,
   TaskView,
+  TimelineQuery,
 } from '../../common/ports/cluster-api.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
@@ -30,6 +31,10 @@ import {
   type NodeSpec,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
+import type { TimelineLine } from '../../proto/gen/changeset.ts';
+import type { ServiceExplanation } from '../../proto/http/explanation.ts';
+import type { TimelineReport } from '../../proto/http/timeline.ts';
+import { explainService } from '../plan/explain/explain-service.ts';
 import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../calls/call-broker.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
@@ -60,6 +65,7 @@ import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
 import { submitAnyway, submitChange } from './submit.ts';
 import { taskView } from './task-view.ts';
+import { timelineReport } from './timeline.ts';
 import { filterTasks, findTask } from './task.ts';
 import {
   clusterView,
@@ -91,6 +97,8 @@ export interface ControlApiParts extends ManagersSeen {
    * demotion.
    */
   readonly changes?: StoreChanges;
+  readonly timeline: () => readonly TimelineLine[];
+  readonly wallMs: () => number;
   readonly newSetId: () => SetId;
   readonly newServiceId: () => ServiceId;
   /** Returns an error while the cluster accepts only removals. */
@@ -272,6 +280,16 @@ export class ControlApi implements ClusterApi {
         needsFreshView: true,
       };
     });
+  }
+
+  explainService(context: RequestContext, ref: string): Promise<ServiceExplanation> {
+    return this.#read(context, (view) =>
+      explainService(view, findService(view, ref), Math.max(view.clusterMs, this.#parts.wallMs())),
+    );
+  }
+
+  timeline(context: RequestContext, query: TimelineQuery): Promise<TimelineReport> {
+    return this.#read(context, (view) => timelineReport(view, this.#parts.timeline(), query));
   }
 
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>> {

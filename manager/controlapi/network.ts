@@ -8,6 +8,7 @@ import { ingressNetwork, publishesIngress } from '../allocator/attachments.ts';
 import { planSubnet, shadowError, subnetClaims } from '../allocator/plan-subnet.ts';
 import { tunnelPoolReads } from '../allocator/plan-tunnels.ts';
 import { networkWithId, predefinedNetworks } from '../allocator/predefined-networks.ts';
+import { reasonWith } from '../plan/timeline/reasons.ts';
 import { networkBucket, networksBucket, servicesBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, readBucket, readOf, take } from '../store/ops.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
@@ -109,7 +110,7 @@ export function removeNetworkChange(view: StoreView, ref: string): Change<void> 
     });
   }
   return {
-    reason: 'network remove',
+    reason: reasonWith('network remove', spec.name),
     reads: [
       readOf({ table: Table.networks, key: id, facet: Facet.network }, row.networkVersion),
       // The ingress network has no bucket of users. A new service changes the services bucket, and

@@ -5,6 +5,8 @@ import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../proto/gen/specs.ts';
+import { nodeName } from '../plan/names.ts';
+import { nodeUpdateReason, reasonWith } from '../plan/timeline/reasons.ts';
 import { nodeBucket } from '../store/buckets.ts';
 import { canManage, tooOldToManage } from '../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
@@ -78,7 +80,7 @@ export function updateNodeChange(
   const staying = isDemotion ? managersWithout(view, row, canGo) : [];
   const facet = { table: Table.nodes, key: row.id, facet: Facet.spec };
   return {
-    reason: 'node update',
+    reason: nodeUpdateReason(row.spec, spec),
     // Read the other managers' specs, so that two concurrent demotions cannot each rely on the
     // other node staying.
     reads: [readOf(facet, version), ...staying.map(specRead)],
@@ -116,7 +118,7 @@ export function removeNodeChange(view: StoreView, ref: string, force: boolean): 
   const attachments = releaseAttachments(view, view.attachmentsOfNode(id));
   reads.push(readBucket(nodeBucket(id), view.bucketVersion(nodeBucket(id))));
   return {
-    reason: 'node remove',
+    reason: reasonWith('node remove', nodeName(row)),
     reads,
     claims: [
       ...view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),

@@ -5,6 +5,7 @@ import { fileKinds, fileReferences, type FileKind } from '../../common/pure/file
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { reasonWith } from '../plan/timeline/reasons.ts';
 import { configBucket, secretBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, putOp, readBucket, readOf, take } from '../store/ops.ts';
 import type { SecretRow } from '../store/tables/secrets.ts';
@@ -131,7 +132,7 @@ export function removeSecretChange(view: StoreView, kind: FileKind, ref: string)
     );
   }
   return {
-    reason: `${kind} remove`,
+    reason: reasonWith(`${kind} remove`, spec.name),
     reads: [existenceRead(kind, row), readBucket(bucket, view.bucketVersion(bucket))],
     claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
     ops: [deleteOp(tables[kind], id)],

@@ -4,6 +4,7 @@ import type { ServiceId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { reasonWith } from '../plan/timeline/reasons.ts';
 import { createOp, deleteOp, giveBack, readOf, take, type FacetKey } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -91,7 +92,7 @@ export function removeServiceChange(view: StoreView, ref: string): Change<void> 
   const isCalledSo = ref === id || ref.toLowerCase() === current.spec.name.toLowerCase();
   const facetOf = (facet: Facet): FacetKey => ({ table: Table.services, key: id, facet });
   return {
-    reason: 'service remove',
+    reason: reasonWith('service remove', current.spec.name),
     reads: [
       readOf(facetOf(Facet.spec), current.version),
       readOf(facetOf(Facet.network), networkVersion),

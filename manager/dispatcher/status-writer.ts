@@ -7,6 +7,7 @@ import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { homeOf, readOf } from '../store/ops.ts';
+import { nodeStatusReason } from '../plan/timeline/reasons.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 
@@ -59,7 +60,8 @@ export class StatusWriter {
     const version = view.node(nodeId)?.statusVersion ?? 0;
     const reads =
       term === undefined ? [] : [readOf({ ...homeOf.nodeStatus, key: nodeId }, version)];
-    await this.#submit({ nodeId, reason: 'node status', term: term ?? 0, reads }, [op], signal);
+    const reason = nodeStatusReason(view.node(nodeId)?.status, op);
+    await this.#submit({ nodeId, reason, term: term ?? 0, reads }, [op], signal);
   }
 
   /**

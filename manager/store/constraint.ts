@@ -60,6 +60,12 @@ export function matchesAll(constraints: readonly Constraint[], node: NodeRow): b
   return constraints.every((constraint) => matches(constraint, node));
 }
 
+/** The node's value for a constraint key; undefined for an unknown key. */
+export function constraintValue(key: string, node: NodeRow): string | undefined {
+  const lower = key.toLowerCase();
+  return lower === 'node.ip' ? node.status.address : valuesOf(lower, key, node)?.[0];
+}
+
 function matches(constraint: Constraint, node: NodeRow): boolean {
   const key = constraint.key.toLowerCase();
   if (key === 'node.ip') return matchesAddress(constraint, node.status.address);

@@ -11,6 +11,7 @@ import { containerViewRoutes } from './routes/container-views.ts';
 import { distributionRoutes } from './routes/distribution.ts';
 import { doctorRoutes } from './routes/doctor.ts';
 import { eventRoutes } from './routes/events.ts';
+import { explainRoutes } from './routes/explain.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
@@ -48,6 +49,7 @@ export function allRoutes(
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...doctorRoutes(parts),
+    ...explainRoutes(parts),
     ...jobRoutes(parts, lists),
     ...backupRoutes(parts),
     ...tokenRoutes(parts),

@@ -73,6 +73,8 @@ export class ControlRig {
     calendar: systemCalendar,
     proposer: this.proposer,
     logs: noLogs,
+    timeline: () => this.proposer.fixture.store.timeline(),
+    wallMs: () => this.proposer.fixture.wallMs,
     leaderNodeId: () => 'n1',
     isReachable: ({ id }) => !this.silent.has(id),
     canGo: () => true,

@@ -52,6 +52,7 @@ export function capabilityFilter(capability: Capability): Filter {
    */
   let reason = '';
   return {
+    kind: 'capability',
     isDynamic: false,
     check: (_demand, { row }) => {
       const { description } = row.status;

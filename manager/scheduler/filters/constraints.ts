@@ -5,6 +5,7 @@ import { countNodes, type Filter } from './filter.ts';
 export function constraintsFilter(texts: readonly string[]): Filter {
   const matches = nodeMatcher(texts);
   return {
+    kind: 'constraints',
     isDynamic: false,
     check: (_demand, { row }) => matches(row),
     explain: (nodes) => `scheduling constraints not satisfied on ${countNodes(nodes)}`,

@@ -34,6 +34,16 @@ export interface Offer {
 
 /** A scheduling filter: one condition that a node must meet to run a task. */
 export interface Filter {
+  /** Selects how `shoal explain` describes a rejection. */
+  readonly kind:
+    | 'ready'
+    | 'resources'
+    | 'plugins'
+    | 'constraints'
+    | 'platform'
+    | 'capability'
+    | 'hostPorts'
+    | 'maxReplicas';
   /** True when placing a task on a node can change the result. Other filters run once per node. */
   readonly isDynamic: boolean;
   /** True when the node can take one more task with these requirements. */

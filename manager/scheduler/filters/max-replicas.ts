@@ -5,6 +5,7 @@ import type { Filter } from './filter.ts';
  * counts.
  */
 export const maxReplicasFilter: Filter = {
+  kind: 'maxReplicas',
   isDynamic: true,
   check: ({ spec }, offer) => {
     const replicasMax = spec.placement?.maxReplicas ?? 0;

@@ -45,6 +45,11 @@ export class FilterPipeline {
     return this.#passes(this.#dynamic, offer);
   }
 
+  /** Returns every filter that rejects the node, not only the first. It counts nothing. */
+  refusing(offer: Offer): readonly Filter[] {
+    return this.#filters.filter((filter) => !filter.check(this.#demand, offer));
+  }
+
   /** Returns swarm mode's "no suitable node" message, with the most frequent reason first. */
   explain(): string {
     const reasons = this.#filters

@@ -7,6 +7,7 @@ import { countNodes, type Filter } from './filter.ts';
  * field matches any.
  */
 export const platformFilter: Filter = {
+  kind: 'platform',
   isDynamic: false,
   check: ({ spec }, { row }) => {
     const platforms = spec.placement?.platforms ?? [];

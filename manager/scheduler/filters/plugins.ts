@@ -25,6 +25,7 @@ export function neededPlugins(view: StoreView, spec: TaskSpec): readonly Plugin[
  * missing or incomplete plugin list passes, and its engine decides.
  */
 export const pluginsFilter: Filter = {
+  kind: 'plugins',
   isDynamic: false,
   check: ({ plugins }, { row }) => {
     if (plugins.length === 0) return true;

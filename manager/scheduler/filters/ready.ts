@@ -4,6 +4,7 @@ import { countNodes, type Filter } from './filter.ts';
 
 /** Filter that accepts nodes that are ready and active and whose engine is available. */
 export const readyFilter: Filter = {
+  kind: 'ready',
   isDynamic: false,
   check: (_demand, { row }) =>
     row.status.state === NodeState.nodeReady &&

@@ -4,6 +4,7 @@ import { countNodes, type Filter } from './filter.ts';
  * Filter that accepts nodes with enough unreserved CPU, memory and generic resources for the task.
  */
 export const resourcesFilter: Filter = {
+  kind: 'resources',
   isDynamic: true,
   check: ({ spec }, offer) => {
     const { nanoCpus = 0, memoryBytes = 0 } = spec.reservations ?? {};

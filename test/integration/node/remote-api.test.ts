@@ -185,6 +185,34 @@ test("an operator drains a node and cannot change the node's role", async () => 
   expect((await operator('POST', path, { ...Spec, Availability: 'drain' })).status).toBe(200);
 });
 
+test('the timeline names the token behind each change, and shows no login or value', async () => {
+  const { text, json } = await reader('GET', '/shoal/timeline');
+  const lines = json.Entries.map(({ Actor, Message }) => `${Actor} ${Message}`);
+  expect(lines).toEqual(
+    expect.arrayContaining([
+      'user:local token create operator (operator)',
+      'user:admin service private created: image web:1; replicas 0',
+      'user:operator service private updated: image web:1 → web:2',
+      'user:operator service web updated: env -A; mounts -/v; capability drop changed',
+      expect.stringMatching(/^user:operator node \S+ updated: availability active → drain$/),
+    ]),
+  );
+  expect(text).not.toContain(btoa('{"username":"u","password":"p"}'));
+  expect((await reader('GET', '/shoal/services/web/explain')).json.State).toBe('converged');
+  expect((await reader('GET', '/shoal/timeline?service=private&limit=1')).json.Entries).toEqual([
+    expect.objectContaining({ Service: 'private', Actor: 'user:operator' }),
+  ]);
+  for (const [query, status] of [
+    ['service=none', 404],
+    ['since=soon', 400],
+    ['limit=-1', 400],
+  ])
+    expect([query, (await reader('GET', `/shoal/timeline?${query}`)).status]).toEqual([
+      query,
+      status,
+    ]);
+});
+
 test('a removed or expired token ends its open streams and is refused', async () => {
   const removed = (await local('token create -q --role read-only removed')).out.trim();
   const expiring = (await local('token create -q --role read-only --ttl 3s brief')).out.trim();

@@ -1,0 +1,146 @@
+import { limits } from '../../../common/pure/limits.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { JobRunState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
+import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/explanation.ts';
+import { Freshness } from '../../orchestrator/slot/freshness.ts';
+import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
+import { isInProgress } from '../../orchestrator/slot/update-state.ts';
+import { isJobSpec, latestRun } from '../../store/job.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isLive, isTerminal } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { counted, taskName } from '../names.ts';
+import { explainPlacement } from './placement.ts';
+import { endedWait, waitOf, type Wait, type WaitScope } from './waits.ts';
+
+/** A task that does not run. `wait` is undefined while it waits for a node. */
+interface Waiting {
+  readonly task: TaskRow;
+  readonly wait: Wait | undefined;
+}
+
+/** Explains why each task of the service that should run does not. */
+export function explainService(
+  view: StoreView,
+  service: ServiceRow,
+  clusterMs: number,
+): ServiceExplanation {
+  const scope = { view, service, clusterMs };
+  const slots = currentSlots(scope);
+  const waiting = slots.flatMap((slot) => waitingIn(scope, slot));
+  const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';
+  const groups = (isNowhere ? [withoutNodes(scope)] : groupsOf(scope, waiting)).toSorted(
+    (left, right) => Number(right.Blocked) - Number(left.Blocked),
+  );
+  const { isDone, text } = progressOf(service, slots);
+  const { updateState, message = '' } = service.lifecycle ?? {};
+  const isPaused = updateState === UpdateState.paused || updateState === UpdateState.rollbackPaused;
+  const isUpdating = isInProgress(service.lifecycle);
+  const endpointError = service.endpoint?.error ?? '';
+  const hasFailed = latestRun(service)?.state === JobRunState.runFailed;
+  const isBlocked =
+    isPaused || hasFailed || endpointError !== '' || groups.some(({ Blocked }) => Blocked);
+  const isConverged = isDone && !isUpdating && groups.length === 0;
+  const State = isBlocked ? 'blocked' : isConverged ? 'converged' : 'converging';
+  const { name } = service.current.spec;
+  const omitted = groups.length - limits.explainGroups;
+  const hasRolledBack = updateState === UpdateState.rollbackCompleted;
+  return {
+    ID: service.id,
+    Name: name,
+    State,
+    Summary: `${name} ${State === 'converged' ? 'has' : 'is'} ${State}: ${text}`,
+    Notes: [
+      isPaused || isUpdating || hasRolledBack ? message : '',
+      endpointError,
+      omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
+    ].filter(Boolean),
+    Waiting: groups.slice(0, limits.explainGroups),
+  };
+}
+
+/** The slots that should have a running task. For a job, they are those of the newest run. */
+function currentSlots({ view, service }: WaitScope): readonly Slot[] {
+  const iteration = latestRun(service)?.iteration ?? 0;
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter((task) => task.jobIteration === iteration && task.desiredState !== TaskState.remove);
+  // A global service keeps the history of nodes that are no longer eligible.
+  const hasLeftNode = (slot: Slot): boolean => {
+    const last = slot.tasks.at(-1);
+    if (slot.nodeId === '' || last === undefined || slot.tasks.some(isWanted)) return false;
+    return !isTerminal(last) || last.reportedState === TaskState.shutdown;
+  };
+  return slotsOf(tasks).filter((slot) => !hasLeftNode(slot));
+}
+
+function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
+  const last = tasks.at(-1);
+  if (last === undefined) return [];
+  if (tasks.some(isWanted)) {
+    return tasks
+      .filter((task) => isLive(task) && !isRunning(task))
+      .map((task) => ({ task, wait: waitOf(scope, task, tasks) }));
+  }
+  const isDone = isJobSpec(last.revision.spec) && tasks.some(isComplete);
+  return isDone ? [] : [{ task: last, wait: endedWait(scope.view, last) }];
+}
+
+/** Groups tasks with the same wait. Tasks of one spec that wait for a node share one verdict. */
+function groupsOf(scope: WaitScope, waiting: readonly Waiting[]): readonly WaitingTasks[] {
+  const { view, service } = scope;
+  const freshness = new Freshness(view, service);
+  const keyOf = ({ task, wait }: Waiting): string | number =>
+    wait?.Message ?? (freshness.isStale(task) ? task.revision.version : 0);
+  return [...Map.groupBy(waiting, keyOf).values()].flatMap((group) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const tasks = group.map(({ task }) => task);
+    const Tasks = tasks.slice(0, limits.explainTasks).map((task) => ({
+      ID: task.id,
+      Name: taskName(view, task),
+      CreatedAt: formatRfc3339(task.createdAtMs),
+    }));
+    const members = { TaskCount: tasks.length, Tasks };
+    if (first.wait !== undefined) return [{ ...first.wait, ...members, Nodes: [], Changes: [] }];
+    const { revision, nodeId } = first.task;
+    const own = new Set(tasks.map((task) => task.nodeId));
+    const nodes = view.nodes().filter(({ id }) => nodeId === '' || own.has(id));
+    const isStale = freshness.isStale(first.task);
+    return [{ ...explainPlacement(view, { revision, isStale, nodes }), ...members }];
+  });
+}
+
+/** A global service gets no task on a node that is not eligible, so the nodes are judged without one. */
+function withoutNodes({ view, service }: WaitScope): WaitingTasks {
+  const question = { revision: service.current, isStale: false, nodes: view.nodes() };
+  return { ...explainPlacement(view, question), TaskCount: 0, Tasks: [] };
+}
+
+function progressOf(
+  service: ServiceRow,
+  slots: readonly Slot[],
+): { readonly isDone: boolean; readonly text: string } {
+  const { spec } = service.current;
+  const mode = spec.mode?.mode;
+  const count = (test: (task: TaskRow) => boolean): number =>
+    slots.filter(({ tasks }) => tasks.some(test)).length;
+  if (!isJobSpec(spec)) {
+    const wanted = mode?.kind === 'replicated' ? mode.value.replicas : slots.length;
+    const running = count(isRunning);
+    return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
+  }
+  const run = latestRun(service);
+  if (run === undefined) return { isDone: true, text: 'the job has not run yet' };
+  const wanted = mode?.kind === 'replicatedJob' ? mode.value.totalCompletions : slots.length;
+  const text = `${count(isComplete)} of ${counted(wanted, 'task')} completed`;
+  return { isDone: run.state !== JobRunState.runActive, text };
+}
+
+function isRunning(task: TaskRow): boolean {
+  return task.reportedState === TaskState.running && isWanted(task);
+}
+
+function isComplete(task: TaskRow): boolean {
+  return task.reportedState === TaskState.complete;
+}

@@ -1,0 +1,86 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
+import type { WaitingTasks } from '../../../proto/http/explanation.ts';
+import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
+import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isPlaced, isTerminal, taskState } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeNameOf } from '../names.ts';
+
+export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
+
+export interface WaitScope {
+  readonly view: StoreView;
+  readonly service: ServiceRow;
+  readonly clusterMs: number;
+}
+
+/**
+ * Returns what a task that should run waits for, or undefined if it waits for a node.
+ *
+ * @param slot all tasks of its slot, oldest first.
+ */
+export function waitOf(
+  scope: WaitScope,
+  task: TaskRow,
+  slot: readonly TaskRow[],
+): Wait | undefined {
+  if (task.allocatedAtMs === 0) return allocationWait(scope, task);
+  if (!isPlaced(task)) return undefined;
+  const { view, clusterMs } = scope;
+  const earlier = slot.filter((other) => other !== task);
+  if (task.desiredState === TaskState.ready) {
+    const delay = { sinceMs: task.delaySinceMs, delayMs: task.delayMs };
+    const restMs = remainingMs(delay, { nowMs: 0, clusterMs });
+    if (restMs > 0) return restartWait(view, { task, restMs }, earlier.findLast(isTerminal));
+    if (earlier.some((other) => isStillStopping(view, other)))
+      return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
+  }
+  const state = taskStateName(taskState(task));
+  const remark = task.error || (startingRemarks[state] ?? '');
+  const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
+  return { Cause: 'starting', Blocked: false, Message };
+}
+
+/** Describes the last task of a slot in which nothing should run any more. */
+export function endedWait(view: StoreView, task: TaskRow): Wait {
+  const Message = `${endOf(view, task)}; the restart policy does not replace it`;
+  return { Cause: 'ended', Blocked: true, Message };
+}
+
+const startingRemarks: Readonly<Record<string, string>> = {
+  assigned: 'its node has not reported yet',
+  preparing: 'its node pulls the image and creates the container',
+  starting: 'the container starts, or has not passed its health check yet',
+};
+
+function allocationWait({ view, service }: WaitScope, task: TaskRow): Wait {
+  const ofNetworks = (task.revision.spec.task?.networks ?? []).map(
+    ({ target }) => view.network(asId<'network'>(target))?.allocation?.error ?? '',
+  );
+  const error = [task.networkError, service.endpoint?.error ?? '', ...ofNetworks].find(Boolean);
+  const Message = `waits for the allocator${error === undefined ? '' : `: ${error}`}`;
+  return { Cause: 'allocation', Blocked: error !== undefined, Message };
+}
+
+function restartWait(
+  view: StoreView,
+  { task, restMs }: { readonly task: TaskRow; readonly restMs: number },
+  last: TaskRow | undefined,
+): Wait {
+  const delay = `restart delay ${task.delayMs / 1000}s`;
+  const why = last === undefined ? '' : `; the last task ${endOf(view, last)}`;
+  const Message = `starts in ${Math.ceil(restMs / 1000)}s (${delay})${why}`;
+  return { Cause: 'restart', Blocked: false, Message };
+}
+
+function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {
+  const verbs: Partial<Record<TaskState, string>> = {
+    [TaskState.complete]: 'exited with 0',
+    [TaskState.failed]: 'failed',
+    [TaskState.rejected]: 'was rejected',
+  };
+  const where = nodeId === '' ? '' : ` on ${nodeNameOf(view, nodeId)}`;
+  return `${verbs[reportedState] ?? 'stopped'}${where}${error === '' ? '' : `: ${error}`}`;
+}

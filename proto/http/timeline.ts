@@ -1,0 +1,24 @@
+// The response of `GET /shoal/timeline?service=&since=&limit=`, which `shoal timeline --json` prints. docs/explain.md documents it:
+// fields and values may be added, but none may change its meaning.
+
+export interface TimelineReport {
+  /** The time (RFC 3339) of the oldest record that the cluster still has. */
+  readonly Start: string;
+  /** Oldest first. */
+  readonly Entries: readonly TimelineEntry[];
+}
+
+export interface TimelineEntry {
+  /** The store's revision after the change. Several entries may have the same. */
+  readonly Revision: number;
+  /** RFC 3339. For folded entries, the time of the first. */
+  readonly Time: string;
+  /** `user:NAME`, `controller:NAME`, `node:NAME`, or `nodes` for the folded reports of several nodes. */
+  readonly Actor: string;
+  /** What changed: `service`, `task`, `node`, `network`, `secret`, `config`, or `cluster` for anything else. */
+  readonly Kind: string;
+  /** The name of the service that the entry is about, or empty. */
+  readonly Service: string;
+  /** Such as `service web updated: image web:1 → web:2`. */
+  readonly Message: string;
+}
