@@ -30,7 +30,7 @@ import { RootRotationDecider } from './ca/rotation-decider.ts';
 import { clusterHandlers } from './cluster/cluster-handlers.ts';
 import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
 import type { ConsensusPort, Leadership } from './consensus/port.ts';
-import { clusterEvent } from './controlapi/cluster-events.ts';
+import { clusterEvents } from './controlapi/cluster-events.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { bootstrapSet } from './cluster/bootstrap.ts';
@@ -611,10 +611,8 @@ export class Manager implements AsyncDisposable {
     const { noteEvent } = this.#parts;
     if (noteEvent === undefined) return;
     this.#endNoting = this.#subscribe((events) => {
-      for (const event of events) {
-        const shown = clusterEvent(event, this.view.clusterMs);
-        if (shown !== undefined) noteEvent(shown);
-      }
+      for (const event of events)
+        for (const shown of clusterEvents(event, this.view.clusterMs)) noteEvent(shown);
     });
   }
 

@@ -118,8 +118,8 @@ export interface NetworkView {
 
 /** A change of the cluster, as `/events` of scope swarm shows it. */
 export interface ClusterEvent {
-  readonly type: 'service' | 'node' | 'network' | 'task' | 'secret' | 'config';
-  readonly action: 'create' | 'update' | 'remove';
+  readonly type: 'service' | 'node' | 'network' | 'task' | 'secret' | 'config' | 'cluster';
+  readonly action: 'create' | 'update' | 'remove' | 'health_status';
   readonly id: string;
   readonly attributes: ReadonlyMap<string, string>;
   readonly timeMs: number;

@@ -3,13 +3,14 @@ import {
   Facet,
   nodeStateName,
   Table,
+  TaskState,
   taskStateName,
   UpdateState,
   type ServiceLifecycle,
 } from '../../proto/gen/objects.ts';
 import { nodeAvailabilityName, NodeRole } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { taskState } from '../store/task-state.ts';
 import { shownStatus } from './node-status.ts';
 import { taskName } from './task.ts';
@@ -17,17 +18,28 @@ import { taskName } from './task.ts';
 const actions = { create: 'create', update: 'update', delete: 'remove' } as const;
 
 /**
- * Converts a store event to a swarm-scoped Docker event for `/events`. Returns undefined for
- * internal changes.
+ * Converts a store event to the events that users see on `/events` and NATS. An internal change has
+ * none.
  *
- * The attributes match swarm mode's. Events of type `task` are a Shoal extension; swarm mode has
- * none, which forces proxies to poll.
+ * The attributes match swarm mode's; the types `task` and `cluster` are Shoal extensions. Events
+ * leave the cluster, so attributes hold no environment values, labels or error texts.
  */
-export function clusterEvent(event: StoreEvent, clusterMs: number): ClusterEvent | undefined {
+export function clusterEvents(event: StoreEvent, timeMs: number): readonly ClusterEvent[] {
   const attributes = new Map<string, string>();
   const type = describe(event, attributes);
-  if (type === undefined || !isShown(event, attributes)) return undefined;
-  return { type, action: actions[event.kind], id: event.key, attributes, timeMs: clusterMs };
+  const events: ClusterEvent[] = [];
+  if (type !== undefined && isShown(event, attributes))
+    events.push({ type, action: actions[event.kind], id: event.key, attributes, timeMs });
+  const health = event.table === Table.tasks && describeHealth(event.before, event.after);
+  if (health)
+    events.push({
+      type: 'task',
+      action: 'health_status',
+      id: event.key,
+      attributes: health,
+      timeMs,
+    });
+  return events;
 }
 
 /**
@@ -60,6 +72,8 @@ function describe(
       describeTask(before, after, attributes);
       return 'task';
     case Table.clusters:
+      describeCluster(before, after, attributes);
+      return 'cluster';
     case Table.authorities:
     case Table.attachments:
     case Table.apiTokens:
@@ -77,6 +91,18 @@ function noteChange(
   if (before === undefined || after === undefined || before === after) return;
   attributes.set(`${name}.old`, before);
   attributes.set(`${name}.new`, after);
+}
+
+function describeCluster(
+  before: ClusterRow | undefined,
+  after: ClusterRow | undefined,
+  attributes: Map<string, string>,
+): void {
+  attributes.set('name', (after ?? before)?.spec.name ?? '');
+  for (const field of ['level', 'incarnation', 'rootRotationInProgress'] as const) {
+    const [old, now] = [before, after].map((row) => row?.lifecycle[field].toString());
+    noteChange(attributes, field.toLowerCase(), old, now);
+  }
 }
 
 function describeService(
@@ -167,4 +193,35 @@ function describeTask(
   }
   attributes.set('service', task.serviceId);
   attributes.set('node', task.nodeId);
+  const hasExited =
+    task.reportedState === TaskState.complete || task.reportedState === TaskState.failed;
+  if (hasExited && attributes.has('state.new')) attributes.set('exitcode', String(task.exitCode));
+}
+
+/** Returns the attributes of a `health_status` event, or undefined if the task's health is unchanged. */
+function describeHealth(
+  before: TaskRow | undefined,
+  after: TaskRow | undefined,
+): ReadonlyMap<string, string> | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  const health = healthOf(after);
+  if (health === undefined || health === healthOf(before)) return undefined;
+  return new Map([
+    ['name', taskName(after)],
+    ['health', health],
+    ['service', after.serviceId],
+    ['node', after.nodeId],
+  ]);
+}
+
+/**
+ * Derives a task's health from its status. A node reports RUNNING only after the health check has
+ * passed, and names a failed check in the task's error. Managers do not know an image's own check,
+ * so only a check in the spec makes a task `healthy`.
+ */
+function healthOf(task: TaskRow): 'healthy' | 'unhealthy' | undefined {
+  if (task.error.endsWith('unhealthy container')) return 'unhealthy';
+  if (task.reportedState !== TaskState.running) return undefined;
+  const kind = task.revision.spec.task?.container?.healthcheck?.test[0] ?? 'NONE';
+  return kind === 'NONE' ? undefined : 'healthy';
 }

@@ -24,6 +24,7 @@ export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
   };
   const name = event.attributes.get('name') ?? '';
   return (
+    isOffered(event, filters) &&
     anyOf('type', (value) => value === event.type) &&
     anyOf('event', (value) => value === event.action) &&
     anyOf('scope', (value) => value === 'swarm') &&
@@ -32,6 +33,12 @@ export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
     ) &&
     (filters.get('label') ?? []).every((wanted) => hasLabel(event.attributes, wanted))
   );
+}
+
+/** Docker has no events of type `task` or `cluster`, so a client gets them only if it names them. */
+function isOffered({ type }: ClusterEvent, filters: Filters): boolean {
+  if (type !== 'task' && type !== 'cluster') return true;
+  return filters.get('type')?.includes(type) === true || (filters.get(type) ?? []).length > 0;
 }
 
 function hasLabel(attributes: ReadonlyMap<string, string>, wanted: string): boolean {

@@ -33,7 +33,14 @@ const filterKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Event types that only the cluster emits. A request for just these does not need the engine. */
-const clusterTypes: ReadonlySet<string> = new Set(['config', 'node', 'secret', 'service', 'task']);
+const clusterTypes: ReadonlySet<string> = new Set([
+  'cluster',
+  'config',
+  'node',
+  'secret',
+  'service',
+  'task',
+]);
 /** All event types that the cluster emits. */
 const sharedTypes: ReadonlySet<string> = new Set([...clusterTypes, 'network']);
 

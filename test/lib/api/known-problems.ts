@@ -62,12 +62,6 @@ export const knownProblems: readonly KnownProblem[] = [
     reason: 'so swarm mode says that nothing is locked',
   },
   {
-    route: /^GET \/events$/,
-    at: /^\/Type$/,
-    text: 'must be equal to one of the allowed values',
-    reason: 'events of tasks are of Shoal alone, so that nobody has to poll',
-  },
-  {
     route: services,
     at: /PreviousSpec$/,
     text: notDefined,

@@ -1,7 +1,7 @@
 // Shows which changes of the cluster become events, and with which attributes.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
-import { clusterEvent } from '../../../../manager/controlapi/cluster-events.ts';
+import { clusterEvents } from '../../../../manager/controlapi/cluster-events.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import {
   newCluster,
@@ -9,6 +9,7 @@ import {
   newNodeDescription,
   newNodeStatus,
   newServiceEndpoint,
+  newTask,
   newTaskStatus,
   NodeState,
   Table,
@@ -17,6 +18,7 @@ import {
 import type { NodeStatus } from '../../../../proto/gen/objects.ts';
 import {
   newContainerSpec,
+  newHealthConfig,
   newNodeSpec,
   newTaskSpec,
   NodeAvailability,
@@ -40,15 +42,18 @@ function engineStatus(engineAvailable: boolean): NodeStatus {
   });
 }
 
+function report(taskId: string, status: object): void {
+  const value = newTaskStatus(status);
+  proposer.fixture.change({ ops: [putValue(taskId, { kind: 'taskStatus', value })] });
+}
+
 describe('events', () => {
   /** What `change` brings, as `type action id {attributes}`. */
   function eventsOf(change: () => void): readonly string[] {
     const seen: string[] = [];
     const stop = proposer.subscribe((events) => {
-      for (const event of events) {
-        const shown = clusterEvent(event, proposer.view.clusterMs);
-        if (shown !== undefined) seen.push(words(shown));
-      }
+      for (const event of events)
+        seen.push(...clusterEvents(event, proposer.view.clusterMs).map(words));
     });
     change();
     stop();
@@ -124,7 +129,18 @@ describe('events', () => {
         proposer.fixture.change({ ops: [putValue('old', { kind: 'taskStatus', value })] });
       },
       [
-        'task update old {"name":"web.1.old","state.old":"running","state.new":"failed","service":"s1","node":"n1"}',
+        'task update old {"name":"web.1.old","state.old":"running","state.new":"failed","service":"s1","node":"n1","exitcode":"1"}',
+      ],
+    ],
+    [
+      'a task that turns unhealthy and is stopped',
+      () => {
+        report('old', { state: TaskState.running, error: 'unhealthy container' });
+        report('old', { state: TaskState.failed, error: 'dockerexec: unhealthy container' });
+      },
+      [
+        'task health_status old {"name":"web.1.old","health":"unhealthy","service":"s1","node":"n1"}',
+        'task update old {"name":"web.1.old","state.old":"running","state.new":"failed","service":"s1","node":"n1","exitcode":"0"}',
       ],
     ],
     [
@@ -152,7 +168,7 @@ describe('events', () => {
         proposer.fixture.change({
           ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c' }) })],
         }),
-      [],
+      ['cluster create c {"name":""}'],
     ],
     [
       'a node whose engine is gone',
@@ -169,5 +185,25 @@ describe('events', () => {
     ],
   ])('of %s', (_, change, expected) => {
     expect(eventsOf(change)).toEqual(expected);
+  });
+
+  test.each([
+    [['CMD', 'true'], 1],
+    [['NONE'], 0],
+    [[], 0],
+  ])('of a starting task with the health check %j say healthy %i times', (check, count) => {
+    const healthcheck = newHealthConfig({ test: check });
+    const task = newTaskSpec({ container: newContainerSpec({ image: 'nginx:2', healthcheck }) });
+    const value = newTask({ id: 'checked', serviceId: 's1', slot: 9 });
+    proposer.fixture.change({
+      ops: [putValue('s1', { kind: 'serviceSpec', value: spec('web', { task }, 3) })],
+    });
+    proposer.fixture.change({ ops: [createOp({ kind: 'task', value })] });
+    const events = eventsOf(() => {
+      report('checked', { state: TaskState.starting });
+      report('checked', { state: TaskState.running });
+      report('checked', { state: TaskState.running, message: 'again' });
+    });
+    expect(events.filter((event) => event.includes('"health":"healthy"'))).toHaveLength(count);
   });
 });

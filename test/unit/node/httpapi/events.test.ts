@@ -74,6 +74,18 @@ describe('events', () => {
     expect(await textWhile('/events', serviceEvent('web'))).toBe(line('web'));
   });
 
+  test.each([
+    [{ scope: ['swarm'] }, ['service']],
+    [{ type: ['task'] }, ['task']],
+    [{ task: ['id-web'], type: ['task', 'cluster'] }, ['task', 'cluster']],
+    [{ type: ['service', 'task'] }, ['service', 'task']],
+  ])('of tasks and the cluster come only on request: %j gives %j', async (filters, expected) => {
+    const types = ['service', 'task', 'cluster'] as const;
+    const events = types.map((type) => ({ ...serviceEvent('web'), type }));
+    const text = await textWhile(withFilters(filters), ...events);
+    expect(text.match(/(?<="Type":")\w+/g)).toEqual(expected);
+  });
+
   test('of scope swarm do not ask the engine', async () => {
     const target = withFilters({ scope: ['swarm'] });
     expect(await textWhile(target, serviceEvent('web'))).toBe(line('web'));
@@ -249,7 +261,7 @@ describe('what was', () => {
     for (let count = 0; count < 300; count += 1) {
       api.control.memory.note({ ...eventAt(`task${count}`, fakeTimeMs + 5_000), type: 'task' });
     }
-    const target = `${withFilters({ scope: ['swarm'] })}&until=${nowMs / 1000 - 1}`;
+    const target = `${withFilters({ type: ['service', 'task'] })}&until=${nowMs / 1000 - 1}`;
     const names = namesIn((await api.ask('GET', target)).text);
     expect(names.slice(0, 4)).toEqual(['one', 'two', 'three', 'task44']);
     expect(names.length).toBe(3 + 256);

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { limits } from '../../../../common/pure/limits.ts';
-import { clusterEvent } from '../../../../manager/controlapi/cluster-events.ts';
+import { clusterEvents } from '../../../../manager/controlapi/cluster-events.ts';
 import type { JsonObject } from '../../../../proto/http/json.ts';
 import { ApiRig } from '../../../lib/api/api-rig.ts';
 
@@ -165,7 +165,7 @@ describe.each([
   test('has events that carry its name alone, and no data in the reasons of changes', async () => {
     const events: unknown[] = [];
     rig.cluster.proposer.subscribe((changes) => {
-      events.push(...changes.map((change) => clusterEvent(change, 5)));
+      events.push(...changes.flatMap((change) => clusterEvents(change, 5)));
     });
     await create();
     await update(`${list}/key`, { Name: 'key', Labels: { a: 'b' } });
