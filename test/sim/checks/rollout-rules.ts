@@ -368,6 +368,7 @@ export class RolloutRules {
     const busy = this.#withoutPassed(
       [...taken.slots].filter((key) => this.#isBusy(key, status, settledMs)),
       made,
+      status.message.includes('waiting for'),
     );
     if (busy.length > 1) this.#seen('several slots updated at the same time');
     if (busy.length > parallelism) {
@@ -376,13 +377,20 @@ export class RolloutRules {
     }
   }
 
-  /** A slot whose new task was pending before this set may be passed. Slots that lose no placed task then go without a worker. */
-  #withoutPassed(busy: readonly string[], made: readonly TaskRow[]): readonly string[] {
+  /**
+   * A slot whose new task was pending before this set may be passed. Slots that lose no placed task then go without a worker, as they do
+   * while the update waits for a dependency.
+   */
+  #withoutPassed(
+    busy: readonly string[],
+    made: readonly TaskRow[],
+    isHeld: boolean,
+  ): readonly string[] {
     const rowsOf = (key: string): TaskRow[] => [...(this.#slots.get(key)?.values() ?? [])];
     const now = new Set(made.map(slotKey));
     const isPassed = (key: string): boolean =>
       !now.has(key) && rowsOf(key).some((task) => isWanted(task) && !isPlaced(task));
-    if (!busy.some(isPassed)) return busy;
+    if (!isHeld && !busy.some(isPassed)) return busy;
     const hasPlaced = (key: string): boolean =>
       rowsOf(key).some((task) => isPlaced(task) && !isTerminal(task));
     return busy.filter((key) => !isPassed(key) && hasPlaced(key));
