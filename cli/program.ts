@@ -7,6 +7,7 @@ import { describeCommand } from './describe-command.ts';
 import { exitCodes } from './commands/context.ts';
 import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
+import { addExplainVerbs } from './explain-verbs.ts';
 import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
@@ -82,6 +83,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   const lazy = new LazyCommands();
   addServiceVerbs(program, { run, lazy });
   addJobVerbs(program, { run, lazy });
+  addExplainVerbs(program, run);
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });

@@ -1,14 +1,14 @@
 import { limits } from '../../common/pure/limits.ts';
 import { type LogFrame, LogFrames } from '../../common/pure/log-frames.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from '../render/log-line.ts';
 import { isTrueAt, type Json } from '../render/json-fields.ts';
 import { printable, printableLog } from '../render/text.ts';
-import { type ByteSink, CliError, type CommandContext, exitCodes, usageError } from './context.ts';
+import { type ByteSink, CliError, type CommandContext, exitCodes } from './context.ts';
 import { LogNames } from './log-names.ts';
 import { apiPath, getService, isNotFound } from './resources.ts';
-import { parseCount, parseDurationNanoseconds } from './spec/quantities.ts';
+import { sinceText } from './since.ts';
+import { parseCount } from './spec/quantities.ts';
 
 export interface ServiceLogsFlags {
   readonly follow?: boolean;
@@ -74,17 +74,6 @@ function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<stri
 
 function tailText(text: string): string {
   return text === 'all' ? text : String(parseCount('--tail', text, Number.MAX_SAFE_INTEGER));
-}
-
-/** Converts `--since` to the API's format: fractional seconds since the Unix epoch. */
-function sinceText(text: string, nowMs: number): string {
-  if (/^\d+(?:\.\d{1,9})?$/.test(text)) return text;
-  const atMs = parseRfc3339(text);
-  if (atMs !== undefined) return (atMs / 1000).toFixed(3);
-  if (!/^[\d.]+[a-zµ]/.test(text)) {
-    throw usageError(`--since "${text}" is no time; give one such as 2026-11-24T12:00:00Z or 42m`);
-  }
-  return ((nowMs - parseDurationNanoseconds('--since', text) / 1e6) / 1000).toFixed(3);
 }
 
 interface LogTarget {

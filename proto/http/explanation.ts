@@ -4,7 +4,7 @@
 export interface ServiceExplanation {
   readonly ID: string;
   readonly Name: string;
-  /** `converging` needs only time. `blocked` needs a change to the service or the cluster. */
+  /** `blocked` needs a change to the service or the cluster. `converging` may get there without one. */
   readonly State: 'converged' | 'converging' | 'blocked';
   /** One sentence, such as `web is blocked: 2 of 3 tasks are running`. */
   readonly Summary: string;

@@ -8,6 +8,7 @@ import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
+import { explainSteps } from './smoke/explain-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
 import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
@@ -33,6 +34,9 @@ describe('a stack', () => {
 });
 describe('jobs', () => {
   jobSteps(cluster);
+});
+describe('shoal explain and shoal timeline', () => {
+  explainSteps(cluster);
 });
 describe('the routing mesh', () => {
   meshSteps(cluster);

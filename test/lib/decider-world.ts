@@ -1,4 +1,6 @@
 import { systemCalendar } from '../../common/platform/calendar.ts';
+import { renderExplanation } from '../../cli/render/explanation.ts';
+import { explainService } from '../../manager/plan/explain/explain-service.ts';
 import { Allocator } from '../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../manager/orchestrator/global/global.ts';
 import { CronDecider } from '../../manager/orchestrator/job/cron.ts';
@@ -162,6 +164,11 @@ export class DeciderWorld {
     held: ({ words: [name = ''] }) => [
       holdReason(this.#rig.view, this.#taskNamed(name), this.#rig.fixture.wallMs) ?? 'not held',
     ],
+    explain: ({ words: [id = ''] }) => {
+      const { view, wallMs } = this.#rig.fixture;
+      const text = renderExplanation(explainService(view, view.service(id), wallMs), wallMs);
+      return text.split('\n').filter(Boolean);
+    },
     claims: ({ words: [prefix = ''] }) => this.#claims(prefix),
   };
 

@@ -32,6 +32,11 @@ export function backoffReason(task: TaskRow): string | undefined {
   return `crash loop: restart delayed by ${Math.ceil(task.delayMs / 100) / 10}s`;
 }
 
+/** True for a running task that had a backoff delay and has not yet run long enough to end the crash loop. */
+export function isInCrashLoop(task: TaskRow, clusterMs: number): boolean {
+  return task.delayMs > restartDelayMs(task) && clusterMs - task.runningSinceMs < stableMs;
+}
+
 /** A task that exits with 0 has not crashed: some services use the restart delay as a timer. */
 function hasCrashed({ reportedState, runningSinceMs, appliedAtMs }: TaskRow): boolean {
   if (reportedState !== TaskState.failed && reportedState !== TaskState.rejected) return false;

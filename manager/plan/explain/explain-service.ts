@@ -5,13 +5,14 @@ import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/expla
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
+import { placementHold } from '../../store/dependencies.ts';
 import { isJobSpec, latestRun } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { counted, taskName } from '../names.ts';
 import { explainPlacement } from './placement.ts';
-import { endedWait, waitOf, type Wait, type WaitScope } from './waits.ts';
+import { crashLoopWait, endedWait, waitOf, type Wait, type WaitScope } from './waits.ts';
 
 /** A task that does not run. `wait` is undefined while it waits for a node. */
 interface Waiting {
@@ -25,7 +26,7 @@ export function explainService(
   service: ServiceRow,
   clusterMs: number,
 ): ServiceExplanation {
-  const scope = { view, service, clusterMs };
+  const scope = { view, service, clusterMs, hold: placementHold(view, service, clusterMs) };
   const slots = currentSlots(scope);
   const waiting = slots.flatMap((slot) => waitingIn(scope, slot));
   const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';
@@ -78,9 +79,11 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
   const last = tasks.at(-1);
   if (last === undefined) return [];
   if (tasks.some(isWanted)) {
-    return tasks
-      .filter((task) => isLive(task) && !isRunning(task))
-      .map((task) => ({ task, wait: waitOf(scope, task, tasks) }));
+    return tasks.filter(isLive).flatMap((task) => {
+      if (!isRunning(task)) return [{ task, wait: waitOf(scope, task, tasks) }];
+      const wait = crashLoopWait(scope, task, tasks);
+      return wait === undefined ? [] : [{ task, wait }];
+    });
   }
   const isDone = isJobSpec(last.revision.spec) && tasks.some(isComplete);
   return isDone ? [] : [{ task: last, wait: endedWait(scope.view, last) }];

@@ -23,7 +23,7 @@ interface Fix {
 
 /**
  * Returns the smallest changes after which a task fits on some node: fewest steps first, then
- * lowest cost, and only the best of each kind. The scheduler's filters verify each change on an
+ * lowest cost, only the best of each kind, and none that merely adds steps to another. The scheduler's filters verify each change on an
  * edited copy of the spec and the node.
  *
  * @param mayEditSpec false for tasks of an outdated spec, which a service update does not edit.
@@ -40,7 +40,10 @@ export function suggestChanges(
       (left, right) => left.remedies.length - right.remedies.length || left.cost - right.cost,
     );
   const byKind = Map.groupBy(fixes, ({ remedies }) => remedies.map(({ kind }) => kind).join());
-  return [...byKind.values()].slice(0, limits.explainChanges).flatMap((alike) => {
+  const minimal: (readonly Fix[])[] = [];
+  for (const alike of byKind.values())
+    if (!minimal.some(([smaller]) => includesAll(alike[0], smaller))) minimal.push(alike);
+  return minimal.slice(0, limits.explainChanges).flatMap((alike) => {
     const [best] = alike;
     if (best === undefined) return [];
     const Description = describe(best);
@@ -48,6 +51,12 @@ export function suggestChanges(
     const Nodes = [...new Set(helped.map(({ trial }) => nodeName(trial.node)))];
     return [{ Description, Commands: commandsOf(best), Nodes }];
   });
+}
+
+/** True when `larger` has every kind of step that `smaller` has. */
+function includesAll(larger: Fix | undefined, smaller: Fix | undefined): boolean {
+  const kinds = new Set(larger?.remedies.map(({ kind }) => kind));
+  return smaller?.remedies.every(({ kind }) => kinds.has(kind)) === true;
 }
 
 /** Combines the first remedies of all problems, and the last ones. */

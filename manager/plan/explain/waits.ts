@@ -1,8 +1,10 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
+import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
+import type { Hold } from '../../store/dependencies.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -14,6 +16,8 @@ export interface WaitScope {
   readonly view: StoreView;
   readonly service: ServiceRow;
   readonly clusterMs: number;
+  /** The dependencies that keep the scheduler from assigning the service's tasks. */
+  readonly hold: Hold | undefined;
 }
 
 /**
@@ -27,13 +31,13 @@ export function waitOf(
   slot: readonly TaskRow[],
 ): Wait | undefined {
   if (task.allocatedAtMs === 0) return allocationWait(scope, task);
-  if (!isPlaced(task)) return undefined;
-  const { view, clusterMs } = scope;
+  const { view, clusterMs, hold } = scope;
+  if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
   const earlier = slot.filter((other) => other !== task);
   if (task.desiredState === TaskState.ready) {
     const delay = { sinceMs: task.delaySinceMs, delayMs: task.delayMs };
     const restMs = remainingMs(delay, { nowMs: 0, clusterMs });
-    if (restMs > 0) return restartWait(view, { task, restMs }, earlier.findLast(isTerminal));
+    if (restMs > 0) return restartWait(view, { task, restMs }, earlier);
     if (earlier.some((other) => isStillStopping(view, other)))
       return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
   }
@@ -41,6 +45,17 @@ export function waitOf(
   const remark = task.error || (startingRemarks[state] ?? '');
   const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
   return { Cause: 'starting', Blocked: false, Message };
+}
+
+/** A task in a crash loop runs for a moment each time. Undefined for any other running task. */
+export function crashLoopWait(
+  { view, clusterMs }: WaitScope,
+  task: TaskRow,
+  slot: readonly TaskRow[],
+): Wait | undefined {
+  if (!isInCrashLoop(task, clusterMs)) return undefined;
+  const Message = `has just been restarted in a crash loop${lastEnd(view, slot)}`;
+  return { Cause: 'restart', Blocked: false, Message };
 }
 
 /** Describes the last task of a slot in which nothing should run any more. */
@@ -67,12 +82,16 @@ function allocationWait({ view, service }: WaitScope, task: TaskRow): Wait {
 function restartWait(
   view: StoreView,
   { task, restMs }: { readonly task: TaskRow; readonly restMs: number },
-  last: TaskRow | undefined,
+  slot: readonly TaskRow[],
 ): Wait {
-  const delay = `restart delay ${task.delayMs / 1000}s`;
-  const why = last === undefined ? '' : `; the last task ${endOf(view, last)}`;
-  const Message = `starts in ${Math.ceil(restMs / 1000)}s (${delay})${why}`;
+  const delay = backoffReason(task) ?? `restart delay ${task.delayMs / 1000}s`;
+  const Message = `starts in ${Math.ceil(restMs / 1000)}s (${delay})${lastEnd(view, slot)}`;
   return { Cause: 'restart', Blocked: false, Message };
+}
+
+function lastEnd(view: StoreView, slot: readonly TaskRow[]): string {
+  const last = slot.findLast(isTerminal);
+  return last === undefined ? '' : `; the last task ${endOf(view, last)}`;
 }
 
 function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {

@@ -23,12 +23,11 @@ export interface Fact {
 const noise: ReadonlySet<string> = new Set([
   'addresses of ended tasks given back',
   'attachment update',
-  'history',
+  'cron schedule set',
   'network allocated',
   'replacement starts',
   'service allocated',
   'service removed',
-  'task removed',
   'tasks allocated',
   'tasks placed',
   'tunnel addresses allocated',
@@ -48,7 +47,8 @@ const blank: Fact = { kind: 'cluster', serviceId: '', nodeId: '', text: '', task
 /** Puts one record into words. Returns nothing for a routine step. */
 export function factsOf(history: History, record: TimelineRecord): readonly Fact[] {
   const { line, action, detail, rows } = record;
-  if (noise.has(action) || (action === 'node status' && detail === '')) return [];
+  if (noise.has(action) || line.actor === 'controller:reaper') return [];
+  if (action === 'node status' && detail === '') return [];
   if (action === 'status report') return rows.flatMap(({ id }) => reportFact(history, record, id));
   const [subject] = subjectTables.flatMap((name) => rows.find(({ table }) => table === name) ?? []);
   if (subject === undefined || action.startsWith('cluster'))

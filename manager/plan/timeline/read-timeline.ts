@@ -40,7 +40,7 @@ export function readTimeline(
   lines: readonly TimelineLine[],
   { services, sinceMs, limit }: TimelineSelection,
 ): TimelineReport {
-  const records = parseLines(lines);
+  const records = parseLines(lines, sinceMs);
   const history = new History(view, records);
   const ids = services?.((ref) => history.removedServices(ref));
   const isSelected = ids === undefined ? () => true : aboutServices(view, ids);

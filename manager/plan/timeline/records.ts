@@ -22,13 +22,20 @@ export interface TimelineRecord {
   readonly unlisted: number;
 }
 
-/** Parses the lines of applied change sets. Refused ones changed nothing and are left out. */
-export function parseLines(lines: readonly TimelineLine[]): readonly TimelineRecord[] {
+/**
+ * Parses the lines of applied change sets; refused ones changed nothing. Before `sinceMs` it skips the
+ * lines about tasks, which are most, and keeps the others for their names and spec versions.
+ */
+export function parseLines(
+  lines: readonly TimelineLine[],
+  sinceMs: number,
+): readonly TimelineRecord[] {
   const records: TimelineRecord[] = [];
   let clusterMs = 0;
   for (const line of lines) {
     clusterMs = Math.max(clusterMs, line.wallMs);
     if (!line.applied) continue;
+    if (line.wallMs < sinceMs && line.changes.every((text) => text.includes(' tasks/'))) continue;
     const unlisted = Number(/^and (\d+) more$/.exec(line.changes.at(-1) ?? '')?.[1] ?? 0);
     const rows = (unlisted > 0 ? line.changes.slice(0, -1) : line.changes).map(parseChange);
     const { action, detail } = parseReason(line.reason);
