@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { InspectFlags } from './commands/inspect.ts';
 import type { NodeLsFlags } from './commands/node-ls.ts';
 import type { NodeRoleName, NodeUpdateFlags } from './commands/node-update.ts';
+import type { RebalanceFlags } from './commands/rebalance.ts';
 import type { ServicePsFlags } from './commands/service-ps.ts';
 import {
   choiceOption,
@@ -20,6 +21,7 @@ export function addNodeVerbs(program: Command, { run, lazy }: VerbPorts): void {
   lazy.add(program, node, () => {
     addListing(node, run);
     addUpdate(node, run);
+    addDrain(node, run);
     addRoleChange(
       node.command('promote').description('promote workers to managers'),
       'manager',
@@ -28,6 +30,7 @@ export function addNodeVerbs(program: Command, { run, lazy }: VerbPorts): void {
     addRoleChange(node.command('demote').description('demote managers to workers'), 'worker', run);
     addRemove(node, run);
   });
+  addRebalance(program, run);
 }
 
 function addListing(node: Command, run: RunBody): void {
@@ -81,6 +84,32 @@ function addUpdate(group: Command, run: RunBody): void {
     .action(async (node: string, flags: NodeUpdateFlags) => {
       const { runNodeUpdate } = await import('./commands/node-update.ts');
       await run((context, signal) => runNodeUpdate(context, { node, flags }, signal));
+    });
+}
+
+function addDrain(group: Command, run: RunBody): void {
+  group
+    .command('drain')
+    .description('move the tasks of a node to other nodes, and give it no new ones')
+    .argument('<node>', 'host name or id; self is this node')
+    .option('--wait', 'show progress until the tasks have stopped and their replacements run')
+    .action(async (node: string, flags: { wait?: boolean }) => {
+      const { runNodeDrain } = await import('./commands/node-drain.ts');
+      await run((context, signal) => runNodeDrain(context, { node, flags }, signal));
+    });
+}
+
+function addRebalance(program: Command, run: RunBody): void {
+  program
+    .command('rebalance')
+    .description('move tasks, start-first, until they are spread evenly over the nodes')
+    .argument('[service...]', 'names or ids (default: all services)')
+    .option('--dry-run', 'print the plan and move nothing')
+    .option('-d, --detach', 'do not wait for the moves')
+    .addOption(jsonOption('print the plan as JSON'))
+    .action(async (services: string[], flags: RebalanceFlags) => {
+      const { runRebalance } = await import('./commands/rebalance.ts');
+      await run((context, signal) => runRebalance(context, { services, flags }, signal));
     });
 }
 

@@ -64,6 +64,9 @@ import { newestLevel } from './store/levels.ts';
 import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
+import { MoveDecider } from './orchestrator/move/move.ts';
+import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
+import { spreadPlanner } from './plan/rebalance-plan.ts';
 
 export interface ManagerParts {
   readonly nodeId: NodeId;
@@ -641,14 +644,17 @@ export class Manager implements AsyncDisposable {
  * Creates the deciders for one leader term, in the order in which they receive each store event.
  */
 export function standardDeciders(): readonly Decider[] {
+  const scheduler = new Scheduler();
   return [
     new ReplicatedDecider(),
     new GlobalDecider(),
     new JobDecider(),
     new UpdateDecider(hasRoom),
     new Allocator(),
-    new Scheduler(),
+    scheduler,
     new RestartDecider(),
+    new MoveDecider(),
+    new RebalanceDecider(hasRoom, spreadPlanner(scheduler.derivedIndex)),
     new ReaperDecider(),
     new RootRotationDecider(),
   ];

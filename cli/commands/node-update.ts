@@ -63,7 +63,7 @@ export async function runNodeRole(
 }
 
 /** Applies `edit` to the current spec, and again if another client changed the node meanwhile. @returns whether an update was sent */
-async function changeNode(
+export async function changeNode(
   context: CommandContext,
   { node, edit }: { readonly node: string; readonly edit: NodeEdit },
   signal: AbortSignal,

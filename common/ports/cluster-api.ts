@@ -25,6 +25,7 @@ import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
+import type { MoveApi } from './move-api.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 
@@ -212,6 +213,7 @@ export interface ClusterApi {
   readonly files: SecretApis;
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
+  readonly moves: MoveApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

@@ -9,6 +9,8 @@ const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'se
   ['shoal.cron.schedule', 'service'],
   ['shoal.cron.timezone', 'service'],
   ['shoal.cron.overlap', 'service'],
+  ['shoal.drain', 'service'],
+  ['shoal.rebalance', 'service'],
   ...hostOptionLabels.map((name) => [name, 'both'] as const),
 ]);
 

@@ -113,6 +113,8 @@ export const limits = {
   deciderChunkAddresses: 1000,
   /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
   updateFailedSlots: 5000,
+  /** Moves in one rebalance. The plans of all its services must fit one change set. */
+  rebalanceMoves: 400,
 
   // ---- Proposer ----
 

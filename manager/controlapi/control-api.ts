@@ -60,6 +60,7 @@ import {
   findService,
   removeServiceChange,
 } from './service.ts';
+import { MoveControl } from './move-control.ts';
 import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
@@ -112,6 +113,7 @@ export interface ControlApiParts extends ManagersSeen {
 export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
+  readonly moves: MoveControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -123,6 +125,7 @@ export class ControlApi implements ClusterApi {
       secret: new SecretControl('secret', parts, parts.newServiceId),
       config: new SecretControl('config', parts, parts.newServiceId),
     };
+    this.moves = new MoveControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
   }
 

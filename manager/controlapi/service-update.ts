@@ -17,6 +17,7 @@ import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
+import { checkMoveLabels } from './validate/move-labels.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
@@ -97,6 +98,7 @@ function previousSpec(row: ServiceRow): ServiceSpec {
 function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSpec {
   checkServiceSpec(spec, row.current.spec);
   checkBalancing(spec, { level: view.level, current: row.current.spec });
+  checkMoveLabels(spec, { level: view.level, current: row.current.spec });
   checkServiceUpdate(row.current.spec, spec);
   checkRunnable(view, spec, row.current.spec);
   return withHostOptions(spec, row.current.spec);

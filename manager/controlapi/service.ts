@@ -18,6 +18,7 @@ import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
+import { checkMoveLabels } from './validate/move-labels.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 
@@ -59,6 +60,7 @@ export function createServiceChange(
   checkRunnable(view, given);
   checkDependencies(view, given);
   checkBalancing(given, { level: view.level });
+  checkMoveLabels(given, { level: view.level });
   const { spec, reads: networkReads } = resolveNetworks(view, withHostOptions(given));
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {

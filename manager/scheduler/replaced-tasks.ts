@@ -19,14 +19,16 @@ export class ReplacedTasks {
 
   /**
    * Recounts the slot of a task that was created, changed or deleted. Skips slots that no update
-   * has touched.
+   * or move has touched.
    */
-  note({ serviceId, slot, byUpdate }: TaskRow, view: StoreView): void {
+  note({ serviceId, slot, byUpdate, move }: TaskRow, view: StoreView): void {
     const known = this.#services.get(serviceId)?.get(slot);
-    if (slot === 0 || (known === undefined && !byUpdate)) return;
+    if (slot === 0 || (known === undefined && !byUpdate && move === undefined)) return;
     const live = view.tasksOfSlot(serviceId, slot).filter(isLive);
-    const replaced = live.filter((old) =>
-      live.some((task) => task.byUpdate && task.createdAtMs > old.createdAtMs),
+    const replaced = live.filter(
+      (old) =>
+        old.move !== undefined ||
+        live.some((task) => task.byUpdate && task.createdAtMs > old.createdAtMs),
     );
     if (known === undefined && replaced.length === 0) return;
     for (const task of (known ?? []).filter(isPlaced)) this.counts.add(task, -1);

@@ -74,7 +74,8 @@ function branchOf(
 const nodeLabelPrefix = 'node.labels.';
 const engineLabelPrefix = 'engine.labels.';
 
-function labelValue(node: NodeRow, path: string): string {
+/** Returns the node's value for a spread preference; empty if the node lacks the label. */
+export function labelValue(node: NodeRow, path: string): string {
   const lower = path.toLowerCase();
   if (lower.startsWith(nodeLabelPrefix)) {
     return node.spec.labels.get(path.slice(nodeLabelPrefix.length)) ?? '';

@@ -9,7 +9,9 @@ import type {
   ServiceJob,
   ServiceLifecycle,
   ServicePlacement,
+  ServiceRebalance,
   TaskAddress,
+  TaskMove,
   TaskState,
 } from '../../proto/gen/objects.ts';
 import type {
@@ -90,6 +92,9 @@ export interface ServiceRow {
   readonly placement: ServicePlacement | undefined;
   /** The desired facet. Only jobs have it. */
   readonly job: ServiceJob | undefined;
+  /** The status facet. */
+  readonly rebalance: ServiceRebalance | undefined;
+  readonly statusVersion: number;
   readonly desiredVersion: number;
   readonly networkVersion: number;
   readonly lifecycleVersion: number;
@@ -137,6 +142,7 @@ export interface TaskRow {
   readonly delaySinceMs: number;
   readonly delayMs: number;
   readonly byUpdate: boolean;
+  readonly move: TaskMove | undefined;
   // Start of the placement facet. `nodeId` is empty until a node is chosen, and `placedAtMs` is 0
   // until the task is assigned.
   readonly nodeId: NodeId;

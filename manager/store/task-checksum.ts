@@ -29,6 +29,7 @@ function fieldsChange(place: number, before: TaskRow, after: TaskRow): number {
   sum += number(place, 7, before.delaySinceMs, after.delaySinceMs);
   sum += number(place, 8, before.delayMs, after.delayMs);
   sum += number(place, 9, Number(before.byUpdate), Number(after.byUpdate));
+  sum += any(place, 48, before.move, after.move);
   sum += text(place, 10, before.nodeId, after.nodeId);
   sum += number(place, 11, before.placedAtMs, after.placedAtMs);
   sum += text(place, 12, before.explanation, after.explanation);

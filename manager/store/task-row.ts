@@ -121,6 +121,7 @@ function desiredOf(task: TaskRow): TaskDesired {
     delaySinceMs: task.delaySinceMs,
     delayMs: task.delayMs,
     byUpdate: task.byUpdate,
+    move: task.move,
     ...kept(task.unknown?.desired),
   };
 }
@@ -171,6 +172,7 @@ function setDesired(task: TaskDraft, value: TaskDesired): void {
   task.delaySinceMs = value.delaySinceMs;
   task.delayMs = value.delayMs;
   task.byUpdate = value.byUpdate;
+  task.move = value.move;
   setUnknown(task, 'desired', value.unknown);
 }
 
@@ -248,6 +250,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     delaySinceMs: 0,
     delayMs: 0,
     byUpdate: false,
+    move: undefined,
     nodeId: noNode,
     placedAtMs: 0,
     explanation: '',
@@ -292,6 +295,7 @@ function copyTask(task: TaskRow): TaskDraft {
     delaySinceMs: task.delaySinceMs,
     delayMs: task.delayMs,
     byUpdate: task.byUpdate,
+    move: task.move,
     nodeId: task.nodeId,
     placedAtMs: task.placedAtMs,
     explanation: task.explanation,

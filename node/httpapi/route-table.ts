@@ -15,6 +15,7 @@ import { explainRoutes } from './routes/explain.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
+import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { secretRoutes } from './routes/secrets.ts';
@@ -38,6 +39,7 @@ export function allRoutes(
     ...infoRoutes(parts, engine),
     ...swarmRoutes(parts),
     ...nodeRoutes(parts, lists),
+    ...moveRoutes(parts),
     ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists).map((route) =>
       explainingLocalNetworks(route, engine),
     ),

@@ -31,6 +31,7 @@ import {
   readServiceJob,
   readServiceLifecycle,
   readServicePlacement,
+  readServiceRebalance,
   readTask,
   readTaskAddress,
   readTaskDesired,
@@ -43,6 +44,7 @@ import {
   type ServiceJob,
   type ServiceLifecycle,
   type ServicePlacement,
+  type ServiceRebalance,
   Table,
   type Task,
   type TaskAddress,
@@ -68,6 +70,7 @@ import {
   writeServiceJob,
   writeServiceLifecycle,
   writeServicePlacement,
+  writeServiceRebalance,
   writeTask,
   writeTaskAddress,
   writeTaskDesired,
@@ -754,7 +757,8 @@ export type PutValue =
   | { readonly kind: 'configSpec'; readonly value: SecretSpec }
   | { readonly kind: 'attachmentSpec'; readonly value: AttachmentSpec }
   | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress }
-  | { readonly kind: 'serviceJob'; readonly value: ServiceJob };
+  | { readonly kind: 'serviceJob'; readonly value: ServiceJob }
+  | { readonly kind: 'serviceRebalance'; readonly value: ServiceRebalance };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -926,13 +930,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'serviceRebalance': {
+      const mark = writer.begin(274);
+      writeServiceRebalance(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1083,6 +1093,12 @@ export function readPut(reader: Reader): Put {
       case 226: {
         const outerEnd = reader.enter('serviceJob');
         value.value = { kind: 'serviceJob', value: readServiceJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 274: {
+        const outerEnd = reader.enter('serviceRebalance');
+        value.value = { kind: 'serviceRebalance', value: readServiceRebalance(reader) };
         reader.leave(outerEnd);
         break;
       }

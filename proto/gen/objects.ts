@@ -148,6 +148,35 @@ export function nodeStateName(nodeState: number): string {
   }
 }
 
+export const MoveState = {
+  moveWaiting: 0,
+  moveStarted: 1,
+  moveDone: 2,
+  /** The replacement did not reach RUNNING. */
+  moveFailed: 3,
+  /** Never started. */
+  moveSkipped: 4,
+} as const;
+export type MoveState = (typeof MoveState)[keyof typeof MoveState];
+
+/** Key of `moveState` in `MoveState`; the number itself when this version does not know it. */
+export function moveStateName(moveState: number): string {
+  switch (moveState) {
+    case 0:
+      return 'moveWaiting';
+    case 1:
+      return 'moveStarted';
+    case 2:
+      return 'moveDone';
+    case 3:
+      return 'moveFailed';
+    case 4:
+      return 'moveSkipped';
+    default:
+      return String(moveState);
+  }
+}
+
 export const JobTrigger = {
   byDeploy: 0,
   bySchedule: 1,
@@ -2030,6 +2059,7 @@ export interface Service {
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly placement: ServicePlacement | undefined;
   readonly job: ServiceJob | undefined;
+  readonly rebalance: ServiceRebalance | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2044,6 +2074,7 @@ export function newService(fields: Partial<Service> = {}): Service {
     lifecycle: fields.lifecycle,
     placement: fields.placement,
     job: fields.job,
+    rebalance: fields.rebalance,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2088,10 +2119,15 @@ export function writeService(writer: Writer, value: Service): void {
     writeServiceJob(writer, value.job);
     writer.finish(mark);
   }
+  if (value.rebalance !== undefined) {
+    const mark = writer.begin(74);
+    writeServiceRebalance(writer, value.rebalance);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 9];
 
 export function readService(reader: Reader): Service {
   const value: Draft<Service> = {
@@ -2102,6 +2138,7 @@ export function readService(reader: Reader): Service {
     lifecycle: undefined,
     placement: undefined,
     job: undefined,
+    rebalance: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2143,8 +2180,190 @@ export function readService(reader: Reader): Service {
         reader.leave(outerEnd);
         break;
       }
+      case 74: {
+        const outerEnd = reader.enter('rebalance');
+        value.rebalance = readServiceRebalance(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/**
+ * The latest rebalance of a service: its status facet. The API or the rebalance decider writes the
+ * plan, and the rebalance decider records its progress.
+ */
+export interface ServiceRebalance {
+  /** Cluster time. */
+  readonly plannedAtMs: number;
+  /** Version of the spec facet that the plan is for. */
+  readonly specVersion: number;
+  /** Carried out in this order, one at a time. */
+  readonly moves: readonly PlannedMove[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ServiceRebalance of `fields`, with defaults for the rest. */
+export function newServiceRebalance(fields: Partial<ServiceRebalance> = {}): ServiceRebalance {
+  const value: ServiceRebalance = {
+    plannedAtMs: fields.plannedAtMs ?? 0,
+    specVersion: fields.specVersion ?? 0,
+    moves: fields.moves ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeServiceRebalance(value: ServiceRebalance): Uint8Array {
+  const writer = new Writer();
+  writeServiceRebalance(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeServiceRebalance(bytes: Uint8Array): ServiceRebalance {
+  return readServiceRebalance(new Reader(bytes, 'ServiceRebalance'));
+}
+
+export function writeServiceRebalance(writer: Writer, value: ServiceRebalance): void {
+  if (value.plannedAtMs !== 0) writer.uint64(8, value.plannedAtMs, 'ServiceRebalance.plannedAtMs');
+  if (value.specVersion !== 0) writer.uint64(16, value.specVersion, 'ServiceRebalance.specVersion');
+  for (const item of value.moves) {
+    const mark = writer.begin(26);
+    writePlannedMove(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const serviceRebalanceFields: readonly number[] = [1, 2, 3];
+
+export function readServiceRebalance(reader: Reader): ServiceRebalance {
+  const value: Draft<ServiceRebalance> = {
+    plannedAtMs: 0,
+    specVersion: 0,
+    moves: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.plannedAtMs = reader.uint64('plannedAtMs');
+        break;
+      case 16:
+        value.specVersion = reader.uint64('specVersion');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('moves');
+        value.moves = reader.added('moves', value.moves, readPlannedMove(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, serviceRebalanceFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PlannedMove {
+  readonly taskId: string;
+  readonly slot: number;
+  readonly fromNodeId: string;
+  readonly toNodeId: string;
+  readonly state: MoveState;
+  /** Why the move failed or was skipped. */
+  readonly message: string;
+  /** Cluster time at which `state` was written. */
+  readonly sinceMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PlannedMove of `fields`, with defaults for the rest. */
+export function newPlannedMove(fields: Partial<PlannedMove> = {}): PlannedMove {
+  const value: PlannedMove = {
+    taskId: fields.taskId ?? '',
+    slot: fields.slot ?? 0,
+    fromNodeId: fields.fromNodeId ?? '',
+    toNodeId: fields.toNodeId ?? '',
+    state: fields.state ?? MoveState.moveWaiting,
+    message: fields.message ?? '',
+    sinceMs: fields.sinceMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePlannedMove(value: PlannedMove): Uint8Array {
+  const writer = new Writer();
+  writePlannedMove(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePlannedMove(bytes: Uint8Array): PlannedMove {
+  return readPlannedMove(new Reader(bytes, 'PlannedMove'));
+}
+
+export function writePlannedMove(writer: Writer, value: PlannedMove): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.slot !== 0) writer.uint64(16, value.slot, 'PlannedMove.slot');
+  if (value.fromNodeId !== '') writer.string(26, value.fromNodeId);
+  if (value.toNodeId !== '') writer.string(34, value.toNodeId);
+  if (value.state !== MoveState.moveWaiting) writer.int32(40, value.state, 'PlannedMove.state');
+  if (value.message !== '') writer.string(50, value.message);
+  if (value.sinceMs !== 0) writer.uint64(56, value.sinceMs, 'PlannedMove.sinceMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const plannedMoveFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readPlannedMove(reader: Reader): PlannedMove {
+  const value: Draft<PlannedMove> = {
+    taskId: '',
+    slot: 0,
+    fromNodeId: '',
+    toNodeId: '',
+    state: MoveState.moveWaiting,
+    message: '',
+    sinceMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 16:
+        value.slot = reader.uint64('slot');
+        break;
+      case 26:
+        value.fromNodeId = reader.string('fromNodeId');
+        break;
+      case 34:
+        value.toNodeId = reader.string('toNodeId');
+        break;
+      case 40:
+        value.state = reader.int32('state') as MoveState;
+        break;
+      case 50:
+        value.message = reader.string('message');
+        break;
+      case 56:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      default:
+        unknown = reader.skip(tag, plannedMoveFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2893,6 +3112,11 @@ export interface TaskDesired {
    * update waits for it and counts its failures.
    */
   readonly byUpdate: boolean;
+  /**
+   * Present while the task waits for its replacement on another node. It stays on the task that a
+   * move shuts down, which therefore does not count as a restart attempt.
+   */
+  readonly move: TaskMove | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2904,6 +3128,7 @@ export function newTaskDesired(fields: Partial<TaskDesired> = {}): TaskDesired {
     delaySinceMs: fields.delaySinceMs ?? 0,
     delayMs: fields.delayMs ?? 0,
     byUpdate: fields.byUpdate ?? false,
+    move: fields.move,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2925,10 +3150,15 @@ export function writeTaskDesired(writer: Writer, value: TaskDesired): void {
   if (value.delaySinceMs !== 0) writer.uint64(16, value.delaySinceMs, 'TaskDesired.delaySinceMs');
   if (value.delayMs !== 0) writer.uint64(24, value.delayMs, 'TaskDesired.delayMs');
   if (value.byUpdate) writer.bool(32, value.byUpdate);
+  if (value.move !== undefined) {
+    const mark = writer.begin(66);
+    writeTaskMove(writer, value.move);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskDesiredFields: readonly number[] = [1, 2, 3, 4];
+const taskDesiredFields: readonly number[] = [1, 2, 3, 4, 8];
 
 export function readTaskDesired(reader: Reader): TaskDesired {
   const value: Draft<TaskDesired> = {
@@ -2936,6 +3166,7 @@ export function readTaskDesired(reader: Reader): TaskDesired {
     delaySinceMs: 0,
     delayMs: 0,
     byUpdate: false,
+    move: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2953,8 +3184,75 @@ export function readTaskDesired(reader: Reader): TaskDesired {
       case 32:
         value.byUpdate = reader.bool('byUpdate');
         break;
+      case 66: {
+        const outerEnd = reader.enter('move');
+        value.move = readTaskMove(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, taskDesiredFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface TaskMove {
+  /** Cluster time at which the move began. */
+  readonly sinceMs: number;
+  /** False for a move off a drained node. */
+  readonly byRebalance: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TaskMove of `fields`, with defaults for the rest. */
+export function newTaskMove(fields: Partial<TaskMove> = {}): TaskMove {
+  const value: TaskMove = {
+    sinceMs: fields.sinceMs ?? 0,
+    byRebalance: fields.byRebalance ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTaskMove(value: TaskMove): Uint8Array {
+  const writer = new Writer();
+  writeTaskMove(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTaskMove(bytes: Uint8Array): TaskMove {
+  return readTaskMove(new Reader(bytes, 'TaskMove'));
+}
+
+export function writeTaskMove(writer: Writer, value: TaskMove): void {
+  if (value.sinceMs !== 0) writer.uint64(8, value.sinceMs, 'TaskMove.sinceMs');
+  if (value.byRebalance) writer.bool(16, value.byRebalance);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const taskMoveFields: readonly number[] = [1, 2];
+
+export function readTaskMove(reader: Reader): TaskMove {
+  const value: Draft<TaskMove> = {
+    sinceMs: 0,
+    byRebalance: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 16:
+        value.byRebalance = reader.bool('byRebalance');
+        break;
+      default:
+        unknown = reader.skip(tag, taskMoveFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

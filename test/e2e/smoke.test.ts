@@ -13,6 +13,7 @@ import { jobSteps } from './smoke/job-steps.ts';
 import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
+import { moveSteps } from './smoke/move-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
@@ -37,6 +38,9 @@ describe('jobs', () => {
 });
 describe('shoal explain and shoal timeline', () => {
   explainSteps(cluster);
+});
+describe('drain and rebalance', () => {
+  moveSteps(cluster);
 });
 describe('the routing mesh', () => {
   meshSteps(cluster);

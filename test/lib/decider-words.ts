@@ -2,6 +2,8 @@ import {
   newResourceReservations,
   newContainerSpec,
   newEndpointSpec,
+  MountType,
+  newMount,
   newPlacement,
   newPlatform,
   newPortConfig,
@@ -74,6 +76,9 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
     task: newTaskSpec({
       container: newContainerSpec({
         image: options.get('image') ?? '',
+        mounts: list(options.get('volumes')).map((source) =>
+          newMount({ type: MountType.volume, source, target: `/${source}` }),
+        ),
         registryAuth: options.get('login') ?? '',
         stopGracePeriodNs: grace === undefined ? undefined : parseMs(grace) * 1e6,
       }),

@@ -41,6 +41,7 @@ import {
   type PortConfig,
 } from '../../proto/gen/specs.ts';
 import { describeRuns } from './decider-jobs.ts';
+import { describeMoves, startRebalance } from './decider-moves.ts';
 import { DeciderRig } from './decider-rig.ts';
 import {
   list,
@@ -50,6 +51,9 @@ import {
   parseServiceSpec,
   type Command,
 } from './decider-words.ts';
+import { MoveDecider } from '../../manager/orchestrator/move/move.ts';
+import { RebalanceDecider } from '../../manager/orchestrator/rebalance/rebalance.ts';
+import { spreadPlanner } from '../../manager/plan/rebalance-plan.ts';
 
 type Handler = (command: Command) => readonly string[];
 
@@ -68,6 +72,8 @@ export class DeciderWorld {
     cron: () => new CronDecider(systemCalendar),
     update: () => new UpdateDecider(hasRoom),
     restart: () => new RestartDecider(),
+    move: () => new MoveDecider(),
+    rebalance: () => new RebalanceDecider(hasRoom, spreadPlanner()),
     reaper: () => new ReaperDecider(),
     allocator: () => new Allocator(),
     scheduler: () => new Scheduler(),
@@ -158,6 +164,9 @@ export class DeciderWorld {
       this.#nameTasks();
       return [];
     },
+    // `rebalance [SERVICE...]` stores the plan that it prints; `moves SERVICE` prints the plan's progress.
+    rebalance: ({ words }) => startRebalance(this.#rig, words),
+    moves: ({ words: [id = ''] }) => describeMoves(this.#rig.view.service(id as never)?.rebalance),
     run: ({ words: [service = ''] }) => this.#run(service),
     runs: ({ words: [id = ''] }) => describeRuns(this.#rig.view.service(id as never)?.job),
     tasks: ({ words: [service = ''] }) => this.#tasks(service),
@@ -196,7 +205,7 @@ export class DeciderWorld {
       id: 'cluster',
       spec: newClusterSpec({ taskHistoryRetentionLimit: Number(options.get('history') ?? '5') }),
       lifecycle: newClusterLifecycle({
-        level: 1,
+        level: Number(options.get('level') ?? '1'),
         addressPools: list(options.get('pools')),
         subnetSize: Number(options.get('subnet') ?? '24'),
       }),
@@ -412,6 +421,7 @@ function describePut(value: PutValue | undefined): string {
     return placedAtMs === 0 ? `explanation "${explanation}"` : `node=${nodeId}`;
   }
   if (value?.kind === 'serviceJob') return describeRuns(value.value).join('; ');
+  if (value?.kind === 'serviceRebalance') return describeMoves(value.value).join('; ');
   if (value?.kind === 'servicePlacement') return describeUnplaced(value.value);
   if (value?.kind === 'serviceLifecycle') return describeStatus(value.value);
   if (value?.kind !== 'networkAllocation') return value?.kind ?? 'nothing';

@@ -58,6 +58,7 @@ export const fakeTimeMs = 1_767_225_601_500;
 export class FakeCluster implements ClusterApi {
   /** The real use cases, over a store of their own. */
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
+  readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];

@@ -18,6 +18,9 @@ import { PendingView } from '../../manager/store/pending-view.ts';
 import { taskState } from '../../manager/store/task-state.ts';
 import { DeciderRig } from './decider-rig.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { MoveDecider } from '../../manager/orchestrator/move/move.ts';
+import { RebalanceDecider } from '../../manager/orchestrator/rebalance/rebalance.ts';
+import { spreadPlanner } from '../../manager/plan/rebalance-plan.ts';
 
 /** What becomes of a set; `lose answer` applies it, `lose set` does not, and neither says so. */
 export type Fate = 'apply' | 'drop' | 'lose answer' | 'lose set';
@@ -128,5 +131,7 @@ export function allDeciders(): readonly Decider[] {
     new Allocator(),
     new Scheduler(),
     new JobDecider(),
+    new MoveDecider(),
+    new RebalanceDecider(hasRoom, spreadPlanner()),
   ];
 }

@@ -50,6 +50,12 @@ export class Admin {
     }
   }
 
+  /** As `shoal rebalance --detach`, once. */
+  async rebalance(): Promise<void> {
+    const answer = await this.#http.ask('POST', '/shoal/rebalance');
+    this.#world.trace.add('admin', `rebalance: ${answer?.text.slice(0, 200) ?? 'no answer'}`);
+  }
+
   /** As `docker swarm unlock-key --rotate`, at random times. */
   async rotateUnlockKeyUntil(untilMs: number): Promise<void> {
     const world = this.#world;

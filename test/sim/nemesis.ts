@@ -119,7 +119,10 @@ export class Nemesis {
     const staysSo = node.index > 0 && random.below(4) === 0;
     return () => {
       if (staysSo) return;
-      this.#world.spawn('activate', () => this.#admin.insist(node, { Availability: 'active' }));
+      this.#world.spawn('activate', async () => {
+        await this.#admin.insist(node, { Availability: 'active' });
+        if (!this.#isOver) await this.#admin.rebalance();
+      });
     };
   }
 }

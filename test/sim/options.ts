@@ -107,6 +107,8 @@ export interface SimOptions {
   readonly disasters: number;
   /** 1: the cluster has autolock, and its unlock key is rotated now and then. */
   readonly autolock: number;
+  /** 1: where drains are among the faults, more of them come, and the leader is killed while tasks move. */
+  readonly maintenance: number;
   /** How long a message between a manager and its consensus takes, as threads wait for a processor. */
   readonly handOverMs: number;
 }
@@ -158,6 +160,7 @@ export function drawOptions(seed: number): SimOptions {
     stackClients: oneOf(seededRandom(seed).fork('stacks'), [0, 1, 2, 2]),
     // The low seeds are fixed in tests for the rare things that they reach without jobs.
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
+    maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
   };
 }

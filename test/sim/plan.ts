@@ -30,7 +30,7 @@ export interface Operation {
 }
 
 export interface Fault {
-  /** `f1`, `f2`, …; `m1`, … of who is in the cluster; `t1`, … of threads. */
+  /** `f1`, `f2`, …; `m1`, … of who is in the cluster; `t1`, … of threads; `d1`, … of maintenance. */
   readonly id: string;
   readonly atMs: number;
   readonly lastsMs: number;
@@ -66,6 +66,7 @@ export function drawPlan(options: SimOptions): Plan {
       ...faultsOf(random.fork('faults'), options, 'f'),
       ...faultsOf(random.fork('membership'), options, 'm'),
       ...faultsOf(random.fork('threads'), seldom(options), 't'),
+      ...maintenanceOf(random.fork('maintenance'), options),
     ].toSorted((left, right) => left.atMs - right.atMs),
   };
 }
@@ -198,6 +199,24 @@ function faultsOf(random: Random, options: SimOptions, letter: Letter): Fault[] 
       node: random.below(60),
       pick: random.u32(),
     });
+  }
+  return faults;
+}
+
+/** Drains one node after another. Each drain ends with a rebalance, and a leader may be killed right after either begins. */
+function maintenanceOf(random: Random, options: SimOptions): Fault[] {
+  if (options.maintenance === 0 || !options.faults.includes('drain')) return [];
+  const faults: Fault[] = [];
+  const add = (kind: FaultKind, atMs: number, lastsMs: number): void => {
+    const id = `d${faults.length + 1}`;
+    faults.push({ id, atMs, lastsMs, kind, node: random.below(60), pick: random.u32() });
+  };
+  for (let atMs = 4000; atMs < options.chaosMs; atMs += 3000 + random.below(8000)) {
+    const lastsMs = 1000 + random.below(8000);
+    add('drain', atMs, lastsMs);
+    const killAtMs = atMs + oneOf(random, [0, lastsMs]) + random.below(600);
+    if (random.below(3) > 0) add('managerKill', killAtMs, 1000);
+    atMs += lastsMs;
   }
   return faults;
 }

@@ -15,6 +15,7 @@ export function serviceBody(name: string, shape: ServiceShape): object {
   const reserved = { Reservations: { MemoryBytes: shape.reservedGib * bytesPerGib } };
   return {
     Name: name,
+    Labels: name.endsWith('2') ? { 'shoal.rebalance': 'auto' } : {},
     TaskTemplate: {
       ContainerSpec: {
         Image: shape.image,

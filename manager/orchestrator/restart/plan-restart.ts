@@ -4,6 +4,7 @@ import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { msKeptForDrain } from '../move/drain-order.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
@@ -71,7 +72,12 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
   const { view, slot } = input;
   const steps: RestartStep[] = [];
   let wakeAtMs: number | undefined;
-  const wanted = slot.tasks.filter(isWanted);
+  const wanted: TaskRow[] = [];
+  for (const task of slot.tasks.filter(isWanted)) {
+    const keptMs = msKeptForDrain(view, task, now);
+    if (keptMs === 0) wanted.push(task);
+    else wakeAtMs = earlier(wakeAtMs, now.nowMs + keptMs);
+  }
   const turns = wanted.map((task) => ({ task, waitMs: msUntilActed(view, slot, task, now) }));
   const isReplacing = turns.some(({ task, waitMs }) => waitMs === 0 && isOver(view, task));
   for (const { task, waitMs } of turns) {

@@ -21,7 +21,7 @@ export function restartDelayMs(task: TaskRow): number {
  *
  * Attempts are counted from the slot's history: each task of the same spec revision after the first
  * is one attempt. If the policy has a window, only tasks created within that window before
- * `endedAtMs` count.
+ * `endedAtMs` count. Moving a task to another node is not an attempt.
  */
 export function shouldRestart(slot: Slot, task: TaskRow, endedAtMs: number): boolean {
   const policy = task.revision.spec.task?.restart;
@@ -41,7 +41,9 @@ export function shouldRestart(slot: Slot, task: TaskRow, endedAtMs: number): boo
 function countAttempts(slot: Slot, task: TaskRow, fromMs: number): number {
   const sameSpec = slot.tasks.filter(
     (row) =>
-      row.revision.version === task.revision.version && row.desiredState !== TaskState.remove,
+      row.revision.version === task.revision.version &&
+      row.desiredState !== TaskState.remove &&
+      (row.move === undefined || row === task),
   );
   return sameSpec.slice(1).filter((row) => row.createdAtMs >= fromMs).length;
 }

@@ -43,9 +43,9 @@ export function createTask({ id, service, slot, clusterMs, desired }: NewTask): 
   });
 }
 
-/** Operation that overwrites the task's desired state, preserving its `byUpdate` flag. */
+/** Operation that overwrites the task's desired state, preserving its `byUpdate` and `move`. */
 export function putDesired(task: TaskRow, desired: Partial<TaskDesired>): Op {
-  const value = newTaskDesired({ byUpdate: task.byUpdate, ...desired });
+  const value = newTaskDesired({ byUpdate: task.byUpdate, move: task.move, ...desired });
   return putOp(
     { table: Table.tasks, key: task.id, facet: Facet.desired },
     { kind: 'taskDesired', value: withUnknown(value, task.unknown?.desired) },

@@ -83,11 +83,13 @@ export function finishSteps(
 
 /**
  * Reduces each slot of a paused update to one task: the new one if it is running, otherwise the old
- * one. Both tasks may be old if this update interrupted another.
+ * one. Both tasks may be old if this update interrupted another. A slot whose task is being moved
+ * is left to the move decider.
  */
 export function settleSteps(slots: readonly SlotProgress[]): readonly UpdateStep[] {
   return slots
     .filter(({ fresh, stale }) => fresh.length + stale.length > 1)
+    .filter(({ fresh, stale }) => ![...fresh, ...stale].some(({ move }) => move !== undefined))
     .map(({ slot, fresh, stale }) => {
       const kept = fresh.find(isRunning) ?? keptDuringStart(stale) ?? fresh[0];
       return {

@@ -34,6 +34,13 @@ export const services: TableDescription<ServiceRow, Service> = {
       }),
     },
     plainFacet({
+      facet: Facet.status,
+      kind: 'serviceRebalance',
+      level: 2,
+      property: 'rebalance',
+      versionProperty: 'statusVersion',
+    }),
+    plainFacet({
       facet: Facet.placement,
       kind: 'servicePlacement',
       property: 'placement',
@@ -77,7 +84,16 @@ export const services: TableDescription<ServiceRow, Service> = {
       return undefined;
     return serviceRow(message, { current, previous }, restoredStamps(message, record));
   },
-  toMessage: ({ id, createdAtMs, endpoint: network, lifecycle, placement, job, unknown }) =>
+  toMessage: ({
+    id,
+    createdAtMs,
+    endpoint: network,
+    lifecycle,
+    placement,
+    job,
+    rebalance,
+    unknown,
+  }) =>
     newService({
       id,
       createdAtMs,
@@ -85,6 +101,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       lifecycle,
       placement,
       job,
+      rebalance,
       ...(unknown && { unknown }),
     }),
 };
@@ -104,6 +121,8 @@ function serviceRow(
     lifecycle: message.lifecycle,
     placement: message.placement,
     job: message.job,
+    rebalance: message.rebalance,
+    statusVersion: stamps.version(Facet.status, message.rebalance),
     desiredVersion: stamps.version(Facet.desired, message.job),
     networkVersion: stamps.version(Facet.network, message.network),
     lifecycleVersion: stamps.version(Facet.lifecycle, message.lifecycle),

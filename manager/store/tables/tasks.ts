@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newTaskAddress, Table } from '../../../proto/gen/objects.ts';
-import type { Task, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
+import type { Task, TaskDesired, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
 import type { SpecRevisionRow, TaskRow } from '../rows.ts';
 import { versionIn, type RowLookup, type TableDescription } from '../table-description.ts';
 import {
@@ -22,6 +22,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
       facet: Facet.desired,
       kind: 'taskDesired',
       version: (row) => row.desiredVersion,
+      levelOf: (value: TaskDesired) => (value.move === undefined ? 1 : 2),
       put: putTaskDesired,
     },
     {

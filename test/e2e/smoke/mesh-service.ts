@@ -16,15 +16,15 @@ export class MeshService {
     this.entry = bed.host(1);
   }
 
-  async create(): Promise<void> {
+  async create(replicas = 4): Promise<void> {
     const flags = [
-      '-d --name mesh --replicas 4 -p 80:80 -p 53:53/udp --constraint node.hostname!=n1',
+      `-d --name mesh --replicas ${replicas} -p 80:80 -p 53:53/udp --constraint node.hostname!=n1`,
       '-e PARALLEL=1 -e UDP_PORT=53 -e START_DELAY_MS=300 --restart-delay 100ms',
       '--update-parallelism 2 --update-monitor 100ms --rollback-parallelism 2 --rollback-monitor 100ms',
     ];
     const image = await this.#pushImage();
     await this.entry.mustDocker('service', 'create', ...flags.join(' ').split(' '), image);
-    await this.converged(4);
+    await this.converged(replicas);
   }
 
   /** Runs a docker command that changes the service, and waits until exactly `replicas` tasks are left, all wanted and running. */
@@ -65,6 +65,13 @@ export class MeshService {
   async replicasOn(host: Host): Promise<string[]> {
     const { stdout } = await host.dockerOfEngine('ps', '-q', '--filter', 'name=mesh');
     return stdout.split('\n').filter(Boolean);
+  }
+
+  /** The number of tasks that run and have not been told to stop. */
+  async serving(): Promise<number> {
+    return (await this.#liveTasks()).filter(
+      ({ DesiredState, Status }) => DesiredState === 'running' && Status.State === 'running',
+    ).length;
   }
 
   /** The distinct answers to 60 connections from outside to `host`, sorted; a failure is `failed`. */

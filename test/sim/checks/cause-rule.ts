@@ -83,7 +83,7 @@ function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean
 }
 
 /** Scale, labels and the settings of updates are nothing to a task. */
-function isSameWork(one: ServiceSpec, other: ServiceSpec): boolean {
+export function isSameWork(one: ServiceSpec, other: ServiceSpec): boolean {
   return equalBytes(workBytes(one), workBytes(other));
 }
 

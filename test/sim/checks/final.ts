@@ -1,6 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
+import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { heldMessage } from '../../../manager/orchestrator/update/held-update.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
@@ -105,6 +106,7 @@ function unsettledService(view: StoreView, service: ServiceRow): string[] {
     ...unsettledSlots(view, service),
     ...unsettledUpdate(view, service),
     ...needlessWait(view, service),
+    ...(isRebalancing(service) ? [`L3: ${service.current.spec.name} is being rebalanced`] : []),
     ...(hasBadTask(view, service)
       ? unexplained(view, service)
       : tasks.filter(isWanted).flatMap((task) => unsettledTask(service, task, view))),

@@ -266,7 +266,8 @@ export class RolloutRules {
     }
     if (before !== undefined && before.delayMs > 0) this.#seen('restart waited for its delay');
     const hasWaited = waitedMs + slackMs >= oldTaskStopMs;
-    const isFirst = after.byUpdate && orderOf(service) === UpdateOrder.startFirst;
+    const isMove = rows.some(({ move, updatedAtMs }) => move && updatedAtMs === after.updatedAtMs);
+    const isFirst = isMove || (after.byUpdate && orderOf(service) === UpdateOrder.startFirst);
     const old = rows.find((task) => task.id !== after.id && this.#isStopping(task));
     if (old === undefined) return;
     if (hasWaited) this.#seen('restart did not wait for a task that does not stop');
@@ -290,6 +291,9 @@ export class RolloutRules {
     { before, after }: TaskChange,
   ): void {
     if (before !== undefined || after === undefined) return;
+    // A move is not a restart.
+    if (changes.some((change) => change.after?.move !== undefined && !isTerminal(change.after)))
+      return;
     const { version } = after.revision;
     const made = `${slotKey(after)} ${version}`;
     const count = (this.#made.get(made) ?? 0) + 1;

@@ -9,6 +9,7 @@ import type { Trace } from '../trace.ts';
 import { CauseRule } from './cause-rule.ts';
 import { JobRules } from './job-rules.ts';
 import { OrderRules } from './order-rules.ts';
+import { MoveRules } from './move-rules.ts';
 import { ResourceRules } from './resource-rules.ts';
 import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
@@ -49,6 +50,7 @@ export class StoreHistory {
   readonly #causes: CauseRule;
   readonly #jobs: JobRules;
   readonly #order: OrderRules;
+  readonly #moves: MoveRules;
   readonly #resources: ResourceRules;
   /** Digest of the events of each revision. */
   readonly #digests = new Map<number, string>();
@@ -64,6 +66,7 @@ export class StoreHistory {
     this.#jobs = new JobRules(complain, seen);
     this.#causes = new CauseRule(complain);
     this.#order = new OrderRules(complain, seen);
+    this.#moves = new MoveRules(complain, seen, isTimeTrue);
     this.#resources = new ResourceRules(complain);
   }
 
@@ -73,7 +76,7 @@ export class StoreHistory {
     this.#clusterMs.delete(name);
     const { complain, trace, seen } = this.#parts;
     const read = (revision: number, events: readonly StoreEvent[]): void => {
-      this.#read(name, revision, events);
+      this.#read(name, { revision, term: manager.store.applied.term }, events);
     };
     const restarted = (revision: number): void => {
       seen('manager started from a snapshot');
@@ -102,7 +105,11 @@ export class StoreHistory {
     this.#clusterMs.set(name, view.clusterMs);
   }
 
-  #read(name: string, revision: number, events: readonly StoreEvent[]): void {
+  #read(
+    name: string,
+    { revision, term }: { readonly revision: number; readonly term: number },
+    events: readonly StoreEvent[],
+  ): void {
     const hash = createHash('sha256');
     for (const event of events) {
       hash.update(`${event.table} ${event.key} ${event.kind} ${event.facets.join()} `);
@@ -119,6 +126,7 @@ export class StoreHistory {
     this.#causes.note(events);
     this.#jobs.note(events);
     this.#order.note(events);
+    this.#moves.note(events, term);
     this.#resources.note(events);
     for (const event of events) {
       this.#rules.note(event);

@@ -19,6 +19,8 @@ export class TaskRules {
   readonly #services = new Set<string>();
   /** Tasks that are to run, by service and slot. */
   readonly #wanted = new Map<string, Set<string>>();
+  /** Those of them that wait for their replacement on another node. */
+  readonly #moving = new Set<string>();
   /** Slots with more than one of them, until the set that did it is over. */
   readonly #crowded = new Set<string>();
   /** Service that publishes a port. */
@@ -149,6 +151,8 @@ export class TaskRules {
     this.#wanted.set(key, tasks);
     if (after?.desiredState === TaskState.running) tasks.add(task.id);
     else tasks.delete(task.id);
+    if (after?.move !== undefined && tasks.has(task.id)) this.#moving.add(task.id);
+    else this.#moving.delete(task.id);
     if (tasks.size > 1) this.#crowded.add(key);
     if (tasks.size === 0) this.#wanted.delete(key);
   }
@@ -157,7 +161,8 @@ export class TaskRules {
   endOfSet(): void {
     for (const key of this.#crowded) {
       const size = this.#wanted.get(key)?.size ?? 0;
-      const most = this.#maySpareTwo(key.split('/')[0] ?? '') ? 2 : 1;
+      const isMoving = [...(this.#wanted.get(key) ?? [])].some((id) => this.#moving.has(id));
+      const most = isMoving || this.#maySpareTwo(key.split('/')[0] ?? '') ? 2 : 1;
       if (size > most) this.#complain('T3', `slot ${key} has ${size} tasks that are to run`);
     }
     this.#crowded.clear();

@@ -26,6 +26,27 @@ describe('restart', () => {
   });
 });
 
+describe('move', () => {
+  test('a drain stops a replica once its replacement runs, or after 60 s', async () => {
+    await runScript('move/drain.txt');
+  });
+  test('a drain stops a task first where one more would not be safe', async () => {
+    await runScript('move/stop-first.txt');
+  });
+});
+
+describe('rebalance', () => {
+  test('tasks move one at a time, and a failed move ends the rebalance', async () => {
+    await runScript('rebalance/moves.txt');
+  });
+  test('the plan follows the placement rules and says what stays', async () => {
+    await runScript('rebalance/plan.txt');
+  });
+  test('the label rebalances a service when a node returns', async () => {
+    await runScript('rebalance/auto.txt');
+  });
+});
+
 describe('reaper', () => {
   test('history beyond the limit goes, oldest first', async () => {
     await runScript('reaper/history.txt');

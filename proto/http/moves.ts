@@ -1,0 +1,41 @@
+/** One task of a rebalance. Nodes are named by host name. */
+export interface RebalanceMove {
+  readonly Service: string;
+  readonly Slot: number;
+  readonly TaskID: string;
+  readonly From: string;
+  readonly To: string;
+  readonly State: 'waiting' | 'started' | 'done' | 'failed' | 'skipped';
+  /** Why the move failed or was skipped. */
+  readonly Message: string;
+}
+
+/** The body of `GET /shoal/rebalance/plan` and `POST /shoal/rebalance`. */
+export interface RebalanceReport {
+  readonly Moves: readonly RebalanceMove[];
+  readonly NotMoved: readonly { readonly Service: string; readonly Reason: string }[];
+  /** The number of tasks on each node, before and after the moves. */
+  readonly Nodes: readonly {
+    readonly Node: string;
+    readonly Before: number;
+    readonly After: number;
+  }[];
+}
+
+/** One entry of `GET /shoal/nodes/{id}/drain`: a task of the node, and what a drain does with it. */
+export interface DrainedTask {
+  readonly ID: string;
+  /** `web.2`, or only the service's name for a global task. */
+  readonly Name: string;
+  /** Why the task stops without waiting for a replacement; empty if it waits. */
+  readonly StopsFirst: string;
+  /** `unknown` while the node is down and cannot report that the task has stopped. */
+  readonly State: 'active' | 'stopping' | 'stopped' | 'unknown';
+  /** The newest task that was created in the same slot after this one. */
+  readonly Replacement?: {
+    readonly Node: string;
+    /** A task state, such as `pending` or `running`. */
+    readonly State: string;
+    readonly Error: string;
+  };
+}

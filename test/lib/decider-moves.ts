@@ -1,0 +1,19 @@
+import { renderPlan } from '../../cli/render/moves.ts';
+import { rebalanceChange } from '../../manager/controlapi/move-control.ts';
+import { moveStateName, type ServiceRebalance } from '../../proto/gen/objects.ts';
+import type { DeciderRig } from './decider-rig.ts';
+
+/** Does what `shoal rebalance --detach` does, and returns the lines that it prints. */
+export function startRebalance(rig: DeciderRig, services: readonly string[]): readonly string[] {
+  const { result, reads, ops } = rebalanceChange(rig.view, services, rig.fixture.wallMs);
+  if (ops.length > 0) rig.fixture.change({ reads, ops });
+  return renderPlan(result).trimEnd().split('\n');
+}
+
+/** One line for each move of a stored plan. */
+export function describeMoves(rebalance: ServiceRebalance | undefined): readonly string[] {
+  return (rebalance?.moves ?? []).map(({ slot, fromNodeId, toNodeId, state, message }) => {
+    const name = moveStateName(state).replace(/^move_?/i, '');
+    return `slot ${slot} ${fromNodeId} -> ${toNodeId} ${name.toLowerCase()} ${message}`.trimEnd();
+  });
+}

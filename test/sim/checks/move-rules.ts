@@ -1,0 +1,101 @@
+import type { StoreEvent } from '../../../manager/store/events.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
+import { MoveState, NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability, RestartCondition, UpdateOrder } from '../../../proto/gen/specs.ts';
+import { isSameWork } from './cause-rule.ts';
+import type { Complain } from './task-rules.ts';
+
+/** How long a drain waits for a replacement, less what the times of a decision and its change may differ by. */
+const drainMs = 58_000;
+
+/**
+ * T12: neither a drain nor a rebalance takes an eligible service below its replica count. A running replica is shut down only while another
+ * task of its slot runs, or when a drain has waited 60 s for the replacement that it created.
+ */
+export class MoveRules {
+  readonly #complain: Complain;
+  readonly #seen: (name: string) => void;
+  readonly #isTimeTrue: boolean;
+  readonly #nodes = new Map<string, NodeRow>();
+  readonly #drainedAtMs = new Map<string, number>();
+  readonly #services = new Map<string, ServiceRow>();
+  readonly #tasks = new Map<string, TaskRow>();
+  /** The leader's term when each task's move began. */
+  readonly #terms = new Map<string, number>();
+
+  constructor(complain: Complain, seen: (name: string) => void, isTimeTrue: boolean) {
+    this.#complain = complain;
+    this.#seen = seen;
+    this.#isTimeTrue = isTimeTrue;
+  }
+
+  /** Takes all events of one set, and the term in which it was applied. */
+  note(events: readonly StoreEvent[], term: number): void {
+    for (const { table, before, after } of events) {
+      if (table !== Table.tasks || before === undefined || after === undefined) continue;
+      if (before.move === undefined && after.move !== undefined) this.#terms.set(after.id, term);
+      if (before.move !== undefined && after.move === undefined) this.#seen('move cancelled');
+      if (isServing(before) && after.desiredState === TaskState.shutdown)
+        this.#checkStop(after, term);
+    }
+    for (const event of events) this.#follow(event);
+  }
+
+  #follow({ table, key, before, after }: StoreEvent): void {
+    if (table === Table.tasks) put(this.#tasks, key, after);
+    if (table === Table.services) {
+      put(this.#services, key, after);
+      if (after?.rebalance?.moves.every(({ state }) => state === MoveState.moveDone))
+        this.#seen('rebalance completed');
+    }
+    if (table !== Table.nodes) return;
+    put(this.#nodes, key, after);
+    if (isDrained(after) && !isDrained(before)) this.#drainedAtMs.set(key, after?.updatedAtMs ?? 0);
+  }
+
+  #checkStop(task: TaskRow, term: number): void {
+    const node = this.#nodes.get(task.nodeId);
+    const service = this.#services.get(task.serviceId);
+    if (node === undefined || node.status.state === NodeState.nodeDown) return;
+    if (service === undefined || !isEligible(service, task)) return;
+    const others = [...this.#tasks.values()].filter(
+      ({ id, serviceId, slot }) => id !== task.id && serviceId === service.id && slot === task.slot,
+    );
+    const kind = isDrained(node) ? 'drain' : task.move?.byRebalance && 'rebalance';
+    if (!kind) return;
+    if (others.some(isServing)) {
+      this.#seen(`${kind}: the replacement ran first`);
+      if ((this.#terms.get(task.id) ?? term) < term) this.#seen(`${kind}: another leader finished`);
+      return;
+    }
+    const waitedMs = task.updatedAtMs - (this.#drainedAtMs.get(node.id) ?? 0);
+    const hasWaited = kind === 'drain' && (waitedMs >= drainMs || !this.#isTimeTrue);
+    if (hasWaited && others.some(({ createdAtMs }) => createdAtMs > task.createdAtMs))
+      this.#seen('drain: no replacement ran within 60 s');
+    else this.#complain('T12', `a ${kind} stops ${task.id} though nothing else runs in its slot`);
+  }
+}
+
+/** Simulated services have no mounts. A task of an older spec may be stopped by its update. */
+function isEligible({ current: { spec } }: ServiceRow, task: TaskRow): boolean {
+  const mode = spec.mode?.mode;
+  return (
+    mode?.kind === 'replicated' &&
+    (mode.value.replicas > 1 || spec.update?.order === UpdateOrder.startFirst) &&
+    spec.task?.restart?.condition !== RestartCondition.restartNone &&
+    isSameWork(task.revision.spec, spec)
+  );
+}
+
+function isServing({ desiredState, reportedState }: TaskRow): boolean {
+  return desiredState === TaskState.running && reportedState === TaskState.running;
+}
+
+function isDrained(node: NodeRow | undefined): boolean {
+  return node?.spec.availability === NodeAvailability.drain;
+}
+
+function put<Row>(rows: Map<string, Row>, key: string, row: Row | undefined): void {
+  if (row === undefined) rows.delete(key);
+  else rows.set(key, row);
+}
