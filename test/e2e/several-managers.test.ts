@@ -9,6 +9,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { createCronJob } from './lib/cron-job.ts';
 import { Endurance } from './lib/endurance.ts';
 import { eventually } from './lib/shoal-node.ts';
 import { Writer } from './lib/writer.ts';
@@ -44,6 +45,24 @@ async function writeToLog(via: Host, bytes: number): Promise<void> {
     expect(await via.api('DELETE', '/services/large')).toMatchObject({ status: 200 });
   }
 }
+
+test('a schedule fires once though the leader dies at its time', async () => {
+  const leader = await swarm.agreedLeader();
+  const host = swarm.managers.find((other) => other !== leader) ?? leader;
+  const dueMs = Math.ceil((Date.now() + 10_000) / minuteMs) * minuteMs;
+  await createCronJob(bed, `${String(new Date(dueMs).getUTCMinutes())} * * * *`);
+  await sleep(Math.max(0, dueMs - Date.now()));
+  await leader.kill();
+  const history = ['job', 'history', '--format', '{{.Run}} {{.Trigger}} {{.State}}', 'greet'];
+  await eventually('the run is complete', async () =>
+    (await host.shoal(...history)).stdout.includes('complete') ? true : undefined,
+  );
+  await leader.startDaemon();
+  await swarm.settled();
+  expect((await leader.shoal(...history)).stdout).toBe('0 schedule complete');
+  expect((await host.mustDocker('service', 'logs', '--raw', 'greet')).trim()).toBe('hello');
+  await host.mustDocker('service', 'rm', 'greet');
+});
 
 describe('placement', { timeout: minuteMs }, () => {
   /** Runs a command whose words hold no blanks. */

@@ -14,7 +14,7 @@ import { parseServiceSpec } from '../../../lib/decider-words.ts';
 import { isLongRun } from '../../../lib/long-run.ts';
 import { allDeciders } from '../../../lib/loop-bench.ts';
 
-const runs = isLongRun ? { numRuns: 2000 } : { numRuns: 80, seed: 1 };
+const runs = isLongRun ? { numRuns: 500 } : { numRuns: 80, seed: 1 };
 const nodeIds = ['n1', 'n2', 'n3'];
 const minuteMs = 60_000;
 

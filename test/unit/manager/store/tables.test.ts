@@ -148,6 +148,7 @@ function publish(port: Partial<PortConfig>) {
 }
 
 const dnsrr = newServiceSpec({ endpoint: newEndpointSpec({ mode: EndpointMode.dnsrr }) });
+const job = newServiceSpec({ mode: { mode: { kind: 'globalJob', value: {} } } });
 
 test.each([
   ['the founding of a cluster', 1, { ops: [cluster, network] }],
@@ -165,6 +166,7 @@ test.each([
     2,
     { ops: [createOp({ kind: 'service', value: newService({ spec: using }) })] },
   ],
+  ['a job', 2, { ops: [putValue('web', { kind: 'serviceSpec', value: job })] }],
   ['a secret', 2, { ops: [blob('secret')] }],
   ['a new network', 2, { ops: [network] }],
   ['the removal of a network', 2, { ops: [deleteOp(Table.networks, 'net')] }],
