@@ -33,6 +33,8 @@ import type { ConsensusPort, Leadership } from './consensus/port.ts';
 import { clusterEvents } from './controlapi/cluster-events.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
+import type { EventBroker } from './events/port.ts';
+import { EventPublisher } from './events/publisher.ts';
 import { bootstrapSet } from './cluster/bootstrap.ts';
 import type { Bootstrap } from './cluster/bootstrap.ts';
 import { ControlLoop } from './loop/control-loop.ts';
@@ -118,6 +120,8 @@ export interface ManagerParts {
    * startup.
    */
   readonly noteEvent?: (event: ClusterEvent) => void;
+  /** The broker to which events are published, if one is configured. */
+  readonly eventBroker?: EventBroker | undefined;
   /** Returns the error for user writes while only removals are allowed, such as on a full disk. */
   readonly refusal?: () => ShoalError | undefined;
   /** Called on a fatal error. The process must exit. */
@@ -156,6 +160,7 @@ export class Manager implements AsyncDisposable {
    * is a leader.
    */
   #leaderless: object | undefined;
+  #publisher: EventPublisher | undefined;
   #endNoting: (() => void) | undefined;
   #leading: TaskGroup | undefined;
 
@@ -256,6 +261,11 @@ export class Manager implements AsyncDisposable {
     return this.view.cluster()?.lifecycle.incarnation ?? 0;
   }
 
+  /** A problem that the operator should fix, if any. */
+  get warning(): string | undefined {
+    return this.#publisher?.warning;
+  }
+
   get view(): StoreView {
     return this.#store.view;
   }
@@ -271,6 +281,7 @@ export class Manager implements AsyncDisposable {
    */
   async start(signal: AbortSignal): Promise<void> {
     const { knownManagers, metrics = noMetrics, log } = this.#parts;
+    this.#publisher = newPublisher(this.#parts, this.#store);
     const refused = noteRefusals(metrics, log);
     const unsent = noteUnsent(log);
     this.#proposer.onGroup((message) => {
@@ -281,6 +292,7 @@ export class Manager implements AsyncDisposable {
     });
     this.#proposer.onLeadership((leadership) => {
       this.#leadership = leadership;
+      this.#publisher?.setLeader(leadership.self);
       this.#lead(leadership.self ? leadership.term : undefined);
       this.#serveNodesWhileLed();
     });
@@ -319,6 +331,7 @@ export class Manager implements AsyncDisposable {
     if (bootstrap === undefined) this.#noteEvents();
     this.#followNodes();
     this.#spawn('unlock key', async (inner) => await this.#unlockKey?.run(inner));
+    this.#spawn('event publisher', async (inner) => await this.#publisher?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#dispatcher.run(inner));
     // Consensus emits no leadership event if it never reaches a peer (all may have been replaced),
     // so start the no-leader timer here.
@@ -351,6 +364,7 @@ export class Manager implements AsyncDisposable {
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endNoting?.();
+    this.#publisher?.[Symbol.dispose]();
     this.#logs[Symbol.dispose]();
     await this.#others[Symbol.asyncDispose]();
     await this.#group[Symbol.asyncDispose]();
@@ -658,4 +672,12 @@ export function standardDeciders(): readonly Decider[] {
     new ReaperDecider(),
     new RootRotationDecider(),
   ];
+}
+
+function newPublisher(parts: ManagerParts, store: Store): EventPublisher | undefined {
+  const { eventBroker: broker } = parts;
+  const isFounder = parts.bootstrap !== undefined;
+  return (
+    broker && new EventPublisher({ ...parts, broker, store, isFounder, describe: clusterEvents })
+  );
 }

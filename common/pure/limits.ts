@@ -40,6 +40,28 @@ export const limits = {
   watchQueueEvents: 8192,
   /** Past events of one type that `GET /events` can replay. The engine keeps the same number. */
   eventMemory: 256,
+  /** Events that a manager keeps until NATS has them. Older ones are replaced by a gap event. */
+  natsBacklogEvents: 100_000,
+  /** Characters of JSON in that backlog. */
+  natsBacklogChars: 50_000_000,
+  /** Characters of one attribute of a published event, so that no event exceeds a server's limit. */
+  natsAttributeChars: 1024,
+  /** Events that are sent to NATS before one acknowledgement. */
+  natsBatchEvents: 256,
+  /** The pause after a batch that is not full, in which the next batch gathers. */
+  natsGatherMs: 25,
+  /** Events that a stream created by Shoal retains. */
+  natsStreamEvents: 1_000_000,
+  /** How often an idle manager checks its NATS connection and reads the stream's end. */
+  natsPollMs: 1000,
+  /** How long the stream must stall before a follower publishes. */
+  natsTakeoverMs: 3000,
+  /** How long the leader leaves other managers to supply missing events before it publishes a gap. */
+  natsGapDelayMs: 10_000,
+  /** The longest pause between attempts to connect to NATS. */
+  natsRetryMs: 2000,
+  /** How long a NATS server may take to answer. */
+  natsTimeoutMs: 5000,
 
   // ---- Specs ----
 

@@ -6,6 +6,8 @@ import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
+import type { NatsSettings } from '../../manager/events/nats/settings.ts';
+import { natsOptions, parseNatsSettings } from './nats-config.ts';
 
 /** Exit code of a daemon that was started with flags or variables it cannot use. */
 export const configErrorExitCode = 2;
@@ -53,6 +55,8 @@ export interface DaemonConfig {
   readonly isMetricsAddrGiven: boolean;
   /** Undefined without `--api-addr`. */
   readonly remoteApi: RemoteApiConfig | undefined;
+  /** Undefined without `--nats-url`. */
+  readonly nats: NatsSettings | undefined;
   readonly logLevel: LogLevel;
 }
 
@@ -160,6 +164,7 @@ const options = {
     fallback: '',
     help: 'The private key of --api-cert',
   },
+  ...natsOptions,
   '--log-level': {
     variable: 'SHOAL_LOG_LEVEL',
     value: 'LEVEL',
@@ -226,6 +231,7 @@ export function parseDaemonConfig(
     metricsAddr: parseAddress(give('--metrics-addr')),
     isMetricsAddrGiven: !give('--metrics-addr').isDefault,
     remoteApi: parseRemoteApi(give),
+    nats: parseNatsSettings(give, env),
     logLevel: parseLogLevel(give('--log-level')),
   });
 }
@@ -263,7 +269,8 @@ function takeValue(flag: FlagName, word: string | undefined): string {
 
 function unknownWordText(word: string): string {
   const known = `known are ${flagNames.join(', ')}`;
-  if (word.startsWith('-')) return `unknown option ${word}; ${known}`;
+  // The value after `=` may be a password.
+  if (word.startsWith('-')) return `unknown option ${word.replace(/=.*/s, '')}; ${known}`;
   return `unexpected argument "${word}"; the daemon takes options only: ${known}`;
 }
 

@@ -10,6 +10,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import type { EventBroker } from '../../manager/events/port.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
 import { dnsMetrics } from '../../worker/proxy/metrics.ts';
 import { ProcessCommands } from '../../worker/network/kernel/process-commands.ts';
@@ -26,6 +27,7 @@ import { configErrorExitCode, daemonHelp, isHelpRequested, parseDaemonConfig } f
 import type { DaemonConfig } from './config.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { wireDoctor } from './doctor-wiring.ts';
+import { loadEventBroker } from './event-broker.ts';
 import { GrpcNets } from './grpc-nets.ts';
 import { daemonMetrics } from './metrics.ts';
 import { Node } from './node.ts';
@@ -44,9 +46,11 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   let config: DaemonConfig;
   let socket: ApiSocket;
+  let eventBroker: EventBroker | undefined;
   try {
     config = parseDaemonConfig(argv, process.env);
     socket = resolveApiSocket(config);
+    eventBroker = await loadEventBroker(config);
   } catch (error) {
     if (!isShoalError(error)) throw error;
     process.stderr.write(`shoal daemon: ${error.message}\n`);
@@ -55,7 +59,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const { log } = processLog(config.logLevel, { node: config.hostname });
   using stop = new StopSignals(log);
   try {
-    await serve(config, socket, log, stop);
+    await serve({ ...config, eventBroker }, socket, log, stop);
     log.at('info', 'stopped');
     return 0;
   } catch (error) {
@@ -112,7 +116,7 @@ async function serveMetrics(
  * @throws the error that ended the daemon; a stop signal is not an error
  */
 async function serve(
-  config: DaemonConfig,
+  config: DaemonConfig & { readonly eventBroker: EventBroker | undefined },
   socket: ApiSocket,
   log: Log,
   stop: StopSignals,

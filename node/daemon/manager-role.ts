@@ -13,6 +13,7 @@ import { ThreadSigner } from '../../manager/ca/signer/thread-signer.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';
 import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.ts';
 import type { TransportConfig } from '../../manager/consensus/transport/config.ts';
+import type { EventBroker } from '../../manager/events/port.ts';
 import { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
@@ -31,6 +32,7 @@ export interface ManagerRoleParts extends ManagerLaunch {
   readonly log: Log;
   readonly metrics?: Metrics;
   readonly noteEvent: (event: ClusterEvent) => void;
+  readonly eventBroker?: EventBroker | undefined;
 }
 
 /** A node's manager role: the consensus thread, the manager, and the listener for other nodes. */
@@ -80,6 +82,10 @@ export class ManagerRole implements LocalManager {
 
   get api(): ClusterApi {
     return this.#manager.api;
+  }
+
+  get warning(): string | undefined {
+    return this.#manager.warning;
   }
 
   /** True while the manager serves requests, as leader or follower. */
@@ -192,6 +198,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     loopOptions: { fixedBudgetRows: undefined },
     refusal: () => parts.room.refusal(),
     noteEvent: parts.noteEvent,
+    eventBroker: parts.eventBroker,
     failed: parts.failed,
   });
 }

@@ -10,6 +10,7 @@ import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
+import type { EventBroker } from '../../manager/events/port.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
@@ -58,6 +59,8 @@ export interface RoleHostParts {
   readonly metrics?: Metrics;
   /** Receives the cluster's events for `docker events`. */
   readonly noteEvent: (event: ClusterEvent) => void;
+  /** Set with `--nats-url`. */
+  readonly eventBroker?: EventBroker | undefined;
 }
 
 /** Connects the roles to the real host: engine, threads, sockets and keys. */

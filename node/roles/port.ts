@@ -62,6 +62,8 @@ export interface LocalManager extends AsyncDisposable {
   readonly isServing: boolean;
   /** Like `isServing`, but false while the manager has lost contact with its peers. */
   readonly servesNodes: boolean;
+  /** A problem that the operator should fix, if any. */
+  readonly warning?: string | undefined;
   /** An in-memory channel for this node's agent. */
   channel(): RpcChannel;
 }

@@ -136,7 +136,7 @@ export class Roles implements AsyncDisposable {
   }
 
   get warnings(): readonly string[] {
-    const own = [this.#address.warning, this.#renewer?.warning];
+    const own = [this.#address.warning, this.#renewer?.warning, this.#manager.serving?.warning];
     return [...own.filter((warning) => warning !== undefined), ...(this.#agent?.warnings ?? [])];
   }
 

@@ -56,6 +56,7 @@ const managerEdge = [
   'manager/consensus/transport',
   'manager/consensus/thread',
   'manager/ca/signer',
+  'manager/events/nats',
 ];
 const workerPure = ['worker/task', 'worker/routing'];
 const workerRow = [
@@ -100,7 +101,7 @@ function commonAndProto(): Folder[] {
     folder('shell', 'proto/rpc', [...shapes, 'common/ports']),
     folder('shell', 'common/run', [...shapes, 'common/ports']),
     folder('edge', 'common/platform', shared, {
-      packages: ['@grpc/grpc-js', 'croner', 'nats', 'pino', 'prom-client', 'undici'],
+      packages: ['@grpc/grpc-js', 'croner', 'pino', 'prom-client', 'undici'],
     }),
     folder('edge', 'proto/generate', shapes, { packages: ['protobufjs'] }),
   ];
@@ -154,6 +155,7 @@ const composed: Readonly<Record<string, readonly string[]>> = {
 const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
+  'manager/events/nats': ['nats'],
   'node/listeners': ['prom-client'],
   'worker/proxy/process': ['dns-packet'],
 };
