@@ -93,8 +93,8 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
 function groupsOf(scope: WaitScope, waiting: readonly Waiting[]): readonly WaitingTasks[] {
   const { view, service } = scope;
   const freshness = new Freshness(view, service);
-  const keyOf = ({ task, wait }: Waiting): string | number =>
-    wait?.Message ?? (freshness.isStale(task) ? task.revision.version : 0);
+  const keyOf = ({ task, wait }: Waiting): string =>
+    wait?.Message ?? `${freshness.isStale(task) ? task.revision.version : 0}/${task.nodeId === ''}`;
   return [...Map.groupBy(waiting, keyOf).values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];

@@ -25,6 +25,8 @@ const noise: ReadonlySet<string> = new Set([
   'attachment update',
   'cron schedule set',
   'network allocated',
+  'rebalance progress',
+  'replacement is running',
   'replacement starts',
   'service allocated',
   'service removed',

@@ -21,10 +21,12 @@ export function explainSteps(cluster: Cluster): void {
       const [{ Commands }] = JSON.parse((await explain('--json')).stdout).Waiting[0].Changes;
       for (const command of Commands)
         expect(await n2.shoal(...command.split(' ').slice(1))).toMatchObject({ code: 0 });
-      await expect.poll(explain, patience).toMatchObject({
-        code: 0,
-        stdout: 'picky has converged: 1 of 1 task running\n',
-      });
+      await expect
+        .poll(() => explain(), patience)
+        .toMatchObject({
+          code: 0,
+          stdout: 'picky has converged: 1 of 1 task running\n',
+        });
       const timeline = (await n2.shoal('timeline', '--since', '5m')).stdout;
       expect(timeline).toMatch(/user:local +node n1 updated: labels \+disk/);
       expect(timeline).toMatch(/user:local +service picky updated: memory reservation 100TiB → /);
