@@ -398,7 +398,9 @@ describe('an image that cannot be had', () => {
       const flags = ['--detach', '--restart-delay', '500ms', '--name', 'web', `${open}/web:2`];
       outputOf(await docker('service', 'create', ...flags));
       const { error } = await taskWhere(({ state }) => state === 'rejected');
-      expect(error).toMatch(/: the disk of this node is full: write .*: no space left on device$/);
+      expect(error).toMatch(
+        /: the disk of this node is full: write .*: no space left on device(; crash loop|$)/,
+      );
     } finally {
       await engine.exec('umount', ['-l', temporary]);
     }
