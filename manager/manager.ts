@@ -540,9 +540,6 @@ export class Manager implements AsyncDisposable {
       },
       follow: (managerId, observations) => this.#dispatcher.follow(managerId, observations),
       compare: (managerId, checks) => this.#consistencyCheck.follow(managerId, checks),
-      gone: (managerId) => {
-        this.#dispatcher.managerGone(managerId);
-      },
       spawn: (name, job) => {
         this.#spawn(name, job);
       },

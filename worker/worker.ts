@@ -38,6 +38,7 @@ const capabilities = [
   Capability.containerOptions,
   Capability.templates,
   Capability.plugins,
+  Capability.probeReports,
 ];
 
 export interface WorkerParts {
@@ -194,6 +195,9 @@ function newDeadBackends(
     areBridgesEmpty: (signal) => later().networks.areBridgesEmpty(signal),
     changed: (setIds) => {
       later().agent.refeed(setIds);
+    },
+    reportChanged: () => {
+      later().agent.reportProbes();
     },
   });
 }

@@ -29,6 +29,8 @@ export const Capability = {
    * The node applies privileges, swap settings, generic resources and host options to a container.
    */
   containerOptions: 'container-options',
+  /** The node reports its probes of other nodes, and sends extra heartbeats while it is suspected. */
+  probeReports: 'probe-reports',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -277,6 +277,16 @@ export const limits = {
 
   // ---- Dispatcher and agent sessions ----
 
+  /** The default of `--dispatcher-heartbeat`. */
+  heartbeatPeriodMs: 5000,
+  /** Heartbeat period of a node that stopped answering a peer's probes. */
+  suspectHeartbeatMs: 1000,
+  /** How long such a node has to respond, and the least time to reconnect to a new leader. */
+  suspectGraceMs: 3000,
+  /** Grace period of a silent node that answers probes, or that is one of many silent nodes. */
+  nodeGraceMs: 30_000,
+  /** How many peers a node reports on. */
+  reportedPeers: 4,
   /** How long a manager without a leader keeps serving agent sessions. */
   sessionsLeaderlessMs: 2000,
   /**

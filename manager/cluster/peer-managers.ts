@@ -36,11 +36,6 @@ export interface PeerManagersParts {
   readonly follow: (managerId: string, observations: AsyncIterable<Observation>) => Promise<void>;
   /** Consumes a peer manager's state checksums, until the stream ends. */
   readonly compare: (managerId: string, checks: AsyncIterable<StateCheck>) => Promise<void>;
-  /**
-   * Called when a peer that responded before refuses the connection, which means its process has
-   * exited.
-   */
-  readonly gone: (managerId: string) => void;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
 }
 
@@ -155,23 +150,17 @@ export class PeerManagers implements AsyncDisposable {
 
   /** Keeps a peer's `Observe` stream (node liveness) open for as long as the peer is a manager. */
   #observe(link: ManagerLink): void {
-    const { clock, follow, gone, spawn } = this.#parts;
+    const { clock, follow, spawn } = this.#parts;
     spawn('observations', async (signal) => {
       const both = AbortSignal.any([signal, link.signal]);
-      let hasAnswered = false;
       while (!both.aborted) {
         try {
           const client = managersClient(link.channel);
           const observations = client.observe(newObserveRequest(), { signal: both });
-          const noted = this.#noted(link, observations, () => {
-            hasAnswered = true;
-          });
-          await follow(link.nodeId, noted);
+          await follow(link.nodeId, this.#noted(link, observations));
         } catch (error) {
           if (both.aborted) return;
           if (!isShoalError(error)) throw error;
-          // A peer that has never responded may be newly promoted and not listening yet.
-          if (hasAnswered && error.fields['refused'] === true) gone(link.nodeId);
         }
         await clock.sleep(observeRetryMs, both).catch(() => undefined);
       }
@@ -204,12 +193,10 @@ export class PeerManagers implements AsyncDisposable {
   async *#noted(
     { nodeId }: ManagerLink,
     observations: AsyncIterable<Observation>,
-    answered: () => void,
   ): AsyncIterable<Observation> {
     try {
       for await (const observation of observations) {
         this.#answering.add(nodeId);
-        answered();
         yield observation;
       }
     } finally {

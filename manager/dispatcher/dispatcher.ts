@@ -44,7 +44,7 @@ import { endpointFeed } from './endpoint-feed.ts';
 import { streamEndpoints } from './endpoint-stream.ts';
 import type { EndpointProgress } from './endpoint-stream.ts';
 import { FailureDetector } from './failure-detector.ts';
-import { nodeFeed, taskFeed } from './feed.ts';
+import { taskFeed } from './feed.ts';
 import { LivenessExchange } from './liveness-exchange.ts';
 import { RemoteSessions } from './remote-sessions.ts';
 import { sessionState } from './session-state.ts';
@@ -54,7 +54,7 @@ import { StatusWriter } from './status-writer.ts';
 /** Version of the worker protocol that this build serves. */
 const protocol = 1;
 /**
- * Delay of the response to a heartbeat that announces an agent restart, in milliseconds. The peer
+ * Delay of the response to a heartbeat that announces a restart or a leave, in milliseconds. The peer
  * managers must receive the notice first, because this manager may stop together with the agent.
  */
 const returnNoticeMs = 100;
@@ -162,11 +162,6 @@ export class Dispatcher implements DispatcherServer {
     return this.#exchange.receive(managerId, observations);
   }
 
-  /** Handles the exit of a peer manager's process: its nodes are suspect until they reconnect. */
-  managerGone(managerId: string): void {
-    this.#exchange.managerGone(managerId);
-  }
-
   async ready(_request: ReadyRequest, call: ServerCall): Promise<ReadyResponse> {
     await this.#awaitReady(call);
     return newReadyResponse({ clusterIncarnation: this.#clusterIncarnation });
@@ -178,8 +173,7 @@ export class Dispatcher implements DispatcherServer {
     checkProtocol(request);
     const session = this.#open(nodeId, request);
     const signal = AbortSignal.any([call.signal, session.ended.signal]);
-    const feed = nodeFeed(nodeId);
-    session.feeds.add(feed);
+    const feed = session.stateFeed;
     try {
       const ready = { state: NodeState.nodeReady, message: '' };
       const { description } = request;
@@ -202,11 +196,12 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
-    this.#sessions.current(request.sessionId, call);
+    const session = this.#sessions.current(request.sessionId, call);
     const periodMs = this.#detector.heartbeatPeriodMs;
-    this.#detector.recordHeartbeat(call.peer.nodeId, periodMs, request.returning);
+    this.#detector.recordLocal(session, request);
     this.#exchange.publish(call.peer.nodeId);
-    if (request.returning) await this.#parts.clock.sleep(returnNoticeMs, call.signal);
+    if (request.returning || request.leaving)
+      await this.#parts.clock.sleep(returnNoticeMs, call.signal);
     return newHeartbeatResponse({ periodMs });
   }
 
@@ -334,7 +329,6 @@ export class Dispatcher implements DispatcherServer {
   #forget(nodeId: NodeId): void {
     this.#detector.forget(nodeId);
     this.#parts.acks.forget(nodeId);
-    this.#exchange.forget(nodeId);
     this.#sessions.get(nodeId)?.ended.abort(nodeNotFound(nodeId));
   }
 
@@ -357,7 +351,7 @@ export class Dispatcher implements DispatcherServer {
   #open(nodeId: NodeId, hello: SessionRequest): NodeSession {
     const readsNetworks = hello.description?.capabilities.includes(Capability.networks) === true;
     const session = this.#sessions.open(nodeId, readsNetworks);
-    this.#detector.recordHeartbeat(nodeId, this.#detector.heartbeatPeriodMs, false);
+    this.#detector.recordLocal(session, session.heartbeat);
     this.#parts.acks.forget(nodeId);
     // An endpoint version from before a forced recovery or a restore is not comparable with ours.
     if (hello.clusterIncarnation === this.#clusterIncarnation) {
@@ -368,12 +362,10 @@ export class Dispatcher implements DispatcherServer {
   }
 
   #close(session: NodeSession): void {
-    if (!this.#sessions.close(session)) return;
-    this.#exchange.publish(session.nodeId);
-    if (!this.#sessions.isSuspended) this.#detector.suspect(session.nodeId);
+    if (this.#sessions.close(session)) this.#exchange.publish(session.nodeId);
   }
 
-  #sessionMessage({ id, nodeId }: NodeSession): SessionMessage {
+  #sessionMessage({ id, nodeId, isSuspected }: NodeSession): SessionMessage {
     const row = this.#view.node(nodeId);
     if (row === undefined) throw nodeNotFound(nodeId);
     return newSessionMessage({
@@ -381,6 +373,7 @@ export class Dispatcher implements DispatcherServer {
       protocol,
       clusterIncarnation: this.#clusterIncarnation,
       heartbeatPeriodMs: this.#detector.heartbeatPeriodMs,
+      suspected: isSuspected,
       ...sessionState(this.#view, row),
     });
   }

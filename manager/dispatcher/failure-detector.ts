@@ -1,28 +1,34 @@
+import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { newProbeReport } from '../../proto/gen/dispatcher.ts';
+import type { HeartbeatRequest, ProbeReport } from '../../proto/gen/dispatcher.ts';
+import type { ObservedNode } from '../../proto/gen/managers.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
-import type { LivenessPort } from '../observed/port.ts';
+import { NodeRole } from '../../proto/gen/specs.ts';
+import type { Rule } from '../liveness/verdict.ts';
+import type { LivenessPort, NodeTraits } from '../observed/port.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { EngineOutages } from './engine-outages.ts';
-import type { RemoteSessions } from './remote-sessions.ts';
 import { endSession, type NodeSession, type Sessions } from './sessions.ts';
 import type { StatusWriter } from './status-writer.ts';
 
-/** Heartbeat period of agents if the cluster spec sets none, in milliseconds. */
-const defaultHeartbeatPeriodMs = 5_000;
 /** Interval at which the leader checks for expired heartbeats, in milliseconds. */
 const checkPeriodMs = 500;
+/** A node id in a probe report that is longer than this is ignored. */
+const nodeIdLengthMax = 64;
 const heartbeatTimeout = 'no heartbeat came in time';
+
+type Reason = Rule | 'engine';
 
 export interface FailureDetectorParts {
   readonly proposer: ProposerPort;
   readonly liveness: LivenessPort;
   readonly sessions: Sessions;
-  readonly remoteSessions: RemoteSessions;
   readonly writer: StatusWriter;
   readonly clock: Clock;
   readonly log: Log;
@@ -31,11 +37,12 @@ export interface FailureDetectorParts {
 }
 
 /**
- * Decides when a node is down: its heartbeats have stopped, or its Docker Engine has been
- * unavailable for `limits.engineAwayMs`.
+ * Marks a node down when its grace period without heartbeats has ended (see `judgeNodes`), or when
+ * its Docker Engine has been unavailable for `limits.engineAwayMs`.
  *
- * Every manager tracks the heartbeat deadlines of all nodes, so that a new leader starts with
- * current data. Only the leader marks nodes down.
+ * Every manager tracks the heartbeats and probe reports of all nodes, so that a new leader starts
+ * with current data, and asks the suspected nodes among its own sessions for extra heartbeats. Only
+ * the leader marks nodes down.
  */
 export class FailureDetector {
   readonly #parts: FailureDetectorParts;
@@ -48,30 +55,32 @@ export class FailureDetector {
   /** The cluster's `--dispatcher-heartbeat`. */
   get heartbeatPeriodMs(): number {
     const periodNs = this.#parts.proposer.view.cluster()?.spec.heartbeatPeriodNs ?? 0;
-    return periodNs > 0 ? Math.ceil(periodNs / 1e6) : defaultHeartbeatPeriodMs;
+    return periodNs > 0 ? Math.ceil(periodNs / 1e6) : limits.heartbeatPeriodMs;
   }
 
-  /**
-   * Records a heartbeat or a new session of a node, on this manager or on a peer.
-   * @param periodMs the heartbeat period that the node was given
-   * @param isReturning the agent has announced a restart, so its disconnect is not suspicious
-   */
-  recordHeartbeat(nodeId: NodeId, periodMs: number, isReturning: boolean): void {
+  /** Records a heartbeat, or the opening of a session, on this manager. */
+  recordLocal(session: NodeSession, request: HeartbeatRequest): void {
     const { clock, liveness } = this.#parts;
-    liveness.seen(nodeId, clock.nowMs(), periodMs);
-    if (isReturning) liveness.awaitReturn(nodeId);
+    const probes = request.probes && bounded(request.probes);
+    session.heartbeat = { ...request, probes };
+    session.heardAtMs = clock.nowMs();
+    liveness.seen(session.nodeId, session.heardAtMs, {
+      ageMs: 0,
+      periodMs: this.heartbeatPeriodMs,
+      canBeAsked: probes !== undefined,
+      isLeaving: request.leaving,
+    });
+    this.#recordProbes(session.nodeId, probes);
+    this.#askIfSuspected(session.nodeId);
   }
 
-  /** True if the node's last heartbeat announced a restart of its agent. */
-  isReturning(nodeId: NodeId): boolean {
-    return this.#parts.liveness.isReturning(nodeId);
-  }
-
-  /** Shortens the heartbeat deadline of a disconnected node, unless it has another session. */
-  suspect(nodeId: NodeId): void {
-    const { clock, liveness, remoteSessions, sessions } = this.#parts;
-    if (remoteSessions.has(nodeId) || sessions.has(nodeId)) return;
-    liveness.disconnected(nodeId, clock.nowMs());
+  /** Records a peer manager's report on one of its sessions. */
+  recordRemote(nodeId: NodeId, { heartbeatAgeMs, periodMs, probes, leaving }: ObservedNode): void {
+    const { clock, liveness } = this.#parts;
+    const canBeAsked = probes !== undefined;
+    const heartbeat = { ageMs: heartbeatAgeMs, periodMs, canBeAsked, isLeaving: leaving };
+    // The node may have a newer session elsewhere, and only its latest report counts.
+    if (liveness.seen(nodeId, clock.nowMs(), heartbeat)) this.#recordProbes(nodeId, probes);
   }
 
   /** Handles a changed node row. A ready node gets a deadline even if its manager is unreachable. */
@@ -80,6 +89,7 @@ export class FailureDetector {
     this.#engineOutages.note(after, clock.nowMs());
     if (isReady(after) && !isReady(before))
       liveness.grant(after.id, clock.nowMs(), this.heartbeatPeriodMs);
+    if (isReady(before) && !isReady(after)) this.#recordProbes(after.id, newProbeReport());
   }
 
   /** Stops tracking a node that was removed from the cluster. */
@@ -119,6 +129,22 @@ export class FailureDetector {
     }
   }
 
+  #recordProbes(nodeId: NodeId, probes: ProbeReport | undefined): void {
+    const { clock, liveness } = this.#parts;
+    if (probes === undefined) return;
+    for (const peerId of liveness.report(nodeId, clock.nowMs(), probes))
+      this.#askIfSuspected(peerId);
+  }
+
+  /** Starts or stops the extra heartbeats of a node that has its session with this manager. */
+  #askIfSuspected(nodeId: NodeId): void {
+    const { liveness, sessions } = this.#parts;
+    const session = sessions.get(nodeId);
+    if (session === undefined || session.isSuspected === liveness.isSuspected(nodeId)) return;
+    session.isSuspected = !session.isSuspected;
+    session.stateFeed.add(nodeId);
+  }
+
   /**
    * How long a new leader waits for a node to reconnect; undefined for the default. After a restore
    * or an outage of the managers, agents are in their reconnect backoff and need longer.
@@ -137,25 +163,25 @@ export class FailureDetector {
    * that reconnects afterwards therefore writes `ready` after `down`.
    */
   async #markFailedDown(term: number, signal: AbortSignal): Promise<void> {
-    const { clock, liveness, sessions } = this.#parts;
+    const { clock, liveness, proposer, sessions } = this.#parts;
     const nowMs = clock.nowMs();
-    const expired = liveness.takeExpired(nowMs);
-    for (const nodeId of expired) sessions.end(nodeId, heartbeatTimeout);
+    const expired = liveness.takeExpired(nowMs, (nodeId) => traitsOf(proposer.view.node(nodeId)));
+    for (const { nodeId } of expired) sessions.end(nodeId, heartbeatTimeout);
     // A node that lost only its engine keeps its session, so that the agent can stop the remaining
     // containers when the engine is back.
     const lost = this.#engineOutages.lost(nowMs);
-    const messages = new Map([
-      ...lost.map((nodeId) => [nodeId, ''] as const),
-      ...expired.map((nodeId) => [nodeId, 'heartbeat failure'] as const),
+    const reasons = new Map<NodeId, Reason>([
+      ...lost.map((nodeId) => [nodeId, 'engine'] as const),
+      ...expired.map(({ nodeId, rule }) => [nodeId, rule] as const),
     ]);
     await Promise.all(
-      [...messages].map(([nodeId, message]) => this.#markDown({ nodeId, message, term }, signal)),
+      [...reasons].map(([nodeId, reason]) => this.#markDown({ nodeId, reason, term }, signal)),
     );
   }
 
   /** Writes the node's `down` status. A failed write is retried at the next check. */
   async #markDown(
-    { nodeId, message, term }: { nodeId: NodeId; message: string; term: number },
+    { nodeId, reason, term }: { nodeId: NodeId; reason: Reason; term: number },
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, liveness, log, nodeRemoved, proposer, writer } = this.#parts;
@@ -164,20 +190,35 @@ export class FailureDetector {
       nodeRemoved(nodeId);
       return;
     }
+    const message = reason === 'engine' ? '' : 'heartbeat failure';
     const down = { state: NodeState.nodeDown, message, description: undefined };
     try {
       await writer.setStatus(nodeId, down, signal, term);
-      log.at('warn', 'node is down', { nodeId });
+      log.at('warn', 'node is down', { nodeId, reason });
     } catch (error) {
       if (signal.aborted) return;
       if (!isShoalError(error)) throw error;
       log.at('warn', 'cannot mark the node down; retrying', { nodeId, error });
       // The node expires again at the next check, unless a heartbeat has arrived meanwhile.
-      liveness.grant(nodeId, clock.nowMs(), 0, 0);
+      liveness.grant(nodeId, clock.nowMs() - limits.nodeGraceMs, 0, 0);
     }
   }
 }
 
 function isReady(row: NodeRow | undefined): boolean {
   return row?.status.state === NodeState.nodeReady;
+}
+
+function traitsOf(row: NodeRow | undefined): NodeTraits {
+  return {
+    isManager: row?.lifecycle.role === NodeRole.manager,
+    reportsProbes: row?.status.description?.capabilities.includes(Capability.probeReports) === true,
+  };
+}
+
+/** Cuts a report to the size that an agent sends, because every manager keeps a copy. */
+function bounded({ answering, silent }: ProbeReport): ProbeReport {
+  const cut = (ids: readonly string[]): string[] =>
+    ids.slice(0, limits.reportedPeers).filter((id) => id.length <= nodeIdLengthMax);
+  return newProbeReport({ answering: cut(answering), silent: cut(silent) });
 }

@@ -28,14 +28,12 @@ interface PeerStream extends ObservedManager {
 /**
  * Shares node liveness between managers, outside Raft.
  *
- * An agent may have its session with any manager. Each manager streams the heartbeats, disconnects
- * and endpoint acknowledgements of its own sessions to all peers (the `Observe` RPC), and feeds what
- * it receives into its own failure detector and drain barrier.
+ * An agent may have its session with any manager. Each manager streams the heartbeats, probe reports,
+ * disconnects and endpoint acknowledgements of its own sessions to all peers (the `Observe` RPC), and
+ * feeds what it receives into its own failure detector and drain barrier.
  */
 export class LivenessExchange {
   readonly #parts: LivenessExchangeParts;
-  /** For each peer manager, the nodes that it last reported as connected. Outlives its stream. */
-  readonly #lastReported = new Map<string, ReadonlySet<NodeId>>();
   /** For each outgoing `Observe` stream, the nodes whose state it has yet to send. */
   readonly #outgoing = new Set<Feed<NodeId>>();
 
@@ -67,8 +65,6 @@ export class LivenessExchange {
     const peer = { managerId, nodes: new Set<NodeId>() };
     try {
       for await (const { nodes } of observations) {
-        // Replace the peer's node list only once it responds: a failed dial says nothing new.
-        this.#lastReported.set(managerId, peer.nodes);
         for (const node of nodes) this.#apply(node, peer);
       }
     } finally {
@@ -78,50 +74,41 @@ export class LivenessExchange {
     }
   }
 
-  /** Handles the exit of a peer manager's process: its nodes are suspect until they reconnect. */
-  managerGone(managerId: string): void {
-    for (const nodeId of this.#lastReported.get(managerId) ?? [])
-      this.#parts.detector.suspect(nodeId);
-    this.#lastReported.delete(managerId);
-  }
-
-  /** Drops the reports of a manager whose node was removed from the cluster. */
-  forget(managerId: string): void {
-    this.#lastReported.delete(managerId);
-  }
-
   #stateOf(nodeId: NodeId): ObservedNode {
-    const { detector, endpointsRevision, sessions } = this.#parts;
-    const isConnected = sessions.has(nodeId);
+    const { clock, detector, endpointsRevision, sessions } = this.#parts;
+    const session = sessions.get(nodeId);
+    const periodMs = detector.heartbeatPeriodMs;
+    // A leader of the first release suspects a node whose period is 0. A node is not suspect if this
+    // manager ended the session for lack of a leader.
+    if (session === undefined)
+      return newObservedNode({ nodeId, periodMs: sessions.isSuspended ? periodMs : 0 });
+    const { returning, leaving, probes } = session.heartbeat;
     return newObservedNode({
       nodeId,
-      connected: isConnected,
-      // A period of 0 makes the peers suspect the node. A node is not suspect if this manager ended
-      // the session for lack of a leader.
-      periodMs: isConnected || sessions.isSuspended ? detector.heartbeatPeriodMs : 0,
-      endpointsVersion: isConnected ? endpointsRevision(nodeId) : 0,
-      returning: detector.isReturning(nodeId),
+      connected: true,
+      periodMs,
+      endpointsVersion: endpointsRevision(nodeId),
+      returning,
+      leaving,
+      probes,
+      heartbeatAgeMs: Math.floor(clock.nowMs() - session.heardAtMs),
     });
   }
 
-  #apply(
-    { nodeId, connected, periodMs, endpointsVersion, returning }: ObservedNode,
-    peer: PeerStream,
-  ): void {
+  #apply(node: ObservedNode, peer: PeerStream): void {
+    const { nodeId, connected, endpointsVersion } = node;
     const { acknowledged, acks, detector, remoteSessions, sessions } = this.#parts;
     const { nodes } = peer;
     const id = asId<'node'>(nodeId);
     if (!connected) {
-      if (!nodes.delete(id)) return;
-      remoteSessions.delete(id, peer);
-      if (periodMs === 0) detector.suspect(id);
+      if (nodes.delete(id)) remoteSessions.delete(id, peer);
       return;
     }
     // A reconnected node may have an older endpoint version than it acknowledged before.
     if (!nodes.has(id) && !sessions.has(id)) acks.forget(id);
     if (!nodes.has(id)) remoteSessions.add(id, peer);
     nodes.add(id);
-    detector.recordHeartbeat(id, periodMs, returning);
+    detector.recordRemote(id, node);
     // The version may exceed this manager's store revision. The peer has capped it at its own.
     acks.acknowledge(id, endpointsVersion);
     acknowledged(id);

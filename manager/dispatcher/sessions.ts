@@ -2,9 +2,10 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
+import { newHeartbeatRequest, type HeartbeatRequest } from '../../proto/gen/dispatcher.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { EndpointProgress } from './endpoint-stream.ts';
-import type { Feed } from './feed.ts';
+import { nodeFeed, type Feed } from './feed.ts';
 
 /** The session of one node's agent with this manager. */
 export interface NodeSession {
@@ -14,10 +15,17 @@ export interface NodeSession {
   readonly readsNetworks: boolean;
   /** The pending changes of the session's open streams, one feed per stream. */
   readonly feeds: Set<Feed<unknown>>;
+  /** The member of `feeds` that belongs to the `Session` stream. */
+  readonly stateFeed: Feed<NodeId>;
   /** The subset of `feeds` that belongs to assignment streams. */
   readonly taskFeeds: Set<Feed<TaskId>>;
   /** Progress of the session's newest endpoint stream; undefined before the first one opens. */
   endpoints: EndpointProgress | undefined;
+  /** The last heartbeat, and when it came. An empty one stands for the opening of the session. */
+  heartbeat: HeartbeatRequest;
+  heardAtMs: number;
+  /** True while the node is asked for extra heartbeats. */
+  isSuspected: boolean;
   /** Aborted when the session ends, with the error that its streams return to the agent. */
   readonly ended: AbortController;
 }
@@ -91,13 +99,18 @@ export class Sessions {
   /** Opens a session for the node and ends its previous one. */
   open(nodeId: NodeId, readsNetworks: boolean): NodeSession {
     this.end(nodeId, 'a newer session of this node took over');
+    const stateFeed = nodeFeed(nodeId);
     const session = {
       id: this.#parts.newSessionId(),
       nodeId,
       readsNetworks,
-      feeds: new Set<Feed<unknown>>(),
+      feeds: new Set<Feed<unknown>>([stateFeed]),
+      stateFeed,
       taskFeeds: new Set<Feed<TaskId>>(),
       endpoints: undefined,
+      heartbeat: newHeartbeatRequest(),
+      heardAtMs: this.#parts.clock.nowMs(),
+      isSuspected: false,
       ended: new AbortController(),
     };
     this.#sessions.set(nodeId, session);

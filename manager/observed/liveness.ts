@@ -1,69 +1,105 @@
-import type { NodeId } from '../../common/pure/ids.ts';
-import type { LivenessPort } from './port.ts';
+import { asId, type NodeId } from '../../common/pure/ids.ts';
+import { limits } from '../../common/pure/limits.ts';
+import type { ProbeReport } from '../../proto/gen/dispatcher.ts';
+import { graceEndMs, judgeNodes, type NodeEvidence } from '../liveness/verdict.ts';
+import type { ExpiredNode, Heartbeat, LivenessPort, NodeTraits } from './port.ts';
 
-/** How many heartbeat periods a node may stay silent (swarm mode's grace multiplier). */
-const graceHeartbeats = 3;
-/** Grace period for a node to reconnect after its connection closes. */
-const suspectGraceMs = 3_000;
+/** Two relays of one heartbeat yield times that differ by less than this, in milliseconds. */
+const relayJitterMs = 250;
+
+type Entry = Omit<NodeEvidence, keyof NodeTraits>;
 
 /**
- * Heartbeat deadlines of the nodes, as this manager sees them; not replicated. Every manager keeps
- * the table, so that a new leader already knows which nodes are alive.
- *
- * A closed connection shortens a node's grace period. If the leader itself stalls, it extends all
- * deadlines by the length of the stall.
+ * The heartbeats and probe reports of the nodes, as this manager sees them; not replicated. Every
+ * manager keeps the table, so that a new leader already knows which nodes are alive.
  */
 export class LivenessTable implements LivenessPort {
-  /** The time at which each node's grace period ends. */
-  readonly #deadlinesMs = new Map<NodeId, number>();
-  readonly #returning = new Set<NodeId>();
+  readonly #entries = new Map<NodeId, Entry>();
 
-  seen(nodeId: NodeId, nowMs: number, periodMs: number): void {
-    this.#returning.delete(nodeId);
-    this.#deadlinesMs.set(nodeId, nowMs + periodMs * graceHeartbeats);
+  seen(nodeId: NodeId, nowMs: number, heartbeat: Heartbeat): boolean {
+    const { ageMs, ...fields } = heartbeat;
+    const known = this.#entries.get(nodeId);
+    const heardAtMs = nowMs - ageMs;
+    const isRepeated =
+      known && ageMs > relayJitterMs && heardAtMs < known.heardAtMs + relayJitterMs;
+    if (isRepeated) return false;
+    const entry = known ?? newEntry(nodeId, heardAtMs, fields.periodMs);
+    this.#entries.set(nodeId, { ...entry, ...fields, heardAtMs, notBeforeMs: 0, rule: undefined });
+    return true;
   }
 
-  grant(nodeId: NodeId, nowMs: number, periodMs: number, returnMs: number = suspectGraceMs): void {
-    const deadlineMs = this.#deadlinesMs.get(nodeId) ?? nowMs + periodMs * graceHeartbeats;
-    this.#deadlinesMs.set(nodeId, Math.max(deadlineMs, nowMs + returnMs));
+  report(nodeId: NodeId, nowMs: number, report: ProbeReport): NodeId[] {
+    const entry = this.#entries.get(nodeId);
+    if (entry === undefined) return [];
+    const before = entry.silentSinceMs;
+    const silentSinceMs = new Map(
+      report.silent.map(asId<'node'>).map((peerId) => [peerId, before.get(peerId) ?? nowMs]),
+    );
+    const answering = report.answering.map(asId<'node'>);
+    this.#entries.set(nodeId, { ...entry, answering, silentSinceMs });
+    return [...new Set(before.keys()).symmetricDifference(silentSinceMs)];
   }
 
-  disconnected(nodeId: NodeId, nowMs: number): void {
-    const deadlineMs = this.#deadlinesMs.get(nodeId);
-    if (deadlineMs === undefined || this.#returning.has(nodeId)) return;
-    this.#deadlinesMs.set(nodeId, Math.min(deadlineMs, nowMs + suspectGraceMs));
+  isSuspected(nodeId: NodeId): boolean {
+    return this.#entries.values().some(({ silentSinceMs }) => silentSinceMs.has(nodeId));
   }
 
-  awaitReturn(nodeId: NodeId): void {
-    this.#returning.add(nodeId);
-  }
-
-  isReturning(nodeId: NodeId): boolean {
-    return this.#returning.has(nodeId);
+  grant(
+    nodeId: NodeId,
+    nowMs: number,
+    periodMs: number,
+    returnMs: number = limits.suspectGraceMs,
+  ): void {
+    const entry = this.#entries.get(nodeId) ?? newEntry(nodeId, nowMs, periodMs);
+    const notBeforeMs = Math.max(entry.notBeforeMs, nowMs + returnMs);
+    this.#entries.set(nodeId, { ...entry, notBeforeMs });
   }
 
   forget(nodeId: NodeId): void {
-    this.#deadlinesMs.delete(nodeId);
-    this.#returning.delete(nodeId);
+    this.#entries.delete(nodeId);
   }
 
   isOverdue(nodeId: NodeId, nowMs: number): boolean {
-    const deadlineMs = this.#deadlinesMs.get(nodeId);
-    return deadlineMs !== undefined && deadlineMs <= nowMs;
+    const entry = this.#entries.get(nodeId);
+    if (entry === undefined) return false;
+    if (graceEndMs(entry) <= nowMs) return true;
+    return entry.heardAtMs + limits.suspectGraceMs <= nowMs && this.isSuspected(nodeId);
   }
 
   forgive(lateMs: number): void {
-    for (const [nodeId, deadlineMs] of this.#deadlinesMs) {
-      this.#deadlinesMs.set(nodeId, deadlineMs + lateMs);
+    for (const [nodeId, entry] of this.#entries) {
+      this.#entries.set(nodeId, {
+        ...entry,
+        heardAtMs: entry.heardAtMs + lateMs,
+        notBeforeMs: entry.notBeforeMs + lateMs,
+        silentSinceMs: new Map([...entry.silentSinceMs].map(([id, atMs]) => [id, atMs + lateMs])),
+      });
     }
   }
 
-  takeExpired(nowMs: number): NodeId[] {
-    const expired: NodeId[] = [];
-    for (const [nodeId, deadlineMs] of this.#deadlinesMs) {
-      if (deadlineMs <= nowMs) expired.push(nodeId);
+  takeExpired(nowMs: number, traitsOf: (nodeId: NodeId) => NodeTraits): ExpiredNode[] {
+    const nodes = [...this.#entries].map(([nodeId, entry]) => ({ ...entry, ...traitsOf(nodeId) }));
+    const expired: ExpiredNode[] = [];
+    for (const [nodeId, { rule, downAtMs }] of judgeNodes(nodes, nowMs)) {
+      const entry = this.#entries.get(nodeId);
+      if (downAtMs <= nowMs) expired.push({ nodeId, rule });
+      else if (entry && entry.rule !== rule) this.#entries.set(nodeId, { ...entry, rule });
     }
-    for (const nodeId of expired) this.forget(nodeId);
+    for (const { nodeId } of expired) this.forget(nodeId);
     return expired;
   }
+}
+
+function newEntry(nodeId: NodeId, heardAtMs: number, periodMs: number): Entry {
+  return {
+    nodeId,
+    heardAtMs,
+    periodMs,
+    canBeAsked: false,
+    isLeaving: false,
+    notBeforeMs: 0,
+    answering: [],
+    silentSinceMs: new Map(),
+    rule: undefined,
+  };
 }

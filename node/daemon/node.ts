@@ -290,6 +290,7 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#requireEngine(context.signal);
     this.#step({ kind: 'leaveRequested' });
     try {
+      await this.#roles?.agent?.announce('leaving');
       await this.#end();
       this.#step({ kind: 'left' });
     } catch (error) {
@@ -318,7 +319,7 @@ export class Node implements NodeControl, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#isDisposed) return;
     this.#isDisposed = true;
-    await this.#roles?.agent?.announceReturn();
+    await this.#roles?.agent?.announce('returning');
     await this.#endRoles();
   }
 

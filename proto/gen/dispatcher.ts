@@ -234,6 +234,11 @@ export interface SessionMessage {
   readonly managers: readonly ManagerAddress[];
   /** Absent from a manager of the first release. */
   readonly certificatePolicy: CertificatePolicy | undefined;
+  /**
+   * A peer reports that the node does not answer its probes. While this is set, the node sends a
+   * heartbeat every second.
+   */
+  readonly suspected: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -248,6 +253,7 @@ export function newSessionMessage(fields: Partial<SessionMessage> = {}): Session
     node: fields.node,
     managers: fields.managers ?? noItems,
     certificatePolicy: fields.certificatePolicy,
+    suspected: fields.suspected ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -284,10 +290,11 @@ export function writeSessionMessage(writer: Writer, value: SessionMessage): void
     writeCertificatePolicy(writer, value.certificatePolicy);
     writer.finish(mark);
   }
+  if (value.suspected) writer.bool(64, value.suspected);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const sessionMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const sessionMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readSessionMessage(reader: Reader): SessionMessage {
   const value: Draft<SessionMessage> = {
@@ -298,6 +305,7 @@ export function readSessionMessage(reader: Reader): SessionMessage {
     node: undefined,
     managers: noItems,
     certificatePolicy: undefined,
+    suspected: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -333,6 +341,9 @@ export function readSessionMessage(reader: Reader): SessionMessage {
         reader.leave(outerEnd);
         break;
       }
+      case 64:
+        value.suspected = reader.bool('suspected');
+        break;
       default:
         unknown = reader.skip(tag, sessionMessageFields, unknown);
     }
@@ -480,6 +491,10 @@ export interface HeartbeatRequest {
    * heartbeat timeout.
    */
   readonly returning: boolean;
+  /** Replaces the node's previous report. The node sends an extra heartbeat when it changes. */
+  readonly probes: ProbeReport | undefined;
+  /** The node is leaving the cluster, so the managers need not wait for it. */
+  readonly leaving: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -489,6 +504,8 @@ export function newHeartbeatRequest(fields: Partial<HeartbeatRequest> = {}): Hea
   const value: HeartbeatRequest = {
     sessionId: fields.sessionId ?? '',
     returning: fields.returning ?? false,
+    probes: fields.probes,
+    leaving: fields.leaving ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -508,15 +525,23 @@ export function decodeHeartbeatRequest(bytes: Uint8Array): HeartbeatRequest {
 export function writeHeartbeatRequest(writer: Writer, value: HeartbeatRequest): void {
   if (value.sessionId !== '') writer.string(10, value.sessionId);
   if (value.returning) writer.bool(16, value.returning);
+  if (value.probes !== undefined) {
+    const mark = writer.begin(26);
+    writeProbeReport(writer, value.probes);
+    writer.finish(mark);
+  }
+  if (value.leaving) writer.bool(32, value.leaving);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const heartbeatRequestFields: readonly number[] = [1, 2];
+const heartbeatRequestFields: readonly number[] = [1, 2, 3, 4];
 
 export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
   const value: Draft<HeartbeatRequest> = {
     sessionId: '',
     returning: false,
+    probes: undefined,
+    leaving: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -528,8 +553,78 @@ export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
       case 16:
         value.returning = reader.bool('returning');
         break;
+      case 26: {
+        const outerEnd = reader.enter('probes');
+        value.probes = readProbeReport(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 32:
+        value.leaving = reader.bool('leaving');
+        break;
       default:
         unknown = reader.skip(tag, heartbeatRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The results of a node's data-path probes of a few peers, by node id. */
+export interface ProbeReport {
+  readonly answering: readonly string[];
+  /** Peers that answered before and no longer do. */
+  readonly silent: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProbeReport of `fields`, with defaults for the rest. */
+export function newProbeReport(fields: Partial<ProbeReport> = {}): ProbeReport {
+  const value: ProbeReport = {
+    answering: fields.answering ?? noItems,
+    silent: fields.silent ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProbeReport(value: ProbeReport): Uint8Array {
+  const writer = new Writer();
+  writeProbeReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProbeReport(bytes: Uint8Array): ProbeReport {
+  return readProbeReport(new Reader(bytes, 'ProbeReport'));
+}
+
+export function writeProbeReport(writer: Writer, value: ProbeReport): void {
+  for (const item of value.answering) writer.string(10, item);
+  for (const item of value.silent) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const probeReportFields: readonly number[] = [1, 2];
+
+export function readProbeReport(reader: Reader): ProbeReport {
+  const value: Draft<ProbeReport> = {
+    answering: noItems,
+    silent: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.answering = reader.added('answering', value.answering, reader.string('answering'));
+        break;
+      case 18:
+        value.silent = reader.added('silent', value.silent, reader.string('silent'));
+        break;
+      default:
+        unknown = reader.skip(tag, probeReportFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1,8 +1,11 @@
 // Generated from proto/managers.proto by `npm run generate`: change that, not this.
 import {
   type ManagerAddress,
+  type ProbeReport,
   readManagerAddress,
+  readProbeReport,
   writeManagerAddress,
+  writeProbeReport,
 } from './dispatcher.ts';
 import {
   type LogOrder,
@@ -1039,6 +1042,15 @@ export interface ObservedNode {
    * not indicate a failure.
    */
   readonly returning: boolean;
+  /** Milliseconds since the node's last heartbeat. A manager of the first release sends 0. */
+  readonly heartbeatAgeMs: number;
+  /**
+   * The probe report of the node's last heartbeat. Absent from a manager of the first release, which
+   * does not ask a suspected node for extra heartbeats either.
+   */
+  readonly probes: ProbeReport | undefined;
+  /** See `HeartbeatRequest.leaving`. */
+  readonly leaving: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1051,6 +1063,9 @@ export function newObservedNode(fields: Partial<ObservedNode> = {}): ObservedNod
     periodMs: fields.periodMs ?? 0,
     endpointsVersion: fields.endpointsVersion ?? 0,
     returning: fields.returning ?? false,
+    heartbeatAgeMs: fields.heartbeatAgeMs ?? 0,
+    probes: fields.probes,
+    leaving: fields.leaving ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1073,10 +1088,17 @@ export function writeObservedNode(writer: Writer, value: ObservedNode): void {
   if (value.periodMs !== 0) writer.uint32(24, value.periodMs, 'ObservedNode.periodMs');
   if (value.endpointsVersion !== 0) writer.uint64(32, value.endpointsVersion, 'ObservedNode.endpointsVersion');
   if (value.returning) writer.bool(40, value.returning);
+  if (value.heartbeatAgeMs !== 0) writer.uint64(48, value.heartbeatAgeMs, 'ObservedNode.heartbeatAgeMs');
+  if (value.probes !== undefined) {
+    const mark = writer.begin(58);
+    writeProbeReport(writer, value.probes);
+    writer.finish(mark);
+  }
+  if (value.leaving) writer.bool(64, value.leaving);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const observedNodeFields: readonly number[] = [1, 2, 3, 4, 5];
+const observedNodeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readObservedNode(reader: Reader): ObservedNode {
   const value: Draft<ObservedNode> = {
@@ -1085,6 +1107,9 @@ export function readObservedNode(reader: Reader): ObservedNode {
     periodMs: 0,
     endpointsVersion: 0,
     returning: false,
+    heartbeatAgeMs: 0,
+    probes: undefined,
+    leaving: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1104,6 +1129,18 @@ export function readObservedNode(reader: Reader): ObservedNode {
         break;
       case 40:
         value.returning = reader.bool('returning');
+        break;
+      case 48:
+        value.heartbeatAgeMs = reader.uint64('heartbeatAgeMs');
+        break;
+      case 58: {
+        const outerEnd = reader.enter('probes');
+        value.probes = readProbeReport(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 64:
+        value.leaving = reader.bool('leaving');
         break;
       default:
         unknown = reader.skip(tag, observedNodeFields, unknown);

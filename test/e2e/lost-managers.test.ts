@@ -143,7 +143,11 @@ describe('two of five managers', () => {
     });
     for (const host of two) await untilRefused(host);
     await life.writer.until(life.writer.acknowledged.length + 6);
-    // What runs on the two was taken for lost meanwhile.
+    // Two of five are over a third of the nodes, so their tasks move only after 30 s.
+    const areDown = async () =>
+      (await swarm.nodes(first)).filter(({ status }) => status === 'Down').length === 2 ||
+      undefined;
+    await eventually('the two are down', areDown, minuteMs);
     await life.untilAllRun(first);
     await bed.lose([]);
     await swarm.settled();

@@ -245,7 +245,7 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     const before = await life.running();
     for (const host of swarm.managers) {
       await host.stop();
-      // As long as an upgrade takes: a node whose daemon was killed would be given up by then.
+      // As long as an upgrade takes.
       await sleep(5000);
       await host.startDaemon();
       await life.expectWhole(before);
@@ -423,7 +423,7 @@ test('one manager of a lost quorum goes on alone', { timeout: 3 * minuteMs }, as
     const nodes = await swarm.nodes(first);
     return nodes.filter(({ status }) => status === 'Down').length === 2 ? true : undefined;
   };
-  await eventually('the lost hosts are down', areDown, limits.sessionReturnMs + 15_000);
+  await eventually('the lost hosts are down', areDown, limits.nodeGraceMs + 15_000);
   await eventually('what ran on them runs on those that are left', async () => {
     const format = ['--format', '{{.Node}} {{.CurrentState}}'];
     const wanted = ['--filter', 'desired-state=running'];

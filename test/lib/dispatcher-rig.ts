@@ -12,6 +12,8 @@ import {
   newDescribeRequest,
   newEndpointsRequest,
   newHeartbeatRequest,
+  newProbeReport,
+  type ProbeReport,
   newReportStatusRequest,
   newSessionRequest,
   newTaskReport,
@@ -123,16 +125,17 @@ export class NodeClient {
     }
   }
 
-  /** Says that the daemon is about to end, and to be started again. */
-  async announceReturn(): Promise<void> {
-    const request = newHeartbeatRequest({ sessionId: this.sessionId, returning: true });
+  /** Sends the last heartbeat before a restart or a leave. */
+  async announce(intent: 'returning' | 'leaving'): Promise<void> {
+    const request = newHeartbeatRequest({ sessionId: this.sessionId, [intent]: true });
     const answered = this.client.heartbeat(request, this.options);
     await this.#rig.clock.advance(100);
     await answered;
   }
 
-  async beat(): Promise<number> {
-    const request = newHeartbeatRequest({ sessionId: this.sessionId });
+  async beat(probes?: Partial<ProbeReport>): Promise<number> {
+    const { sessionId } = this;
+    const request = newHeartbeatRequest({ sessionId, probes: probes && newProbeReport(probes) });
     return (await this.client.heartbeat(request, this.options)).periodMs;
   }
 
@@ -181,6 +184,9 @@ export class DispatcherRig {
     });
     this.server = new MemoryRpcServer(dispatcherHandlers(this.dispatcher), this.clock);
     if (other === undefined) for (const id of ['one', 'two']) this.node(id);
+    // Six live nodes keep the test's silent nodes from being over a third of the cluster.
+    const heartbeat = { ageMs: 0, periodMs: Infinity, canBeAsked: false, isLeaving: false };
+    for (const id of 'abcdef') this.liveness.seen(nodeId(`live-${id}`), 0, heartbeat);
   }
 
   run(): void {

@@ -27,6 +27,7 @@ import type { ManagerLaunch, RoleHost, WorkerSession } from '../../node/roles/po
 import { Roles } from '../../node/roles/roles.ts';
 import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
+import type { PeerSockets } from '../../worker/probes/port.ts';
 import { ProxyClient } from '../../worker/proxy/client.ts';
 import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
 import { startWorker } from '../../worker/worker.ts';
@@ -79,6 +80,7 @@ export interface DaemonParts {
   readonly engine: EngineApi;
   readonly network: MemoryNetwork;
   readonly peers: PeerNetwork;
+  readonly peerSockets: PeerSockets | undefined;
   /** Of that incarnation of the cluster. */
   readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly autolock: Autolock;
@@ -260,6 +262,7 @@ export class Daemon {
   async leave(): Promise<void> {
     this.#requireLook();
     await this.#engine.ping(never);
+    await this.agent?.announce('leaving');
     await this.#endRoles();
     await this.#proxy.stop(proxyLeaveGraceMs, never);
     const identity = this.#identity?.current;
@@ -275,7 +278,7 @@ export class Daemon {
   /** Ends as by SIGTERM. */
   async stop(): Promise<void> {
     this.#isEnding = true;
-    await this.agent?.announceReturn();
+    await this.agent?.announce('returning');
     await this.#endRoles();
   }
 
@@ -419,6 +422,7 @@ export class Daemon {
       hostname: node.name,
       engine: this.#engine,
       commands: this.#commands,
+      peerSockets: this.#parts.peerSockets,
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,

@@ -111,6 +111,8 @@ export interface SimOptions {
   readonly maintenance: number;
   /** How long a message between a manager and its consensus takes, as threads wait for a processor. */
   readonly handOverMs: number;
+  /** 1: nodes probe each other through the tunnel. */
+  readonly probes: number;
 }
 
 /** Draws a world from `seed`: each kind of fault is in or out as a whole, so that runs differ in kind and not only in order. */
@@ -162,6 +164,7 @@ export function drawOptions(seed: number): SimOptions {
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
+    probes: oneOf(seededRandom(seed).fork('probes'), [0, 0, 1]),
   };
 }
 

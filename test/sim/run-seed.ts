@@ -32,6 +32,8 @@ export interface RunRequest {
   /** How long a healed world may take to converge, virtual milliseconds. */
   readonly convergenceMs?: number;
   readonly traceSink?: (line: string) => void;
+  /** Runs in the founded cluster instead of the plan's traffic and faults. */
+  readonly script?: (world: World) => Promise<void>;
 }
 
 export interface RunResult {
@@ -70,7 +72,8 @@ export async function runSeed(request: RunRequest): Promise<RunResult> {
   let steps = 0;
   let movedAt = { steps: 0, nowMs: 0 };
   try {
-    world.spawn('scenario', () => scenario.run());
+    const { script } = request;
+    world.spawn('scenario', () => (script ? scenario.runScript(script) : scenario.run()));
     while (isGoing(world, scenario, steps)) {
       steps += await stretch(world, scenario);
       const nowMs = world.clock.nowMs();

@@ -82,6 +82,14 @@ export class Scenario {
     this.isOver = true;
   }
 
+  /** Founds the cluster, runs `script` and waits for the cluster to converge. */
+  async runScript(script: (world: World) => Promise<void>): Promise<void> {
+    await this.#world.found();
+    await script(this.#world);
+    await this.#converge();
+    this.isOver = true;
+  }
+
   /** L6: users remove all that they made, and nothing of it is left. */
   async #removeEverything(): Promise<void> {
     const world = this.#world;

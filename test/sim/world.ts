@@ -22,6 +22,7 @@ import { RaftWatch } from './checks/raft-watch.ts';
 import { PeerNetwork } from './peer-network.ts';
 import type { PlantedParts } from './planted-parts.ts';
 import { SimClock } from './sim-clock.ts';
+import { probeSockets } from './probe-sockets.ts';
 import { SimNode } from './sim-node.ts';
 import { Trace } from './trace.ts';
 import { Ways } from './ways.ts';
@@ -305,6 +306,7 @@ export class World {
       engine: node.engine,
       network,
       peers,
+      peerSockets: options.probes > 0 ? probeSockets(this, node) : undefined,
       autolock: this.autolock,
       raftWatch: (incarnation) => this.#raftWatch(incarnation),
       hooks: {

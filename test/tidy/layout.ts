@@ -36,7 +36,7 @@ function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
 const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const managerPure = ['manager/store', ...deciders, 'manager/plan'];
+const managerPure = ['manager/store', 'manager/liveness', ...deciders, 'manager/plan'];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -111,6 +111,7 @@ function manager(): Folder[] {
   return [
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
+    folder('pure', 'manager/liveness', shapes),
     ...deciders.map((path) => folder('pure', path, [...shapes, 'manager/store'])),
     folder('pure', 'manager/plan', [...shapes, 'manager/store', ...deciders], {
       packages: ['microdiff'],

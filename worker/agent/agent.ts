@@ -29,7 +29,7 @@ import type { IngressPorts } from './ingress-ports.ts';
 import type { EndpointServer } from './port-sink.ts';
 import { Reporter } from './reporter.ts';
 import { Session } from './session.ts';
-import type { SessionServer, SessionSink } from './session.ts';
+import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 
@@ -193,6 +193,11 @@ export class Agent implements AsyncDisposable {
     return this.#parts.deadBackends?.peers ?? new Map();
   }
 
+  /** Sends the managers the changed `DeadBackends.probeReport`. */
+  reportProbes(): void {
+    this.#session?.beatNow();
+  }
+
   /** Ids of the secrets and configs whose data this node has in memory. */
   get heldFileIds(): readonly string[] {
     return this.#parts.secrets.heldIds;
@@ -235,17 +240,15 @@ export class Agent implements AsyncDisposable {
   }
 
   /**
-   * Notifies the manager before a graceful daemon shutdown. The manager then leaves the node's
-   * tasks in place and waits for it as for a node that misses heartbeats.
+   * Sends a last heartbeat before a graceful daemon shutdown (`returning`), from which the node's
+   * grace period counts, or before the node leaves the cluster (`leaving`), which cuts it short.
    */
-  async announceReturn(): Promise<void> {
+  async announce(intent: Intent): Promise<void> {
     try {
-      await this.#session?.announceReturn();
+      await this.#session?.announce(intent);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      this.#parts.log.at('info', 'cannot notify the manager that this node is restarting', {
-        error,
-      });
+      this.#parts.log.at('info', 'cannot notify the manager that this node is stopping', { error });
     }
   }
 
@@ -371,6 +374,7 @@ export class Agent implements AsyncDisposable {
         clusterIncarnation: this.#parts.journal.content.mark.clusterIncarnation,
       },
       sink: this.#sink(),
+      probes: () => this.#parts.deadBackends?.probeReport,
       ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
       calls: this.#parts.calls,
       opened: (open) => {

@@ -1,8 +1,11 @@
 import { isShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import {
   newAcknowledgeEndpointsRequest,
   newAssignmentsRequest,
@@ -16,6 +19,7 @@ import type {
   AssignmentsMessage,
   EndpointsMessage,
   NetworkUpdate,
+  ProbeReport,
   SessionMessage,
 } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
@@ -40,6 +44,9 @@ const farewellMs = 500;
 const commitDeadlineMs = 25_000;
 /** Delay before a stream that ended is reopened within the same session, in milliseconds. */
 const streamRetryMs = 100;
+
+/** Why the agent is about to stop: the daemon restarts, or the node leaves the cluster. */
+export type Intent = 'returning' | 'leaving';
 
 export interface Hello {
   readonly incarnation: string;
@@ -83,6 +90,8 @@ export interface SessionParts {
   readonly reporter: Reporter;
   readonly hello: Hello;
   readonly sink: SessionSink;
+  /** The probe results that each heartbeat carries. */
+  readonly probes: () => ProbeReport | undefined;
   /** Streams task logs that the manager subscribes to. When absent, the node serves no logs. */
   readonly logs?: SessionServer;
   /** Serves the manager's calls to this node. */
@@ -103,8 +112,11 @@ export class Session {
   readonly #client: DispatcherClient;
   #sessionId = '';
   #clusterIncarnation = 0;
-  #heartbeatPeriodMs = 5_000;
-  #isReturning = false;
+  #heartbeatPeriodMs: number = limits.heartbeatPeriodMs;
+  #intent: Intent | undefined;
+  /** True while the manager asks for extra heartbeats. */
+  #isSuspected = false;
+  readonly #beatDue = new Wakeup();
   readonly #endpointsVersion = new LatestValueSender<number>();
   readonly #description: LatestValueSender<NodeDescription>;
 
@@ -142,12 +154,17 @@ export class Session {
     this.#endpointsVersion.put(version);
   }
 
+  /** Sends a heartbeat without waiting for the period to end. */
+  beatNow(): void {
+    this.#beatDue.notify();
+  }
+
   /**
-   * Notifies the manager that the daemon is shutting down gracefully and will return. @throws
-   * ShoalError when the manager does not respond in time
+   * Notifies the manager that the agent is about to stop. @throws ShoalError when the manager does
+   * not respond in time
    */
-  async announceReturn(): Promise<void> {
-    this.#isReturning = true;
+  async announce(intent: Intent): Promise<void> {
+    this.#intent = intent;
     await this.#sendHeartbeat(new AbortController().signal, farewellMs);
   }
 
@@ -159,6 +176,8 @@ export class Session {
   #handleMessage(message: SessionMessage, group: TaskGroup): void {
     this.#heartbeatPeriodMs = message.heartbeatPeriodMs;
     this.#clusterIncarnation = message.clusterIncarnation;
+    if (message.suspected && !this.#isSuspected) this.beatNow();
+    this.#isSuspected = message.suspected;
     this.#parts.sink.heard(message);
     if (this.#sessionId !== '') return;
     this.#sessionId = message.sessionId;
@@ -183,18 +202,30 @@ export class Session {
   }
 
   async #beat(signal: AbortSignal): Promise<void> {
+    // The manager may still have a report from an earlier session.
+    if (this.#parts.probes() !== undefined) this.beatNow();
     while (!signal.aborted) {
-      await this.#parts.clock.sleep(this.#heartbeatPeriodMs, signal);
+      await this.#untilBeatIsDue(signal);
       // The manager marks a node down after three heartbeat periods. Time out within one, so that
       // the last period is left for switching to another manager.
       await this.#sendHeartbeat(signal, Math.min(callDeadlineMs, this.#heartbeatPeriodMs));
     }
   }
 
+  async #untilBeatIsDue(signal: AbortSignal): Promise<void> {
+    const limitMs = this.#isSuspected ? limits.suspectHeartbeatMs : Infinity;
+    const durationMs = Math.min(this.#heartbeatPeriodMs, limitMs);
+    const deadline = { clock: this.#parts.clock, durationMs, signal };
+    await withDeadline(deadline, (inner) => this.#beatDue.wait(inner));
+    signal.throwIfAborted();
+  }
+
   async #sendHeartbeat(signal: AbortSignal, deadlineMs: number): Promise<void> {
     const request = newHeartbeatRequest({
       sessionId: this.#sessionId,
-      returning: this.#isReturning,
+      returning: this.#intent === 'returning',
+      leaving: this.#intent === 'leaving',
+      probes: this.#parts.probes(),
     });
     const { periodMs } = await this.#client.heartbeat(request, { signal, deadlineMs });
     if (periodMs > 0) this.#heartbeatPeriodMs = periodMs;

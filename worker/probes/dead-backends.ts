@@ -5,7 +5,8 @@ import { equalBytes } from '../../common/pure/bytes.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { EndpointSet, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
+import { encodeProbeReport, newProbeReport } from '../../proto/gen/dispatcher.ts';
+import type { EndpointSet, ProbeReport, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
 import { encodePeerMemory, newPeerMemory, type PeerMemory } from '../../proto/gen/node.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import { hasBridges, type NodePlan } from '../routing/kernel/node-plan.ts';
@@ -16,6 +17,7 @@ import {
   findDead,
   inRotation,
   nodesToProbe,
+  nodesToWatch,
   noneDead,
   someBackend,
   type DeadContainers,
@@ -57,6 +59,8 @@ export interface DeadBackendsParts {
   readonly areBridgesEmpty?: LostTasksParts['areBridgesEmpty'];
   /** Called with the ids of the sets for which `filter` has a new result. */
   readonly changed: (setIds: readonly string[]) => void;
+  /** Called when `probeReport` has a new value. */
+  readonly reportChanged?: () => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -77,6 +81,7 @@ export class DeadBackends {
   readonly #countLosses: (by: number) => void;
   #exclusions: Exclusions;
   #plan: NodePlan | undefined;
+  #probeReport = newProbeReport();
   /**
    * Local tasks whose containers exited while the engine was down. Their status still says RUNNING.
    */
@@ -128,6 +133,11 @@ export class DeadBackends {
     const { nodeId: ownId, state } = this.#parts;
     const others = (state().topology?.peers ?? []).filter(({ nodeId }) => nodeId !== ownId);
     return new Map(others.map(({ nodeId }) => [nodeId, this.#detector.stateOf(nodeId)]));
+  }
+
+  /** The probe results that this node reports to the managers. */
+  get probeReport(): ProbeReport {
+    return this.#probeReport;
   }
 
   /** Returns the endpoint set without the backends that this node has found dead or unreachable. */
@@ -236,12 +246,23 @@ export class DeadBackends {
       ({ nodeId, tunnelAddress }) => [nodeId, tunnelAddress] as const,
     );
     const local = { networks: new Set(networks.keys()), silentNodes: this.#detector.silent };
-    const targets = nodesToProbe(endpoints.values(), local);
+    const watched = nodesToWatch(endpoints.values(), this.#parts.nodeId);
+    const targets = nodesToProbe(endpoints.values(), local).union(new Set(watched));
     this.#prober?.retarget(
       { address: tunnel?.address ?? '', peers: new Map(peers.filter(([id]) => targets.has(id))) },
       new Set(topology?.peers.map(({ nodeId }) => nodeId)),
     );
     this.#exchange?.setPeers(new Map(peers));
+    this.#reportOn(watched);
+  }
+
+  #reportOn(watched: readonly string[]): void {
+    const inState = (state: PeerState): string[] =>
+      watched.filter((nodeId) => this.#detector.stateOf(nodeId) === state);
+    const report = newProbeReport({ answering: inState('answering'), silent: inState('silent') });
+    if (equalBytes(encodeProbeReport(report), encodeProbeReport(this.#probeReport))) return;
+    this.#probeReport = report;
+    this.#parts.reportChanged?.();
   }
 
   #notePeers(changes: readonly PeerChange[]): void {

@@ -18,6 +18,7 @@ const features: Readonly<Record<Capability, string>> = {
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
   templates: 'Go templates',
   plugins: 'plugin lists',
+  'probe-reports': 'probe reports',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

@@ -9,8 +9,8 @@ import { Writer } from './writer.ts';
 /** Writes that must come through while something is wrong. */
 const writesDuringFault = 6;
 const allRunLimitMs = 60_000;
-/** A node whose daemon is gone is waited for 3 s; its session is there a moment after its API. */
-const nodeGraceMs = 2_000;
+/** The managers wait at least 10 s for a killed daemon, whose session opens a moment after its API. */
+const nodeGraceMs = 8_000;
 
 /** Whose daemons were gone, and for how long. */
 interface Away {

@@ -28,7 +28,8 @@ export function meshSteps(cluster: Cluster): void {
   test('fails no request in updates, a rollback, a scale-down and a drain', () =>
     changeUnderLoad(cluster, mesh));
   test('drops nothing when the daemon is killed', () => killDaemon(cluster, mesh));
-  test('leaves out a host whose cable is pulled, until it is back', () => pullCable(cluster, mesh));
+  test('leaves out a host whose cable is pulled, and runs its replicas elsewhere', () =>
+    pullCable(cluster, mesh));
   test('leaves out a dead container while the managers have no quorum', () =>
     killContainer(cluster, mesh));
   test('leaves out the tasks of a stopped engine, and works after its restart', () =>
@@ -148,18 +149,43 @@ async function pullCable({ bed, swarm }: Cluster, mesh: MeshService): Promise<vo
   await lost.cutOff();
   try {
     const others = all.filter((replica) => !behind.includes(replica));
-    await expect.poll(() => mesh.answers(), patiently).toEqual(others);
-    expect((await swarm.nodes(mesh.entry)).at(-1)?.status).toBe('Ready');
+    // The replacements may already answer too.
+    const oldAnswers = async () =>
+      (await mesh.answers()).filter((answer) => answer === 'failed' || all.includes(answer));
+    await expect.poll(oldAnswers, patiently).toEqual(others);
     const [byKernel, byProxy] = await Promise.all([kernel.stop(), proxy.stop()]);
     console.log(`Cable pulled. Kernel: ${harm(byKernel, cutMs)}. Proxy: ${harm(byProxy, cutMs)}.`);
     // The proxy retries on another task, so only the requests that were under way fail.
     expect(byProxy.failures.length).toBeLessThan(4);
+    await printMove(mesh, { cutMs, old: all, count: behind.length });
   } finally {
     await lost.heal();
   }
   await swarm.settled();
-  await mesh.converged(4);
+  await until(
+    'n4 has stopped its replicas',
+    async () => (await mesh.replicasOn(lost)).length === 0,
+  );
+  // The later steps need a replica on n4 again.
+  await mesh.change('service scale -d mesh=6', 6);
+  await mesh.change('service scale -d mesh=4');
   await expect.poll(() => mesh.answers(), patiently).toEqual(await mesh.replicas());
+}
+
+/** Waits until `count` new tasks run, and prints the times that the cluster recorded. */
+async function printMove({ entry }: MeshService, { cutMs, old, count }): Promise<void> {
+  const isNew = ({ Status }) =>
+    Status.State === 'running' && !old.includes(Status.ContainerStatus.ContainerID.slice(0, 12));
+  const filters = encodeURIComponent('{"service":["mesh"]}');
+  let tasks = [];
+  await until('the replacements run', async () => {
+    tasks = JSON.parse((await entry.api('GET', `/tasks?filters=${filters}`)).text).filter(isNew);
+    return tasks.length === count;
+  });
+  const lastMs = (times: string[]) => Math.max(...times.map(Date.parse)) - cutMs;
+  const createdMs = lastMs(tasks.map(({ CreatedAt }) => CreatedAt));
+  const runningMs = lastMs(tasks.map(({ Status }) => Status.Timestamp));
+  console.log(`Replacements created after ${createdMs} ms, running after ${runningMs} ms.`);
 }
 
 function harm({ failures, delayed }: TrafficReport, sinceMs: number): string {

@@ -1,4 +1,5 @@
 // Decides which backends of the managers' endpoint sets a node excludes from load balancing.
+import { limits } from '../../../common/pure/limits.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 
 /** Ids of containers that do not run. A task never runs again; an attached container may. */
@@ -101,6 +102,19 @@ export function nodesToProbe(
     for (const id of nodes) if (nodes.size > 1 || local.silentNodes.has(id)) targets.add(id);
   }
   return targets;
+}
+
+/**
+ * Ids of the nodes that `nodeId` probes on behalf of the managers: its successors on the ring of the
+ * nodes that have a backend, and hence a tunnel. Each such node thus has several witnesses, while
+ * the size of a report does not grow with the cluster.
+ */
+export function nodesToWatch(sets: Iterable<EndpointSet>, nodeId: string): string[] {
+  const nodes = new Set<string>();
+  for (const set of sets) for (const backend of backendsOf(set)) nodes.add(backend.nodeId);
+  const ring = [...nodes].toSorted();
+  const successors = [...ring.filter((id) => id > nodeId), ...ring.filter((id) => id < nodeId)];
+  return successors.slice(0, limits.reportedPeers);
 }
 
 export function someBackend(set: EndpointSet, matches: (backend: Backend) => boolean): boolean {

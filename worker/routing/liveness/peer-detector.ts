@@ -14,7 +14,7 @@ const missesToSilence = 4;
  */
 const responsesToReturn = 2;
 
-/** `unprobed`: no backend of this node depends on the peer, so its state is not known. */
+/** `unprobed`: this node has no reason to probe the peer, so its state is not known. */
 export type PeerState = 'unprobed' | 'neverAnswered' | 'answering' | 'silent';
 
 /** `unsent`: the probe did not leave this node, for a reason that says nothing about the peer. */

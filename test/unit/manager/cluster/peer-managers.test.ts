@@ -27,7 +27,6 @@ let group: TaskGroup;
 let posted: ToConsensus[];
 let streams: OpenStream[];
 let comparisons: OpenStream[];
-let gone: string[];
 let compared: string[];
 let failures: unknown[];
 let others: PeerManagers;
@@ -37,7 +36,7 @@ beforeEach(() => {
   fixture = new StoreFixture();
   group = new TaskGroup();
   [posted, streams, comparisons] = [[], [], []];
-  [gone, compared, failures] = [[], [], []];
+  [compared, failures] = [[], []];
   others = new PeerManagers({
     nodeId: nodeId('self'),
     address: '10.0.0.1:2377',
@@ -61,9 +60,6 @@ beforeEach(() => {
     compare: async (managerId, checks) => {
       compared.push(managerId);
       for await (const _check of checks);
-    },
-    gone: (managerId) => {
-      gone.push(managerId);
     },
     spawn: (name, job) => {
       group.spawn(name, async (signal) => {
@@ -187,38 +183,17 @@ describe('another manager', () => {
     expect(isAnswering()).toBe(true);
     streams[0]?.fail(new ShoalError('unavailable', 'connection is gone'));
     await clock.settle();
-    expect([isAnswering(), gone]).toEqual([false, []]);
+    expect(isAnswering()).toBe(false);
     await clock.advance(200);
     streams[1]?.say();
     await clock.settle();
     expect(isAnswering()).toBe(true);
   });
 
-  test('is not gone where nothing listens yet', async () => {
-    const refused = { fields: { refused: true } };
-    streams[0]?.fail(new ShoalError('unavailable', 'refused', refused));
-    await clock.advance(200);
-    streams[1]?.say();
-    await clock.settle();
-    expect(gone).toEqual([]);
-    streams[1]?.fail(new ShoalError('unavailable', 'refused', refused));
-    await clock.settle();
-    expect(gone).toEqual(['b']);
-  });
-
-  test('is gone only where its machine says that nothing listens', async () => {
-    streams[0]?.say();
-    await clock.settle();
-    streams[0]?.fail(new ShoalError('unavailable', 'no answer'));
-    await clock.advance(200);
-    expect(gone).toEqual([]);
-    streams[1]?.fail(new ShoalError('unavailable', 'refused', { fields: { refused: true } }));
-    await clock.settle();
-    expect(gone).toEqual(['b']);
-  });
-
   test('that does not know this one as a manager yet is asked again in a moment', async () => {
-    streams[0]?.fail(new ShoalError('permissionDenied', 'the node is not a manager of this cluster'));
+    streams[0]?.fail(
+      new ShoalError('permissionDenied', 'the node is not a manager of this cluster'),
+    );
     await clock.advance(199);
     expect(streams).toHaveLength(1);
     await clock.advance(1);

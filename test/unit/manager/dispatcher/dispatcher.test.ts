@@ -205,30 +205,12 @@ describe('liveness', () => {
     ]);
   });
 
-  test('ends soon after the connection closed, unless the node is back by then', async () => {
+  test('lasts three periods even if the connection closes', async () => {
     await one.open();
     one.abort.abort();
-    await rig.clock.advance(2_500);
+    await rig.clock.advance(14_900);
     expect(rig.state('one')).toBe(NodeState.nodeReady);
-    const again = new NodeClient(rig, 'one');
-    await again.open();
-    await rig.clock.advance(3_000);
-    expect(rig.state('one')).toBe(NodeState.nodeReady);
-    again.abort.abort();
-    await rig.clock.advance(4_000);
-    expect(rig.state('one')).toBe(NodeState.nodeDown);
-  });
-
-  test('ends as late as with silence where the node said that it comes back, once', async () => {
-    await one.open();
-    await one.announceReturn();
-    one.abort.abort();
-    await rig.clock.advance(14_000);
-    expect(rig.state('one')).toBe(NodeState.nodeReady);
-    const again = new NodeClient(rig, 'one');
-    await again.open();
-    again.abort.abort();
-    await rig.clock.advance(4_000);
+    await rig.clock.advance(1_000);
     expect(rig.state('one')).toBe(NodeState.nodeDown);
   });
 
@@ -238,7 +220,7 @@ describe('liveness', () => {
     one.abort.abort();
     await rig.clock.advance(25_000);
     goOn();
-    await rig.clock.advance(1000);
+    await rig.clock.advance(13_000);
     expect(rig.state('one')).toBe(NodeState.nodeReady);
     await rig.clock.advance(3000);
     expect(rig.state('one')).toBe(NodeState.nodeDown);

@@ -2,6 +2,7 @@
 // leader. Both read one store, so only what is never replicated differs.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServerCall } from '../../../../common/ports/rpc.ts';
+import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -13,7 +14,7 @@ import { PeerManagers } from '../../../../manager/cluster/peer-managers.ts';
 import type { SetOutcome } from '../../../../manager/proposer/port.ts';
 import { deleteOp } from '../../../../manager/store/ops.ts';
 import type { Op } from '../../../../proto/gen/changeset.ts';
-import { newManagerAddress } from '../../../../proto/gen/dispatcher.ts';
+import { newManagerAddress, type SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import {
   newObservation,
   newObservedNode,
@@ -21,6 +22,7 @@ import {
   type Observation,
 } from '../../../../proto/gen/managers.ts';
 import {
+  newNodeDescription,
   newServiceEndpoint,
   newTaskDesired,
   newTaskStatus,
@@ -38,7 +40,7 @@ const slowWarning = 'node did not acknowledge endpoints in time';
 const addressOfB = '10.0.0.2:2377';
 
 /** How manager A reaches manager B now. */
-type Way = 'open' | 'cut' | 'refused';
+type Way = 'open' | 'cut';
 
 let a: DispatcherRig;
 let b: DispatcherRig;
@@ -84,9 +86,6 @@ beforeEach(() => {
     post: () => undefined,
     follow: (managerId, observations) => a.dispatcher.follow(managerId, observations),
     compare: () => Promise.resolve(),
-    gone: (managerId) => {
-      a.dispatcher.managerGone(managerId);
-    },
     spawn: (name, job) => {
       a.group.spawn(name, job);
     },
@@ -109,10 +108,7 @@ afterEach(async () => {
 });
 
 function connect(): MemoryRpcChannel {
-  if (way !== 'open') {
-    const fields = way === 'refused' ? { refused: true } : {};
-    throw new ShoalError('unavailable', 'no connection', { fields });
-  }
+  if (way === 'cut') throw new ShoalError('unavailable', 'no connection');
   const peer = { nodeId: nodeId('manager-a'), clusterId: asId<'cluster'>('c') };
   const channel = managersOfB.channel({ ...peer, role: 'manager' });
   channels.push(channel);
@@ -178,38 +174,25 @@ describe('a node with a session at another manager', () => {
     expect(a.state('one')).toBe(NodeState.nodeDown);
   });
 
-  test('is suspect once its session ends: down in 3 s, unless it turns to the other manager', async () => {
+  test('is down 3 s after it announced that it leaves', async () => {
     await leadAt(a);
-    const [gone, moves] = [new NodeClient(b, 'one'), new NodeClient(b, 'two')];
-    await gone.open();
-    await moves.open();
-    await a.clock.advance(100);
-    gone.abort.abort();
-    moves.abort.abort();
-    await a.clock.advance(2000);
-    const moved = new NodeClient(a, 'two');
-    await moved.open();
+    const one = new NodeClient(b, 'one');
+    await one.open();
+    await one.announce('leaving');
+    one.abort.abort();
+    await a.clock.advance(2500);
     expect(a.state('one')).toBe(NodeState.nodeReady);
-    await a.clock.advance(2000);
+    await a.clock.advance(1000);
     expect(a.state('one')).toBe(NodeState.nodeDown);
-    await beatFor(moved, 20_000);
-    expect(a.state('two')).toBe(NodeState.nodeReady);
-    expect(downsOf('two')).toBe(0);
   });
 
-  test('has all its time when its daemon ends in order, also where the manager ends with it', async () => {
+  test('is not kept alive by reports that repeat its last heartbeat', async () => {
     await leadAt(a);
-    const returning = ['one', 'two'].map((id) => new NodeClient(b, id));
-    for (const node of returning) await node.open();
-    await a.clock.advance(100);
-    for (const node of returning) await node.announceReturn();
-    returning[0]?.abort.abort();
-    await a.clock.advance(100);
-    turn('refused');
-    await a.clock.advance(14_000);
-    expect([a.state('one'), a.state('two')]).toEqual([NodeState.nodeReady, NodeState.nodeReady]);
-    await a.clock.advance(2000);
-    expect([a.state('one'), a.state('two')]).toEqual([NodeState.nodeDown, NodeState.nodeDown]);
+    await new NodeClient(b, 'one').open();
+    await a.clock.advance(10_000);
+    turn('open');
+    await a.clock.advance(6000);
+    expect(a.state('one')).toBe(NodeState.nodeDown);
   });
 
   test('has all its time when only the way to that manager is cut', async () => {
@@ -235,36 +218,51 @@ describe('a node with a session at another manager', () => {
     await beatFor(one, 30_000);
     expect(downsOf('one')).toBe(0);
   });
+});
 
-  test('is suspect at once when the process of that manager is gone, however the connection broke', async () => {
+describe('a node that stops answering the probes of two peers', () => {
+  const description = newNodeDescription({
+    engineAvailable: true,
+    capabilities: [Capability.probeReports],
+  });
+  let one: NodeClient;
+  let session: Reader<SessionMessage>;
+  let witnesses: NodeClient[];
+
+  beforeEach(async () => {
+    a.node('three');
+    one = new NodeClient(b, 'one');
+    witnesses = [new NodeClient(a, 'two'), new NodeClient(b, 'three')];
     await leadAt(a);
-    await new NodeClient(b, 'one').open();
+    session = await one.open({ description });
+    for (const witness of witnesses) await witness.open({ description });
+    await one.beat({});
+    for (const witness of witnesses) await witness.beat({ silent: ['one'] });
     await a.clock.advance(100);
-    turn('refused');
-    b.stop.abort();
-    await a.clock.advance(2900);
+  });
+
+  test('is down after 4 s, and its own manager does not set it ready again', async () => {
+    await a.clock.advance(3500);
     expect(a.state('one')).toBe(NodeState.nodeReady);
     await a.clock.advance(1000);
-    expect(a.state('one')).toBe(NodeState.nodeDown);
+    expect([a.state('one'), session.ended]).toEqual([NodeState.nodeDown, 'unavailable']);
+    expect(downsOf('one')).toBe(1);
   });
 
-  test('that turned to another manager is not suspected for the one that is gone', async () => {
-    await leadAt(a);
-    await new NodeClient(b, 'one').open();
+  test('is asked for extra heartbeats until it answers probes again, and stays ready', async () => {
+    expect(session.last?.suspected).toBe(true);
+    for (let count = 0; count < 8; count += 1) {
+      await one.beat({});
+      await a.clock.advance(1000);
+    }
+    for (const witness of witnesses) await witness.beat({ answering: ['one'] });
     await a.clock.advance(100);
-    const moved = new NodeClient(a, 'one');
-    await moved.open();
-    turn('refused');
-    await beatFor(moved, 20_000);
-    expect(downsOf('one')).toBe(0);
+    expect([session.last?.suspected, downsOf('one')]).toEqual([false, 0]);
   });
 
-  test('that was sent away is not suspected for it', async () => {
-    await leadAt(a);
-    await new NodeClient(b, 'one').open();
-    await a.clock.advance(100);
-    b.dispatcher.suspend();
-    await a.clock.advance(10_000);
+  test('keeps three heartbeats if its manager is of the first release', async () => {
+    a.group.spawn('old manager', (signal) => a.dispatcher.follow('old', tellsOf('one', 0, signal)));
+    await a.clock.advance(14_000);
     expect(a.state('one')).toBe(NodeState.nodeReady);
   });
 });
@@ -398,6 +396,7 @@ describe('a new leader', () => {
     const two = new NodeClient(a, 'two');
     await two.open();
     two.abort.abort();
+    await beatFor(one, 15_000);
     a.node('never', NodeState.nodeReady);
     await one.beat();
     await a.clock.advance(100);

@@ -394,7 +394,7 @@ describe('an agent that starts again', () => {
 
   test('is waited for when it has said that it would, whether the manager answers in time or not', async () => {
     const state = (): NodeState | undefined => rig.proposer.view.node(one)?.status.state;
-    const announced = (await rig.startAgent()).announceReturn();
+    const announced = (await rig.startAgent()).announce('returning');
     await rig.clock.advance(100);
     await announced;
     await rig.killAgent();
@@ -402,7 +402,7 @@ describe('an agent that starts again', () => {
     expect(state()).toBe(NodeState.nodeReady);
     const next = await rig.startAgent();
     for (const channel of rig.channels) channel.disconnect();
-    const unheard = next.announceReturn();
+    const unheard = next.announce('returning');
     await rig.clock.advance(600);
     await unheard;
   });
