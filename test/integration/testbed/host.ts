@@ -136,6 +136,8 @@ export class Host {
     await this.node.abandon();
     this.#isPaused = false;
     await this.#endWireGuard();
+    // The namespace outlives the power cut. Without its tunnel it answers no probes.
+    await this.engine.exec('sh', ['-c', 'ip link delete shvx; true']);
     await this.engine.halt('SIGKILL');
     await this.engine.endContainers();
     const emptyTmpfs = 'for each in "$1"/*; do umount -l "$each"; rm -rf "$each"; done; true';
