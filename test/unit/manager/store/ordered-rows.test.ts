@@ -105,7 +105,7 @@ describe('Table', () => {
         };
         for (const one of before) take(one, 'old');
         const expected = [...table.values()].toSorted();
-        const cuts = [table.cut(), table.cut()];
+        const cuts = [table.snapshot(), table.snapshot()];
         const read = cuts.map((): string[] => []);
         const rows = cuts.map((cut) => cut.rows());
         for (const [at, one] of after.entries()) {
@@ -122,7 +122,7 @@ describe('Table', () => {
   it('copies nothing for a cut that was closed', () => {
     const table = new Table<string>();
     table.set('a', 'old');
-    const cut = table.cut();
+    const cut = table.snapshot();
     cut.close();
     cut.close();
     table.set('a', 'new');

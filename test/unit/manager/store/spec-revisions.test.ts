@@ -21,7 +21,7 @@ test('a cut shows the revisions of its moment', () => {
   const versions = Array.from({ length: limits.specRevisions }, (_, at) => at + 2);
   const before = [used, ...versions.map(add)];
   expect(revisions.list(serviceId)).toEqual(before);
-  const cut = revisions.cut();
+  const cut = revisions.snapshot();
   for (const version of versions) add(version + limits.specRevisions);
   revisions.release(used);
   expect([...cut.rows()]).toEqual(before);
