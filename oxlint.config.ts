@@ -102,7 +102,7 @@ export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest'],
   categories: { correctness: 'error' },
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
-  ignorePatterns: ['dist/**', 'coverage/**', 'test/testdata/**', 'dashboard/**'],
+  ignorePatterns: ['dist/**', 'coverage/**', 'test/testdata/**'],
   rules: {
     eqeqeq: 'error',
     'no-var': 'error',
@@ -170,6 +170,17 @@ export default defineConfig({
       },
     },
     { files: shell.include, excludeFiles: shell.exclude, rules: determinism(bannedInShell) },
+    {
+      files: ['dashboard/**'],
+      plugins: ['typescript', 'unicorn', 'oxc', 'import', 'react'],
+      rules: {
+        // Signals are written through `.value`.
+        'react/immutability': 'off',
+        'react/no-danger': 'error',
+        'react/rules-of-hooks': 'error',
+        'react/jsx-key': 'error',
+      },
+    },
     {
       files: ['proto/gen/**', 'proto/rpc/**'],
       rules: { 'max-lines': 'off', 'max-lines-per-function': 'off' },

@@ -1,10 +1,11 @@
 import { globSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { build, type Plugin, type RolldownOutput } from 'rolldown';
 
+import { bundleDashboard } from './dashboard/dashboard.ts';
 import { licenseNotices } from './licenses.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
@@ -24,7 +25,16 @@ export async function bundleAll(directory: string): Promise<void> {
     ...globSync(programPattern, { cwd: root }).map((entry) => bundleProgram(entry, directory)),
   ]);
   const modules = outputs.flatMap(({ output: [chunk] }) => chunk.moduleIds);
+  modules.push(...(await writeDashboard(join(directory, 'dashboard'))));
   await writeFile(join(directory, 'LICENSES.txt'), await licenseNotices(modules));
+}
+
+/** Returns the bundled modules. */
+async function writeDashboard(directory: string): Promise<readonly string[]> {
+  const { files, modules } = await bundleDashboard();
+  await mkdir(directory);
+  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
+  return modules;
 }
 
 /**

@@ -20,6 +20,7 @@ import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
+import { summaryRoutes } from './routes/summary.ts';
 import { swarmRoutes } from './routes/swarm.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
@@ -44,6 +45,7 @@ export function allRoutes(
       explainingLocalNetworks(route, engine),
     ),
     ...taskRoutes(parts, lists),
+    ...summaryRoutes(parts),
     ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),
     ...attachmentRoutes(parts, engine),

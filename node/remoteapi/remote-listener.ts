@@ -10,6 +10,7 @@ import type { Credential } from '../../common/ports/token-api.ts';
 import { Authenticator, type AuthenticatorParts } from '../httpapi/access/authenticator.ts';
 import { flatHeaders } from '../httpapi/adapter/engine-http.ts';
 import { type Admission, ApiServer, type ApiServerParts } from '../httpapi/adapter/server.ts';
+import { DashboardFiles } from './dashboard-files.ts';
 import { ServerCertificate, type ServerCertificateParts } from './server-certificate.ts';
 
 export type RemoteListenerParts = ApiServerParts & AuthenticatorParts & ServerCertificateParts;
@@ -32,6 +33,7 @@ export class RemoteListener implements AsyncDisposable {
   readonly #parts: RemoteListenerParts;
   readonly #authenticator: Authenticator;
   readonly #certificate: ServerCertificate;
+  readonly #dashboard: DashboardFiles;
   readonly #api: ApiServer;
   readonly #tcp = net.createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
   readonly #tls: tls.Server;
@@ -45,6 +47,7 @@ export class RemoteListener implements AsyncDisposable {
     this.#parts = parts;
     this.#authenticator = new Authenticator(parts);
     this.#certificate = new ServerCertificate(parts);
+    this.#dashboard = new DashboardFiles(parts.log);
     this.#api = new ApiServer({
       ...parts,
       headBytesMax: limits.remoteHeadBytes,
@@ -141,6 +144,8 @@ export class RemoteListener implements AsyncDisposable {
   }
 
   async #admit(request: IncomingMessage): Promise<Admission> {
+    const response = await this.#dashboard.respond(request.method ?? '', request.url ?? '');
+    if (response !== undefined) return { kind: 'refused', response };
     const socket = request.socket as tls.TLSSocket;
     const connection = this.#connections.get(socket);
     if (connection === undefined) throw new ShoalError('cancelled', 'the client is gone');

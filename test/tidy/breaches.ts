@@ -206,6 +206,7 @@ export const linterBreaches: readonly Breach[] = [
 export const cleanFiles: Readonly<Record<string, string>> = {
   'common/pure/clean.ts': 'export type Clean = number;\n',
   'common/ports/clean.ts': 'export type Port = (signal: AbortSignal) => Promise<void>;\n',
+  'dashboard/clean.ts': 'export type Root = HTMLElement;\n',
   'common/run/clean.ts': 'export type Group = AsyncDisposable;\n',
   'manager/consensus/thread/clean.ts':
     "import { readFileSync } from 'node:fs';\n\nexport const edge: number = readFileSync('a').length + Date.now();\n",

@@ -14,6 +14,7 @@ const configurations = [
   'tsconfig.pure.json',
   'tsconfig.shell.json',
   'tsconfig.edge.json',
+  'dashboard/tsconfig.json',
   'test/tsconfig.json',
   'test/tiers.ts',
   'vitest.config.ts',

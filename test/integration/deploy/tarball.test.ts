@@ -20,13 +20,17 @@ test('the tarball holds the built programs, which load without any other package
     .split('\n')
     .map((path) => path.replace('package/', ''));
   expect(files).toContain('docs/install.md');
-  expect(files.filter((path) => !/^docs\/.*\.md$/.test(path)).toSorted()).toEqual([
+  expect(files.filter((path) => !/^docs\/.*\.(md|png)$/.test(path)).toSorted()).toEqual([
     'CHANGELOG.md',
     'LICENSE',
     'README.md',
     'build/LICENSES.txt',
     'build/cli/age.js',
     'build/cli/shoal.cjs',
+    'build/dashboard/app.css',
+    'build/dashboard/app.js',
+    'build/dashboard/icon.svg',
+    'build/dashboard/index.html',
     'build/manager/ca/signer/thread/main.js',
     'build/manager/consensus/thread/main.js',
     'build/node/daemon/main.js',

@@ -1,0 +1,53 @@
+// The fields of the Docker API's objects that the dashboard reads.
+
+export type Labels = Readonly<Record<string, string>>;
+
+interface Amounts {
+  readonly NanoCPUs?: number;
+  readonly MemoryBytes?: number;
+}
+
+interface TaskSpec {
+  readonly ContainerSpec?: { readonly Image?: string; readonly TTY?: boolean };
+  readonly Resources?: { readonly Reservations?: Amounts; readonly Limits?: Amounts };
+  readonly Placement?: { readonly Constraints?: readonly string[] };
+}
+
+interface ServiceSpec {
+  readonly Labels?: Labels;
+  readonly TaskTemplate: TaskSpec;
+  readonly Mode: { readonly Replicated?: { readonly Replicas?: number } };
+}
+
+interface Versioned {
+  readonly ID: string;
+  readonly Version: { readonly Index: number };
+  readonly CreatedAt: string;
+  readonly UpdatedAt: string;
+}
+
+export interface Service extends Versioned {
+  readonly Spec: ServiceSpec;
+  readonly PreviousSpec?: ServiceSpec;
+}
+
+export interface Task extends Versioned {
+  readonly ServiceID?: string;
+  readonly NodeID?: string;
+  readonly Slot?: number;
+  readonly Spec: TaskSpec;
+  readonly DesiredState: string;
+  readonly Status: { readonly State: string; readonly Timestamp: string; readonly Err?: string };
+}
+
+export interface Node extends Versioned {
+  readonly Spec: { readonly Labels?: Labels; readonly Availability: string };
+  readonly Description: {
+    readonly Platform?: { readonly OS?: string; readonly Architecture?: string };
+  };
+}
+
+export interface ClusterEvent {
+  readonly Type: string;
+  readonly Actor: { readonly ID: string; readonly Attributes?: Labels };
+}

@@ -1,0 +1,53 @@
+import { type Context, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+
+import type { ApiRole } from '../../common/pure/api-roles.ts';
+import { Client } from './client.ts';
+import { EventFeed } from './event-feed.ts';
+
+export interface Session {
+  readonly name: string;
+  readonly role: ApiRole;
+  /** Whether the role may scale, roll back and drain. The server decides; this only hides buttons. */
+  readonly mayOperate: boolean;
+  readonly client: Client;
+  readonly feed: EventFeed;
+}
+
+const tokenKey = 'shoal.token';
+
+export const SessionContext: Context<Session | undefined> = createContext<Session | undefined>(
+  undefined,
+);
+
+export function useSession(): Session {
+  const session = useContext(SessionContext);
+  if (session === undefined) throw new Error('the component is outside a session');
+  return session;
+}
+
+/** Checks a token and keeps it for this tab. @param onRejected runs when the server no longer accepts it */
+export async function logIn(token: string, onRejected: () => void): Promise<Session> {
+  if (!/^[!-~]+$/.test(token))
+    throw new Error('this is not a token: a token is one word of ASCII characters');
+  const { Name, Role } = await new Client(token, forgetToken).get<{ Name: string; Role: ApiRole }>(
+    '/shoal/whoami',
+  );
+  sessionStorage.setItem(tokenKey, token);
+  const client = new Client(token, onRejected);
+  return {
+    name: Name,
+    role: Role,
+    mayOperate: Role !== 'read-only',
+    client,
+    feed: new EventFeed(client),
+  };
+}
+
+export function storedToken(): string | undefined {
+  return sessionStorage.getItem(tokenKey) ?? undefined;
+}
+
+export function forgetToken(): void {
+  sessionStorage.removeItem(tokenKey);
+}

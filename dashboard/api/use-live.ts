@@ -1,0 +1,50 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { ApiError, messageOf } from './client.ts';
+import type { ClusterEvent } from './docker-objects.ts';
+import { Refresher } from './refresher.ts';
+import { useSession } from './session.ts';
+
+/** The last response for a path. After an error, `data` is still the last good one. */
+export interface Live<Body> {
+  readonly data?: Body | undefined;
+  readonly error?: string | undefined;
+}
+
+/**
+ * Loads a path of the API, and loads it again after events.
+ * @param subject the id of a service or node: events about others are then ignored
+ */
+export function useLive<Body>(path: string, subject?: string): Live<Body> {
+  const { client, feed } = useSession();
+  const [state, setState] = useState<Live<Body> & { readonly path?: string }>({});
+  useEffect(() => {
+    const unmounted = new AbortController();
+    const refresher = new Refresher(async () => {
+      try {
+        setState({ path, data: await client.get<Body>(path, unmounted.signal) });
+        return true;
+      } catch (error) {
+        if (unmounted.signal.aborted) return true;
+        setState((old) => ({ ...(old.path === path ? old : { path }), error: messageOf(error) }));
+        return error instanceof ApiError && error.status >= 400 && error.status < 500;
+      }
+    });
+    const unsubscribe = feed.subscribe((event) => {
+      if (event === undefined || subject === undefined || concerns(event, subject))
+        refresher.request();
+    });
+    return () => {
+      unsubscribe();
+      refresher.stop();
+      unmounted.abort();
+    };
+  }, [client, feed, path, subject]);
+  return state.path === path ? state : {};
+}
+
+/** A change of any node can change the state of a service's tasks. */
+function concerns({ Type, Actor }: ClusterEvent, id: string): boolean {
+  const { ID, Attributes = {} } = Actor;
+  return Type === 'node' || [ID, Attributes['service'], Attributes['node']].includes(id);
+}

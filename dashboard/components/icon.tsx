@@ -1,0 +1,21 @@
+import type { VNode } from 'preact';
+
+const paths = {
+  overview: 'M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z',
+  services: 'M12 3l9 5-9 5-9-5zM3 12.5l9 5 9-5M3 16.5l9 5 9-5',
+  nodes: 'M4 4h16v7H4zM4 14h16v7H4zM8 7.5h.01M8 17.5h.01',
+  map: 'M4 4h4v16H4zM10 4h4v9h-4zM16 4h4v13h-4z',
+  timeline: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M12 7v5l3 2',
+  theme: 'M20 14.5A8.5 8.5 0 0 1 9.5 4 8.5 8.5 0 1 0 20 14.5',
+  logOut: 'M10 4H5v16h5M15 8l4 4-4 4M19 12H9',
+  check: 'M5 12.5l4.5 4.5L19 7.5',
+} as const;
+
+/** A decorative icon. The control around it needs its own label. */
+export function Icon({ name }: { readonly name: keyof typeof paths }): VNode {
+  return (
+    <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
+      <path d={paths[name]} />
+    </svg>
+  );
+}

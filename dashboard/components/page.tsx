@@ -1,0 +1,34 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+
+import type { Health } from '../model/health.ts';
+import { Badge } from './badge.tsx';
+
+interface PageProps {
+  readonly title: string;
+  readonly subtitle?: ComponentChildren;
+  readonly health?: Health;
+  readonly actions?: ComponentChildren;
+  readonly children?: ComponentChildren;
+}
+
+export function Page({ title, subtitle, health, actions, children }: PageProps): VNode {
+  useEffect(() => {
+    document.title = `${title} · Shoal`;
+  }, [title]);
+  return (
+    <>
+      <div class="page-head">
+        <div>
+          <div class="page-title">
+            <h1>{title}</h1>
+            {health && <Badge health={health} />}
+          </div>
+          {subtitle !== undefined && <p class="muted">{subtitle}</p>}
+        </div>
+        <div class="actions">{actions}</div>
+      </div>
+      {children}
+    </>
+  );
+}

@@ -1,0 +1,114 @@
+import { useSignal } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import type { Task } from '../api/docker-objects.ts';
+import type { Live } from '../api/use-live.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { compareNames, shortImage } from '../model/format.ts';
+import { taskHealth } from '../model/health.ts';
+import { hrefOf } from '../model/route.ts';
+import { Badge } from './badge.tsx';
+import { Card, Empty } from './card.tsx';
+import { TimeAgo } from './time-ago.tsx';
+import { useFirst } from './use-first.tsx';
+
+interface TasksCardProps {
+  readonly cluster: Cluster;
+  readonly tasks: Live<readonly Task[]>;
+  /** The page that the card is on. */
+  readonly of: 'service' | 'node';
+}
+
+/** `web.1` for a replica, `web.HOSTNAME` for a task of a global service. */
+export function taskName({ ServiceID = '', NodeID = '', Slot }: Task, cluster: Cluster): string {
+  const service = cluster.serviceById.get(ServiceID)?.Name ?? ServiceID;
+  return `${service}.${Slot ?? cluster.nodeById.get(NodeID)?.Hostname ?? 0}`;
+}
+
+/** Lists the tasks that should run or still do, and on request the earlier ones. */
+export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
+  const showsHistory = useSignal(false);
+  const all = (tasks.data ?? [])
+    .map((task) => ({ task, name: taskName(task, cluster) }))
+    .sort(
+      (left, right) =>
+        compareNames(left.name, right.name) ||
+        Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
+    );
+  // The newest task of a slot is its current one, even if it has ended.
+  const current = all.filter(
+    ({ task, name }, index) =>
+      ['running', 'ready'].includes(task.DesiredState) ||
+      task.Status.State === 'running' ||
+      (of === 'service' && all[index - 1]?.name !== name),
+  );
+  const [rows, more] = useFirst(showsHistory.value ? all : current, 20);
+  const toggle = (
+    <label class="toggle">
+      <input
+        type="checkbox"
+        onChange={(event) => (showsHistory.value = event.currentTarget.checked)}
+      />
+      Show history
+    </label>
+  );
+  return (
+    <Card title="Tasks" aside={toggle}>
+      {rows.length === 0 ? (
+        <Empty>{tasks.error ?? (tasks.data === undefined ? 'Loading…' : 'No tasks.')}</Empty>
+      ) : (
+        <table>
+          <thead>
+            <tr>
+              <th>Task</th>
+              <th>State</th>
+              {of === 'service' && <th>Node</th>}
+              <th class="wide">Image</th>
+              <th class="wide">Changed</th>
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map(({ task, name }) => (
+              <TaskRow key={task.ID} task={task} name={name} cluster={cluster} of={of} />
+            ))}
+          </tbody>
+        </table>
+      )}
+      {more}
+    </Card>
+  );
+}
+
+function TaskRow({
+  task,
+  name,
+  cluster,
+  of,
+}: Omit<TasksCardProps, 'tasks'> & { readonly task: Task; readonly name: string }): VNode {
+  const node = cluster.nodeById.get(task.NodeID ?? '');
+  const { State, Err, Timestamp } = task.Status;
+  // A node that is down cannot report that its tasks have ended.
+  const isLost = node?.State === 'down' && State === 'running';
+  return (
+    <tr>
+      <td>
+        {of === 'node' ? (
+          <a href={hrefOf('services', task.ServiceID)}>{name}</a>
+        ) : (
+          <span title={task.ID}>{name}</span>
+        )}
+        {Err !== undefined && <div class="detail">{Err}</div>}
+      </td>
+      <td>
+        <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />
+      </td>
+      {of === 'service' && (
+        <td class="name">{node ? <a href={hrefOf('nodes', node.ID)}>{node.Hostname}</a> : '–'}</td>
+      )}
+      <td class="wide mono muted">{shortImage(task.Spec.ContainerSpec?.Image)}</td>
+      <td class="wide muted">
+        <TimeAgo time={Timestamp} />
+      </td>
+    </tr>
+  );
+}

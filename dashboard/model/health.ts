@@ -1,0 +1,75 @@
+import type { NodeSummary, ServiceSummary } from '../../proto/http/cluster-summary.ts';
+import { capitalize } from './format.ts';
+
+export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'idle';
+
+export interface Health {
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+const updates: Readonly<Record<string, Health>> = {
+  updating: { tone: 'busy', label: 'Updating' },
+  rollback_started: { tone: 'busy', label: 'Rolling back' },
+  paused: { tone: 'bad', label: 'Update paused' },
+  rollback_paused: { tone: 'bad', label: 'Rollback paused' },
+};
+
+const runs: Readonly<Record<string, Health>> = {
+  active: { tone: 'busy', label: 'Running' },
+  complete: { tone: 'good', label: 'Complete' },
+  failed: { tone: 'bad', label: 'Failed' },
+};
+
+const taskTones: Readonly<Record<string, Tone>> = {
+  running: 'good',
+  pending: 'warn',
+  failed: 'bad',
+  rejected: 'bad',
+  orphaned: 'bad',
+  complete: 'idle',
+  shutdown: 'idle',
+  remove: 'idle',
+};
+
+export function isJob({ Mode }: ServiceSummary): boolean {
+  return Mode.endsWith(' job');
+}
+
+/** Undefined unless an update or rollback is unfinished. */
+export function rolloutHealth({ Update }: ServiceSummary): Health | undefined {
+  return updates[Update?.State ?? ''];
+}
+
+export function serviceHealth(service: ServiceSummary): Health {
+  const { Running, Desired, LastRun, Error } = service;
+  if (isJob(service)) {
+    if (LastRun === 'active' && Running === 0 && Error !== undefined)
+      return { tone: 'warn', label: 'Waiting' };
+    return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
+  }
+  const rollout = rolloutHealth(service);
+  if (rollout?.tone === 'bad') return rollout;
+  if (Running < Desired && Error !== undefined)
+    return Running === 0 ? { tone: 'bad', label: 'Down' } : { tone: 'warn', label: 'Degraded' };
+  if (rollout !== undefined) return rollout;
+  if (Running < Desired) return { tone: 'busy', label: 'Starting' };
+  if (Running > Desired) return { tone: 'busy', label: 'Stopping' };
+  return Desired === 0 ? { tone: 'idle', label: 'Stopped' } : { tone: 'good', label: 'Healthy' };
+}
+
+export function nodeHealth({ State, Manager, Availability }: NodeSummary): Health {
+  if (State !== 'ready')
+    return { tone: State === 'down' ? 'bad' : 'warn', label: capitalize(State) };
+  if (Manager === 'unreachable') return { tone: 'bad', label: 'Unreachable' };
+  if (Availability === 'active') return { tone: 'good', label: 'Ready' };
+  return { tone: 'idle', label: Availability === 'drain' ? 'Drained' : 'Paused' };
+}
+
+export function taskHealth(state: string): Health {
+  return { tone: taskTones[state] ?? 'busy', label: capitalize(state) };
+}
+
+export function isProblem({ tone }: Health): boolean {
+  return tone === 'bad' || tone === 'warn';
+}

@@ -1,0 +1,89 @@
+import type { VNode } from 'preact';
+
+import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
+import { setAvailability } from '../api/actions.ts';
+import { filters } from '../api/client.ts';
+import type { Node, Task } from '../api/docker-objects.ts';
+import { useSession } from '../api/session.ts';
+import { useLive } from '../api/use-live.ts';
+import { Action } from '../components/action.tsx';
+import { Card } from '../components/card.tsx';
+import { Facts, LabelsCard } from '../components/facts.tsx';
+import { Reserved } from '../components/meter.tsx';
+import { Page } from '../components/page.tsx';
+import { TasksCard } from '../components/tasks-card.tsx';
+import { TimeAgo } from '../components/time-ago.tsx';
+import { type Cluster, roleOf, runningOn } from '../model/cluster.ts';
+import { capitalize, count } from '../model/format.ts';
+import { nodeHealth } from '../model/health.ts';
+
+export function NodePage({
+  cluster,
+  node,
+}: {
+  readonly cluster: Cluster;
+  readonly node: NodeSummary;
+}): VNode {
+  const { data: details } = useLive<Node>(`/nodes/${node.ID}`, node.ID);
+  const tasks = useLive<readonly Task[]>(`/tasks?${filters({ node: [node.ID] })}`, node.ID);
+  const platform = details?.Description.Platform;
+  const notices = node.State === 'ready' || node.Message === '' ? node.Warnings : [node.Message];
+  return (
+    <Page
+      title={node.Hostname}
+      health={nodeHealth(node)}
+      subtitle={`${roleOf(node)} · ${node.Address}`}
+      actions={<Availability node={node} />}
+    >
+      {notices.map((text) => (
+        <p key={text} class="notice warn">
+          {capitalize(text)}
+        </p>
+      ))}
+      <div class="columns">
+        <TasksCard cluster={cluster} tasks={tasks} of="node" />
+        <div>
+          <Card title="Reserved">
+            <Facts
+              rows={{
+                CPU: <Reserved node={node} resource="NanoCPUs" />,
+                Memory: <Reserved node={node} resource="MemoryBytes" />,
+              }}
+            />
+          </Card>
+          <Card title="Details">
+            <Facts
+              rows={{
+                ID: <span class="mono">{node.ID}</span>,
+                Availability: node.Availability,
+                Engine: node.EngineVersion,
+                Platform: platform && `${platform.OS}/${platform.Architecture}`,
+                Joined: details && <TimeAgo time={details.CreatedAt} />,
+              }}
+            />
+          </Card>
+          <LabelsCard labels={details?.Spec.Labels} />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+/** One button for both directions, so that it keeps the keyboard's focus when the node changes. */
+function Availability({ node }: { readonly node: NodeSummary }): VNode {
+  const { client } = useSession();
+  const isActive = node.Availability === 'active';
+  return (
+    <Action
+      verb={isActive ? 'Drain' : 'Activate'}
+      subject={node.Hostname}
+      run={() => setAvailability(client, node.ID, isActive ? 'drain' : 'active')}
+    >
+      <p>
+        {isActive
+          ? `The node runs ${count(runningOn(node), 'task')}. Replicas move to other nodes, and tasks of global services stop.`
+          : 'The node will receive new tasks again.'}
+      </p>
+    </Action>
+  );
+}

@@ -1,0 +1,140 @@
+import type { VNode } from 'preact';
+
+import { Badge } from '../components/badge.tsx';
+import { Card } from '../components/card.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Bar } from '../components/meter.tsx';
+import { NodeTable } from '../components/node-table.tsx';
+import { Page } from '../components/page.tsx';
+import { Stat } from '../components/stat.tsx';
+import { useFirst } from '../components/use-first.tsx';
+import type { Cluster } from '../model/cluster.ts';
+import { bytes, count, number, sum } from '../model/format.ts';
+import { isJob, isProblem, serviceHealth } from '../model/health.ts';
+import { findProblems } from '../model/problems.ts';
+import { hrefOf } from '../model/route.ts';
+
+interface Props {
+  readonly cluster: Cluster;
+}
+
+export function OverviewPage({ cluster }: Props): VNode {
+  const { nodes, services } = cluster;
+  const stacks = new Set(services.map(({ Stack }) => Stack).filter((name) => name !== ''));
+  const subtitle = [
+    count(nodes.length, 'node'),
+    count(stacks.size, 'stack'),
+    count(services.length, 'service'),
+  ];
+  return (
+    <Page title="Overview" subtitle={subtitle.join(' · ')}>
+      <Problems cluster={cluster} />
+      <Totals cluster={cluster} />
+      <div class="columns">
+        <Card title="Nodes" aside={<a href={hrefOf('map')}>Open the map</a>}>
+          <NodeTable nodes={nodes} rows={6} />
+        </Card>
+        <div>
+          <InProgress cluster={cluster} />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+function Problems({ cluster }: Props): VNode {
+  const problems = findProblems(cluster);
+  const [shown, more] = useFirst(problems, 6);
+  if (problems.length === 0)
+    return (
+      <p class="notice good">
+        <Icon name="check" />
+        <span>
+          <strong>No problems.</strong> No node or service needs attention.
+        </span>
+      </p>
+    );
+  return (
+    <Card title="Problems" aside={<span class="muted">{number(problems.length)} open</span>}>
+      <ul class="rows">
+        {shown.map(({ health, subject, href, what, why }) => (
+          <li key={href + why} class="problem">
+            <Badge health={health} />
+            <div>
+              <a href={href}>{subject}</a> <span class="muted">{what}</span>
+              <div class="detail">{why}</div>
+            </div>
+          </li>
+        ))}
+      </ul>
+      {more}
+    </Card>
+  );
+}
+
+function Totals({ cluster: { nodes, services } }: Props): VNode {
+  const ready = nodes.filter(({ State }) => State === 'ready');
+  const lasting = services.filter((service) => !isJob(service));
+  const counts = [
+    ['Nodes ready', ready.length, nodes.length],
+    [
+      'Services healthy',
+      services.filter((each) => !isProblem(serviceHealth(each))).length,
+      services.length,
+    ],
+    [
+      'Replicas running',
+      sum(lasting, (each) => Math.min(each.Running, each.Desired)),
+      sum(lasting, (each) => each.Desired),
+    ],
+  ] as const;
+  return (
+    <dl class="stats">
+      {counts.map(([label, value, total]) => (
+        <Stat
+          key={label}
+          label={label}
+          value={value}
+          total={total}
+          format={number}
+          tone={value < total ? 'warn' : 'good'}
+        />
+      ))}
+      <Stat
+        label="CPUs reserved"
+        value={sum(ready, (node) => node.Reserved.NanoCPUs) / 1e9}
+        total={sum(ready, (node) => node.Capacity.NanoCPUs) / 1e9}
+        format={number}
+      />
+      <Stat
+        label="Memory reserved"
+        value={sum(ready, (node) => node.Reserved.MemoryBytes)}
+        total={sum(ready, (node) => node.Capacity.MemoryBytes)}
+        format={bytes}
+      />
+    </dl>
+  );
+}
+
+function InProgress({ cluster }: Props): VNode | null {
+  const busy = cluster.services.filter((service) => serviceHealth(service).tone === 'busy');
+  const [shown, more] = useFirst(busy, 5);
+  if (busy.length === 0) return null;
+  return (
+    <Card title="In progress">
+      <ul class="rows">
+        {shown.map((service) => (
+          <li key={service.ID} class="progress">
+            <a href={hrefOf('services', service.ID)}>{service.Name}</a>
+            <Badge health={serviceHealth(service)} />
+            <Bar value={service.Running} total={service.Desired} tone="busy" />
+            <span class="detail">
+              {service.Running} of {service.Desired} running
+            </span>
+          </li>
+        ))}
+      </ul>
+      {more}
+    </Card>
+  );
+}

@@ -1,0 +1,62 @@
+import type { VNode } from 'preact';
+
+import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
+import { filters } from '../../api/client.ts';
+import type { Service, Task } from '../../api/docker-objects.ts';
+import { useLive } from '../../api/use-live.ts';
+import { LabelsCard } from '../../components/facts.tsx';
+import { Page } from '../../components/page.tsx';
+import { TasksCard } from '../../components/tasks-card.tsx';
+import type { Cluster } from '../../model/cluster.ts';
+import { capitalize } from '../../model/format.ts';
+import { isJob, isProblem, rolloutHealth, serviceHealth } from '../../model/health.ts';
+import { ServiceActions } from './actions.tsx';
+import { DetailsCard } from './details.tsx';
+import { LogsCard } from './logs.tsx';
+import { RolloutCard } from './rollout.tsx';
+
+export function ServicePage({
+  cluster,
+  service,
+}: {
+  readonly cluster: Cluster;
+  readonly service: ServiceSummary;
+}): VNode {
+  const { ID } = service;
+  const { data: details } = useLive<Service>(`/services/${ID}`, ID);
+  const tasks = useLive<readonly Task[]>(`/tasks?${filters({ service: [ID] })}`, ID);
+  const [health, rollout] = [serviceHealth(service), rolloutHealth(service)];
+  const replicas = isJob(service)
+    ? `${service.Running} running`
+    : `${service.Running} of ${service.Desired} running`;
+  return (
+    <Page
+      title={service.Name}
+      health={health}
+      subtitle={`${replicas} · ${service.Image}`}
+      actions={details && <ServiceActions name={service.Name} service={details} />}
+    >
+      {isProblem(health) && service.Error !== undefined && (
+        <p class={`notice ${health.tone}`}>{capitalize(service.Error)}</p>
+      )}
+      {rollout && <RolloutCard service={service} details={details} health={rollout} />}
+      <div class="columns">
+        <div>
+          <TasksCard cluster={cluster} tasks={tasks} of="service" />
+          {details && (
+            <LogsCard
+              cluster={cluster}
+              service={details}
+              replicas={service.Desired}
+              tasks={tasks.data ?? []}
+            />
+          )}
+        </div>
+        <div>
+          {details && <DetailsCard service={service} details={details} />}
+          <LabelsCard labels={details?.Spec.Labels} />
+        </div>
+      </div>
+    </Page>
+  );
+}

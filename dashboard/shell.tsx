@@ -1,0 +1,72 @@
+import { useSignal } from '@preact/signals';
+import type { VNode } from 'preact';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+
+import type { ClusterSummary } from '../proto/http/cluster-summary.ts';
+import { useSession } from './api/session.ts';
+import { useLive } from './api/use-live.ts';
+import { Page } from './components/page.tsx';
+import { Sidebar } from './components/sidebar.tsx';
+import { type Cluster, indexCluster } from './model/cluster.ts';
+import { findProblems } from './model/problems.ts';
+import { parseRoute, type Route } from './model/route.ts';
+import { MapPage } from './pages/map.tsx';
+import { NodePage } from './pages/node.tsx';
+import { NodesPage } from './pages/nodes.tsx';
+import { OverviewPage } from './pages/overview.tsx';
+import { ServicePage } from './pages/service/service.tsx';
+import { ServicesPage } from './pages/services.tsx';
+
+/** The frame around every page. It owns the event stream and the cluster's summary. */
+export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
+  const { feed } = useSession();
+  const { data, error } = useLive<ClusterSummary>('/shoal/summary');
+  const cluster = useMemo(() => data && indexCluster(data), [data]);
+  const fragment = useSignal(location.hash);
+  const main = useRef<HTMLElement>(null);
+  useEffect(() => feed.start(), [feed]);
+  useEffect(() => {
+    const navigate = (): void => {
+      fragment.value = location.hash;
+      main.current?.focus({ preventScroll: true });
+      scrollTo(0, 0);
+    };
+    addEventListener('hashchange', navigate);
+    return () => removeEventListener('hashchange', navigate);
+  }, [fragment]);
+  const route = parseRoute(fragment.value);
+  const connection = feed.connection.value;
+  const trouble = connection.kind === 'lost' ? connection.reason : error;
+  return (
+    <div class="shell">
+      <Sidebar
+        section={route.section}
+        problems={cluster === undefined ? 0 : findProblems(cluster).length}
+        onSkip={() => main.current?.focus()}
+        onLogOut={onLogOut}
+      />
+      <main ref={main} tabIndex={-1}>
+        {trouble !== undefined && (
+          <p class="notice warn" role="alert">
+            This page may be out of date: {trouble}. Trying again…
+          </p>
+        )}
+        {cluster === undefined ? <Page title="Loading…" /> : pageOf(route, cluster)}
+      </main>
+    </div>
+  );
+}
+
+function pageOf({ section, id }: Route, cluster: Cluster): VNode {
+  const [service, node] = [cluster.serviceById.get(id), cluster.nodeById.get(id)];
+  if (section === 'overview') return <OverviewPage cluster={cluster} />;
+  if (section === 'map') return <MapPage cluster={cluster} />;
+  if (section === 'services' && id === '') return <ServicesPage cluster={cluster} />;
+  if (section === 'services' && service)
+    return <ServicePage key={id} cluster={cluster} service={service} />;
+  if (section === 'nodes' && id === '') return <NodesPage cluster={cluster} />;
+  if (section === 'nodes' && node) return <NodePage key={id} cluster={cluster} node={node} />;
+  return (
+    <Page title="Not found" subtitle="Nothing is at this address. It may have been removed." />
+  );
+}
