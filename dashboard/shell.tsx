@@ -16,6 +16,7 @@ import { NodesPage } from './pages/nodes.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ServicePage } from './pages/service/service.tsx';
 import { ServicesPage } from './pages/services.tsx';
+import { TimelinePage } from './pages/timeline.tsx';
 
 /** The frame around every page. It owns the event stream and the cluster's summary. */
 export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
@@ -60,6 +61,7 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
 function pageOf({ section, id }: Route, cluster: Cluster): VNode {
   const [service, node] = [cluster.serviceById.get(id), cluster.nodeById.get(id)];
   if (section === 'overview') return <OverviewPage cluster={cluster} />;
+  if (section === 'timeline') return <TimelinePage />;
   if (section === 'map') return <MapPage cluster={cluster} />;
   if (section === 'services' && id === '') return <ServicesPage cluster={cluster} />;
   if (section === 'services' && service)

@@ -11,7 +11,7 @@ export type Connection =
 /** Receives undefined when anything may have changed, as after a reconnect. */
 type Listener = (event: ClusterEvent | undefined) => void;
 
-const path = `/events?${filters({ type: ['service', 'node', 'task', 'network', 'secret', 'config'], scope: ['swarm'] })}`;
+const path = `/events?${filters({ type: ['service', 'node', 'task', 'network', 'secret', 'config', 'cluster'], scope: ['swarm'] })}`;
 
 /** The one `/events` stream that all parts of the page share. */
 export class EventFeed {

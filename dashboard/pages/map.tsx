@@ -70,7 +70,10 @@ function NodeTile({ cluster, node, search }: NodeTileProps): VNode {
       <ul>
         {shown.map(({ service, running, starting }) => (
           <li key={service.ID}>
-            <a href={hrefOf('services', service.ID)} style={{ '--hue': hueOf(service.Name) }}>
+            <a
+              href={hrefOf('services', service.ID)}
+              style={{ '--hue': hueOf(service.Stack || service.Name) }}
+            >
               {service.Name}
               <Squares running={running} starting={starting} />
             </a>
@@ -100,9 +103,9 @@ function Squares({
   );
 }
 
-/** A service has the same colour on every node. */
+/** A stack has the same colour on every node: from green to purple, because red and yellow mean trouble. */
 function hueOf(name: string): number {
   let hash = 0;
   for (const character of name) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) % 100_003;
-  return (hash * 137) % 360;
+  return 150 + ((hash * 67) % 180);
 }

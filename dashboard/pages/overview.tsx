@@ -3,10 +3,10 @@ import type { VNode } from 'preact';
 import { Badge } from '../components/badge.tsx';
 import { Card } from '../components/card.tsx';
 import { Icon } from '../components/icon.tsx';
-import { Bar } from '../components/meter.tsx';
 import { NodeTable } from '../components/node-table.tsx';
 import { Page } from '../components/page.tsx';
 import { Stat } from '../components/stat.tsx';
+import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import type { Cluster } from '../model/cluster.ts';
 import { bytes, count, number, sum } from '../model/format.ts';
@@ -36,6 +36,11 @@ export function OverviewPage({ cluster }: Props): VNode {
         </Card>
         <div>
           <InProgress cluster={cluster} />
+          <TimelineCard
+            title="Latest changes"
+            limit={4}
+            aside={<a href={hrefOf('timeline')}>See all</a>}
+          />
         </div>
       </div>
     </Page>
@@ -127,9 +132,8 @@ function InProgress({ cluster }: Props): VNode | null {
           <li key={service.ID} class="progress">
             <a href={hrefOf('services', service.ID)}>{service.Name}</a>
             <Badge health={serviceHealth(service)} />
-            <Bar value={service.Running} total={service.Desired} tone="busy" />
             <span class="detail">
-              {service.Running} of {service.Desired} running
+              {service.Running} of {service.Desired} running · {service.Image}
             </span>
           </li>
         ))}

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import { daemonPid, isDaemonUp, startDaemon, stopDaemon } from './daemon.ts';
+import { printDashboard, recordApiAddress } from './dashboard.ts';
 import { buildDemoImage, demoImage, hasDemoImage, removeDemoImage } from './demo-image.ts';
 import { type Demo, demoNames, ensureDemoStack } from './demo-stack.ts';
 import {
@@ -42,6 +43,7 @@ async function start(settings: Settings): Promise<void> {
       `and sent it the token from the secret ${demoNames.secret}.`,
     );
   }
+  printDashboard(settings);
   printNext(settings, demo);
 }
 
@@ -51,6 +53,7 @@ async function ensureDaemon(settings: Settings): Promise<void> {
     return;
   }
   await startDaemon(settings);
+  recordApiAddress(settings);
   say(
     `Started the daemon in the background (pid ${String(daemonPid(settings) ?? '?')}): it answers at ` +
       `${settings.socketPath}, its log is ${settings.logPath}`,

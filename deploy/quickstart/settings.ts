@@ -24,6 +24,9 @@ export const portsTried = 100;
 /** The default metrics port of `shoal daemon`. */
 const metricsPort = 9323;
 
+/** The preferred port of the remote API and the dashboard. */
+const apiPort = 9443;
+
 /**
  * Returns the daemon's default paths for root, and per-user paths for any other user, who must have
  * access to the engine.
@@ -54,8 +57,16 @@ export async function readSettings(environment: NodeJS.ProcessEnv): Promise<Sett
       SHOAL_HOST: host,
       SHOAL_ENGINE: engine,
       SHOAL_METRICS_ADDR: metrics,
+      SHOAL_API_ADDR: given(environment['SHOAL_API_ADDR']) ?? (await freeApiAddress()),
     },
   };
+}
+
+/** Returns a loopback address, or an empty string, which turns the remote API off, if no port is free. */
+async function freeApiAddress(): Promise<string> {
+  for (let port = apiPort; port < apiPort + portsTried; port += 1)
+    if (await isFreePort(port, '127.0.0.1')) return `127.0.0.1:${String(port)}`;
+  return '';
 }
 
 /** True when a listener on the port could be opened now. */

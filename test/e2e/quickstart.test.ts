@@ -79,10 +79,15 @@ test('starts a two-tier stack, changes no task when run again, and stops without
     /^demo_web\.\d\..*: visit \d+, counted by demo_counter\.1\./,
   );
   expect(await docker(socketPath, 'stack ls')).toMatch(/^demo +2\b/m);
+  const dashboard = 'https://127.0.0.1:9443/ui/';
+  expect(first).toContain(`The dashboard is at ${dashboard}`);
+  expect(first).toContain('token create --role operator me');
+  expect((await engine.exec('curl', ['-ks', dashboard])).stdout).toContain('<title>Shoal</title>');
   const tasks = await docker(socketPath, 'stack ps -q demo');
 
   const second = outputOf(await run('start.sh'));
   expect(second).toContain('The daemon already runs');
+  expect(second).toContain(dashboard);
   expect(second).toContain('The service "demo_web" is there already');
   expect(await docker(socketPath, 'stack ps -q demo')).toBe(tasks);
 

@@ -7,11 +7,12 @@ import { useLive } from '../../api/use-live.ts';
 import { LabelsCard } from '../../components/facts.tsx';
 import { Page } from '../../components/page.tsx';
 import { TasksCard } from '../../components/tasks-card.tsx';
+import { TimelineCard } from '../../components/timeline-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
-import { capitalize } from '../../model/format.ts';
-import { isJob, isProblem, rolloutHealth, serviceHealth } from '../../model/health.ts';
+import { isJob, rolloutHealth, serviceHealth } from '../../model/health.ts';
 import { ServiceActions } from './actions.tsx';
 import { DetailsCard } from './details.tsx';
+import { ExplanationCard } from './explanation.tsx';
 import { LogsCard } from './logs.tsx';
 import { RolloutCard } from './rollout.tsx';
 
@@ -36,9 +37,7 @@ export function ServicePage({
       subtitle={`${replicas} · ${service.Image}`}
       actions={details && <ServiceActions name={service.Name} service={details} />}
     >
-      {isProblem(health) && service.Error !== undefined && (
-        <p class={`notice ${health.tone}`}>{capitalize(service.Error)}</p>
-      )}
+      {health.tone !== 'good' && <ExplanationCard serviceId={ID} />}
       {rollout && <RolloutCard service={service} details={details} health={rollout} />}
       <div class="columns">
         <div>
@@ -54,6 +53,7 @@ export function ServicePage({
         </div>
         <div>
           {details && <DetailsCard service={service} details={details} />}
+          <TimelineCard title="Timeline" limit={10} serviceId={ID} />
           <LabelsCard labels={details?.Spec.Labels} />
         </div>
       </div>

@@ -65,6 +65,27 @@ beforeAll(async () => {
 
 afterAll(() => daemon[Symbol.asyncDispose]());
 
+describe('the dashboard', () => {
+  test('is served without a token, under a strict content security policy', async () => {
+    const fromLink = { headers: { 'sec-fetch-site': 'cross-site' } };
+    expect((await open('GET', '/', fromLink)).resume().headers.location).toBe('/ui/');
+    for (const name of ['', 'app.js', 'app.css', 'icon.svg']) {
+      const { statusCode, headers } = (await open('GET', `/ui/${name}`, fromLink)).resume();
+      expect([name, statusCode, headers['x-content-type-options']]).toEqual([name, 200, 'nosniff']);
+      expect(headers['content-security-policy']).toMatch(
+        /^default-src 'none'.*frame-ancestors 'none'/,
+      );
+      expect(headers['content-security-policy']).not.toContain('unsafe');
+    }
+  });
+
+  test('opens nothing else to a caller without a token', async () => {
+    for (const path of ['/ui/../services', '/ui/%2e%2e/package.json', '/ui/main.tsx'])
+      expect([path, await statusOf('GET', path)]).toEqual([path, 404]);
+    expect(await statusOf('POST', '/ui/')).toBe(401);
+  });
+});
+
 describe('every route of the route table', () => {
   const stub = { clock: new VirtualClock(), doctor: {} };
   const routes = allRoutes(stub, {}, {}).map((route) => ({

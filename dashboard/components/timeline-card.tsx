@@ -1,0 +1,63 @@
+import type { ComponentChildren, VNode } from 'preact';
+
+import type { TimelineEntry, TimelineReport } from '../../proto/http/timeline.ts';
+import { useLive } from '../api/use-live.ts';
+import { capitalize } from '../model/format.ts';
+import { Card, Empty } from './card.tsx';
+import { matches } from './search-box.tsx';
+import { TimeAgo } from './time-ago.tsx';
+
+interface TimelineProps {
+  readonly title: string;
+  readonly limit: number;
+  readonly serviceId?: string;
+  readonly search?: string;
+  readonly aside?: ComponentChildren;
+}
+
+/** The newest changes of the cluster or of one service, newest first. */
+export function TimelineCard({
+  title,
+  limit,
+  serviceId,
+  search = '',
+  aside,
+}: TimelineProps): VNode {
+  const { data, error } = useLive<TimelineReport>(
+    `/shoal/timeline?limit=${limit}&service=${serviceId ?? ''}`,
+    serviceId,
+  );
+  const entries = (data?.Entries ?? []).filter(({ Message, Actor }) =>
+    matches(search, Message, Actor),
+  );
+  return (
+    <Card title={title} aside={aside}>
+      {entries.length === 0 ? (
+        <Empty>{error ?? (data === undefined ? 'Loading…' : 'No changes.')}</Empty>
+      ) : (
+        <ol class="timeline">
+          {entries.toReversed().map((entry) => (
+            <Entry key={`${entry.Revision} ${entry.Message}`} entry={entry} />
+          ))}
+        </ol>
+      )}
+    </Card>
+  );
+}
+
+function Entry({ entry: { Actor, Message, Time } }: { readonly entry: TimelineEntry }): VNode {
+  const isUser = Actor.startsWith('user:');
+  return (
+    <li class={isUser ? 'by-user' : ''}>
+      <span>{capitalize(Message)}</span>
+      <span class="detail">
+        {isUser ? (
+          <strong>{Actor.slice('user:'.length)}</strong>
+        ) : (
+          Actor.replace(/^controller:/, '').replace(':', ' ')
+        )}{' '}
+        · <TimeAgo time={Time} />
+      </span>
+    </li>
+  );
+}

@@ -1,0 +1,234 @@
+// Uses the dashboard in Chromium, against a real manager with an engine in memory. The tests run in order.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+
+import { axeViolations, Chromium, follow, submitToken } from '../../lib/browser.ts';
+import { MemberDaemon } from './lib/member-daemon.ts';
+
+const address = '127.0.0.72:24886';
+const flags = { '--api-addr': address };
+const markup = '<img src=x onerror=alert(1)><script>alert(2)</script>"\'&amp;';
+let daemon: MemberDaemon;
+let browser: Chromium;
+let page: Page;
+
+const newToken = async (role, name) =>
+  (await daemon.ask('POST', '/shoal/tokens', { Name: name, Role: role })).json.Token;
+const inspect = async (path) => (await daemon.ask('GET', path)).json;
+const card = (name) => page.getByRole('region', { name });
+const focused = () => page.evaluate('document.activeElement.textContent');
+
+async function create(Name, task, more = {}) {
+  const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, ...task };
+  const { status, json } = await daemon.ask('POST', '/services/create', {
+    Name,
+    TaskTemplate,
+    ...more,
+  });
+  expect([status, json.message]).toEqual([201, undefined]);
+}
+
+async function tabTo(text) {
+  for (let presses = 0; presses < 40 && (await focused()) !== text; presses++)
+    await page.keyboard.press('Tab');
+  expect(await focused()).toBe(text);
+}
+
+async function confirm(verb) {
+  await page.getByRole('button', { name: verb }).click();
+  await page.getByRole('dialog').getByRole('button', { name: verb }).click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
+beforeAll(async () => {
+  daemon = await MemberDaemon.start('one', '127.0.0.72:24880', undefined, flags);
+  daemon.engine.addImage({ reference: 'web:1', program: { lines: ['listening', markup] } });
+  daemon.engine.addImage({ reference: 'once:1', program: { exitAfterMs: 10 } });
+  daemon.engine.addImage({
+    reference: 'broken:1',
+    program: { startError: { statusCode: 400, message: markup } },
+  });
+  await daemon.init();
+  const Labels = { 'com.docker.stack.namespace': markup, [markup]: markup };
+  await create('web', { Resources: { Reservations: { NanoCPUs: 5e8 } } }, { Labels });
+  await create('huge', { Resources: { Reservations: { MemoryBytes: 2 ** 40 } } });
+  await create('broken', {
+    ContainerSpec: { Image: 'broken:1' },
+    RestartPolicy: { Condition: 'none' },
+  });
+  await create('once', { ContainerSpec: { Image: 'once:1' } }, { Mode: { ReplicatedJob: {} } });
+  browser = await Chromium.start();
+  page = await browser.open(`https://${address}/`);
+});
+
+afterEach(() => {
+  expect(browser.complaints.splice(0)).toEqual([]);
+});
+
+afterAll(async () => {
+  await browser?.[Symbol.asyncDispose]();
+  await daemon[Symbol.asyncDispose]();
+});
+
+test('the login names what is wrong with a token, and accepts a pasted one with spaces', async () => {
+  await submitToken(page, 'two wörds');
+  await page.getByRole('alert').getByText('not a token').waitFor();
+  await submitToken(page, 'wrong');
+  await page.getByRole('alert').getByText('unknown, expired or revoked').waitFor();
+  expect(await axeViolations(page)).toEqual([]);
+  await submitToken(page, `\ufeff ${await newToken('operator', 'ada')} `);
+  await page.getByRole('heading', { name: 'Overview' }).waitFor();
+  await page.reload();
+  await page.getByRole('heading', { name: 'Overview' }).waitFor();
+  expect(await page.context().cookies()).toEqual([]);
+  expect(await page.evaluate('localStorage.length')).toBe(0);
+});
+
+test('the overview lists problems, and a service says why its task is pending', async () => {
+  await card('Problems').getByText('insufficient resources').waitFor();
+  await card('Problems').getByText(markup).waitFor();
+  expect(await card('Problems').getByRole('link').allTextContents()).toEqual(
+    expect.arrayContaining(['broken', 'huge']),
+  );
+  expect(await card('Problems').textContent()).not.toMatch(/once|web/);
+  await follow(page, 'huge');
+  await card('Why tasks are not running').getByText('not enough memory').waitFor();
+});
+
+test('markup in stack names, labels, errors and log lines stays text', async () => {
+  await follow(page, 'Services');
+  await page.getByRole('heading', { name: `Stack ${markup}` }).waitFor();
+  await follow(page, 'web');
+  await card('Labels').getByText(`${markup}=${markup}`).waitFor();
+  await page.getByRole('log').getByText(markup).waitFor();
+  expect(await page.locator('main img, main script').count()).toBe(0);
+});
+
+test('a flood of log lines keeps only the newest', async () => {
+  const { id } = daemon.engine.containers().find(({ name }) => name.includes('web.1'));
+  for (let line = 1; line <= 3000; line++) daemon.engine.write(id, `flood ${line}\n`);
+  await page.getByRole('log').getByText('flood 3000').waitFor();
+  expect(await page.getByRole('log').locator('> div').count()).toBe(1000);
+  await page.getByLabel('Filter lines').fill('flood 2999');
+  await expect.poll(() => page.getByRole('log').locator('> div').count()).toBe(1);
+});
+
+test('the keyboard alone reaches a service and scales it, and the running task stays', async () => {
+  const [{ ID }] = await inspect('/tasks?filters={"service":["web"]}');
+  await page.goto(`https://${address}/ui/`);
+  await page.getByRole('heading', { name: 'Overview' }).waitFor();
+  await page.keyboard.press('Tab');
+  expect(await focused()).toBe('Skip to content');
+  for (const name of ['Services', 'web']) {
+    await tabTo(name);
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { name, level: 1 }).waitFor();
+  }
+  await card('Details').waitFor();
+  await tabTo('Scale');
+  await page.keyboard.press('Enter');
+  await page.keyboard.press('Escape');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+  expect(await focused()).toBe('Scale');
+  await page.keyboard.press('Enter');
+  await page.keyboard.type('3\n');
+  await page.getByText('3 of 3 running').waitFor();
+  expect((await inspect(`/tasks/${ID}`)).DesiredState).toBe('running');
+  await card('Timeline').getByText('ada', { exact: true }).waitFor();
+});
+
+test('a rollback restores the previous spec', async () => {
+  await confirm('Roll back');
+  await page.getByText('1 of 1 running').waitFor();
+  expect((await inspect('/services/web')).Spec.Mode.Replicated.Replicas).toBe(1);
+});
+
+test('the dialog shows why the server refuses a change', async () => {
+  const ContainerSpec = {
+    Image: 'web:1',
+    Mounts: [{ Type: 'bind', Source: '/tmp', Target: '/t' }],
+  };
+  await create('mounts', { ContainerSpec }, { Mode: { Replicated: { Replicas: 0 } } });
+  await follow(page, 'Services', 'mounts');
+  await page.getByRole('button', { name: 'Scale' }).click();
+  await page.keyboard.type('1\n');
+  expect(await page.getByRole('dialog').getByRole('alert').textContent()).toMatch(
+    /bind.*admin|admin.*bind/i,
+  );
+  expect(await axeViolations(page)).toEqual([]);
+  await page.keyboard.press('Escape');
+});
+
+test.each([
+  [['Overview']],
+  [['Services']],
+  [['Services', 'web']],
+  [['Services', 'huge']],
+  [['Nodes']],
+  [['Nodes', 'one']],
+  [['Map']],
+  [['Timeline']],
+])('%j has no accessibility violation, and fits a phone', async (links) => {
+  await follow(page, ...links);
+  await page.getByText('Loading…').first().waitFor({ state: 'detached' });
+  if (links.includes('web')) await page.getByLabel('Filter lines').fill('flood 299');
+  if (links.includes('huge')) await card('Why tasks are not running').waitFor();
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    expect(await axeViolations(page)).toEqual([]);
+    const overflowing = `[...document.querySelectorAll('html, .card')].filter((each) => each.scrollWidth > each.clientWidth).length`;
+    expect(await page.evaluate(overflowing)).toBe(0);
+  }
+});
+
+test('a quiet cluster causes no requests', async () => {
+  let requests = 0;
+  page.on('request', () => (requests += 1));
+  await daemon.until('five seconds pass without a request', async () => {
+    requests = 0;
+    await sleep(5000);
+    return requests === 0;
+  });
+});
+
+test('a node is drained and activated', async () => {
+  await follow(page, 'Nodes', 'one');
+  await confirm('Drain');
+  await page.getByText('Drained', { exact: true }).waitFor();
+  expect((await daemon.nodes()).get('one').Spec.Availability).toBe('drain');
+  await confirm('Activate');
+  await card('Reserved').getByText('0.5 of 4 CPUs').waitFor();
+});
+
+test('the page says that the manager is gone, and catches up when it is back', async () => {
+  await follow(page, 'Services');
+  await daemon.end('SIGKILL');
+  await page.getByRole('status').getByText('Reconnecting').waitFor();
+  await page.getByRole('alert').getByText('may be out of date').waitFor();
+  await daemon.start(flags);
+  await daemon.until('a service is created', async () => (await daemon.create('later')) === 201);
+  await page.getByRole('link', { name: 'later' }).waitFor();
+  await page.getByRole('status').getByText('Live').waitFor();
+});
+
+test('a revoked token returns to the login page', async () => {
+  await daemon.ask('DELETE', '/shoal/tokens/ada');
+  await page.getByRole('alert').getByText('expired or was revoked').waitFor();
+  expect(await page.evaluate('sessionStorage.length')).toBe(0);
+});
+
+test('a read-only user sees no button that changes anything, and can log out', async () => {
+  await submitToken(page, await newToken('read-only', 'bob'));
+  for (const links of [
+    ['Services', 'web'],
+    ['Nodes', 'one'],
+  ]) {
+    await follow(page, ...links);
+    await card('Details').waitFor();
+    expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
+  }
+  await page.getByRole('button', { name: 'Log out' }).click();
+  await page.getByLabel('API token').waitFor();
+  expect(await page.evaluate('sessionStorage.length')).toBe(0);
+});
