@@ -54,7 +54,7 @@ function Entry({ entry: { Actor, Message, Time } }: { readonly entry: TimelineEn
         {isUser ? (
           <strong>{Actor.slice('user:'.length)}</strong>
         ) : (
-          Actor.replace(/^controller:/, '').replace(':', ' ')
+          Actor.replace(/^controller:(.*)/, '$1 controller').replace(':', ' ')
         )}{' '}
         · <TimeAgo time={Time} />
       </span>
