@@ -81,6 +81,10 @@ export const limits = {
   jobRunsKept: 5,
   /** Runs of one job that may be active together with `shoal.cron.overlap=allow`. */
   jobRunsActive: 20,
+  /** Host names of one HTTP route. Let's Encrypt puts no more into one certificate. */
+  routeHosts: 100,
+  /** Length of an HTTP route's path prefix. */
+  routePathChars: 256,
   /** Networks of one service. */
   serviceNetworks: 100,
   /**

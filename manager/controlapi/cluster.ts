@@ -21,7 +21,8 @@ export function updateClusterChange(
   const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
   // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
-  const value = { ...spec, forceRotate, forceRotateDigits };
+  // Docker's API has no field for the route settings.
+  const value = { ...spec, forceRotate, forceRotateDigits, routes: row.spec.routes };
   return {
     reason: 'cluster update',
     reads: [readOf(facet, version)],

@@ -40,6 +40,31 @@ export function nodeAvailabilityName(nodeAvailability: number): string {
   }
 }
 
+/** The source of a route's certificate. */
+export const RouteTls = {
+  off: 0,
+  auto: 1,
+  internal: 2,
+  secret: 3,
+} as const;
+export type RouteTls = (typeof RouteTls)[keyof typeof RouteTls];
+
+/** Key of `routeTls` in `RouteTls`; the number itself when this version does not know it. */
+export function routeTlsName(routeTls: number): string {
+  switch (routeTls) {
+    case 0:
+      return 'off';
+    case 1:
+      return 'auto';
+    case 2:
+      return 'internal';
+    case 3:
+      return 'secret';
+    default:
+      return String(routeTls);
+  }
+}
+
 export const UpdateFailureAction = {
   updatePause: 0,
   updateContinue: 1,
@@ -201,6 +226,8 @@ export interface ClusterSpec {
   readonly longNodeCertExpiryMs: number;
   /** The exact `force_rotate` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly forceRotateDigits: string;
+  /** Absent until `shoal route config` changes a setting. Docker's swarm update leaves it as it is. */
+  readonly routes: RouteSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -223,6 +250,7 @@ export function newClusterSpec(fields: Partial<ClusterSpec> = {}): ClusterSpec {
     forceRotate: fields.forceRotate ?? 0,
     longNodeCertExpiryMs: fields.longNodeCertExpiryMs ?? 0,
     forceRotateDigits: fields.forceRotateDigits ?? '',
+    routes: fields.routes,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -259,10 +287,15 @@ export function writeClusterSpec(writer: Writer, value: ClusterSpec): void {
   if (value.forceRotate !== 0) writer.uint64(104, value.forceRotate, 'ClusterSpec.forceRotate');
   if (value.longNodeCertExpiryMs !== 0) writer.uint64(112, value.longNodeCertExpiryMs, 'ClusterSpec.longNodeCertExpiryMs');
   if (value.forceRotateDigits !== '') writer.string(122, value.forceRotateDigits);
+  if (value.routes !== undefined) {
+    const mark = writer.begin(130);
+    writeRouteSettings(writer, value.routes);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
 
 export function readClusterSpec(reader: Reader): ClusterSpec {
   const value: Draft<ClusterSpec> = {
@@ -281,6 +314,7 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
     forceRotate: 0,
     longNodeCertExpiryMs: 0,
     forceRotateDigits: '',
+    routes: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -334,8 +368,91 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
       case 122:
         value.forceRotateDigits = reader.string('forceRotateDigits');
         break;
+      case 130: {
+        const outerEnd = reader.enter('routes');
+        value.routes = readRouteSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, clusterSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The cluster's settings for HTTP routes. The zero value of every field means its default. */
+export interface RouteSettings {
+  /** 0 means 80. */
+  readonly httpPort: number;
+  /** 0 means 443. */
+  readonly httpsPort: number;
+  /** IP addresses or CIDR ranges of the clients whose `Forwarded` and `X-Forwarded-*` headers are believed. */
+  readonly trustedProxies: readonly string[];
+  readonly accessLog: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RouteSettings of `fields`, with defaults for the rest. */
+export function newRouteSettings(fields: Partial<RouteSettings> = {}): RouteSettings {
+  const value: RouteSettings = {
+    httpPort: fields.httpPort ?? 0,
+    httpsPort: fields.httpsPort ?? 0,
+    trustedProxies: fields.trustedProxies ?? noItems,
+    accessLog: fields.accessLog ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRouteSettings(value: RouteSettings): Uint8Array {
+  const writer = new Writer();
+  writeRouteSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRouteSettings(bytes: Uint8Array): RouteSettings {
+  return readRouteSettings(new Reader(bytes, 'RouteSettings'));
+}
+
+export function writeRouteSettings(writer: Writer, value: RouteSettings): void {
+  if (value.httpPort !== 0) writer.uint32(8, value.httpPort, 'RouteSettings.httpPort');
+  if (value.httpsPort !== 0) writer.uint32(16, value.httpsPort, 'RouteSettings.httpsPort');
+  for (const item of value.trustedProxies) writer.string(26, item);
+  if (value.accessLog) writer.bool(32, value.accessLog);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const routeSettingsFields: readonly number[] = [1, 2, 3, 4];
+
+export function readRouteSettings(reader: Reader): RouteSettings {
+  const value: Draft<RouteSettings> = {
+    httpPort: 0,
+    httpsPort: 0,
+    trustedProxies: noItems,
+    accessLog: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.httpPort = reader.uint32('httpPort');
+        break;
+      case 16:
+        value.httpsPort = reader.uint32('httpsPort');
+        break;
+      case 26:
+        value.trustedProxies = reader.added('trustedProxies', value.trustedProxies, reader.string('trustedProxies'));
+        break;
+      case 32:
+        value.accessLog = reader.bool('accessLog');
+        break;
+      default:
+        unknown = reader.skip(tag, routeSettingsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -877,6 +994,8 @@ export interface ServiceSpec {
   readonly update: UpdateConfig | undefined;
   readonly rollback: UpdateConfig | undefined;
   readonly endpoint: EndpointSpec | undefined;
+  /** The route that the `shoal.http.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
+  readonly route: HttpRoute | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -891,6 +1010,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     update: fields.update,
     rollback: fields.rollback,
     endpoint: fields.endpoint,
+    route: fields.route,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -935,10 +1055,15 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeEndpointSpec(writer, value.endpoint);
     writer.finish(mark);
   }
+  if (value.route !== undefined) {
+    const mark = writer.begin(66);
+    writeHttpRoute(writer, value.route);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -949,6 +1074,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     update: undefined,
     rollback: undefined,
     endpoint: undefined,
+    route: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -990,8 +1116,121 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 66: {
+        const outerEnd = reader.enter('route');
+        value.route = readHttpRoute(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Sends the HTTP requests for some hosts and a path prefix to a service's tasks. */
+export interface HttpRoute {
+  /** Lower-case host names without a trailing dot, in the label's order. `*.example.com` matches exactly one more label. */
+  readonly hosts: readonly string[];
+  /** The path prefix. It starts with a slash, and only the root ends with one. */
+  readonly path: string;
+  readonly stripPath: boolean;
+  /** The port on which the tasks listen. */
+  readonly port: number;
+  /** True when the tasks speak HTTP/2 without TLS. */
+  readonly h2c: boolean;
+  readonly sticky: boolean;
+  readonly tls: RouteTls;
+  /** With `SECRET`, the name of the secret that holds the certificate and its key. */
+  readonly tlsSecret: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HttpRoute of `fields`, with defaults for the rest. */
+export function newHttpRoute(fields: Partial<HttpRoute> = {}): HttpRoute {
+  const value: HttpRoute = {
+    hosts: fields.hosts ?? noItems,
+    path: fields.path ?? '',
+    stripPath: fields.stripPath ?? false,
+    port: fields.port ?? 0,
+    h2c: fields.h2c ?? false,
+    sticky: fields.sticky ?? false,
+    tls: fields.tls ?? RouteTls.off,
+    tlsSecret: fields.tlsSecret ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHttpRoute(value: HttpRoute): Uint8Array {
+  const writer = new Writer();
+  writeHttpRoute(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHttpRoute(bytes: Uint8Array): HttpRoute {
+  return readHttpRoute(new Reader(bytes, 'HttpRoute'));
+}
+
+export function writeHttpRoute(writer: Writer, value: HttpRoute): void {
+  for (const item of value.hosts) writer.string(10, item);
+  if (value.path !== '') writer.string(18, value.path);
+  if (value.stripPath) writer.bool(24, value.stripPath);
+  if (value.port !== 0) writer.uint32(32, value.port, 'HttpRoute.port');
+  if (value.h2c) writer.bool(40, value.h2c);
+  if (value.sticky) writer.bool(48, value.sticky);
+  if (value.tls !== RouteTls.off) writer.int32(56, value.tls, 'HttpRoute.tls');
+  if (value.tlsSecret !== '') writer.string(66, value.tlsSecret);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function readHttpRoute(reader: Reader): HttpRoute {
+  const value: Draft<HttpRoute> = {
+    hosts: noItems,
+    path: '',
+    stripPath: false,
+    port: 0,
+    h2c: false,
+    sticky: false,
+    tls: RouteTls.off,
+    tlsSecret: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hosts = reader.added('hosts', value.hosts, reader.string('hosts'));
+        break;
+      case 18:
+        value.path = reader.string('path');
+        break;
+      case 24:
+        value.stripPath = reader.bool('stripPath');
+        break;
+      case 32:
+        value.port = reader.uint32('port');
+        break;
+      case 40:
+        value.h2c = reader.bool('h2c');
+        break;
+      case 48:
+        value.sticky = reader.bool('sticky');
+        break;
+      case 56:
+        value.tls = reader.int32('tls') as RouteTls;
+        break;
+      case 66:
+        value.tlsSecret = reader.string('tlsSecret');
+        break;
+      default:
+        unknown = reader.skip(tag, httpRouteFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

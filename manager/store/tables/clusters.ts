@@ -22,7 +22,10 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       versionProperty: 'specVersion',
       empty: newClusterSpec,
       levelOf: (spec: ClusterSpec) =>
-        spec.forceRotate > 0 || spec.forceRotateDigits !== '' || spec.longNodeCertExpiryMs > 0
+        spec.routes !== undefined ||
+        spec.forceRotate > 0 ||
+        spec.forceRotateDigits !== '' ||
+        spec.longNodeCertExpiryMs > 0
           ? 2
           : 1,
     },

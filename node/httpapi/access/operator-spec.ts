@@ -134,6 +134,7 @@ const serviceRules: Rules<ServiceSpec> = {
   update: true,
   rollback: true,
   endpoint: true,
+  route: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -1,0 +1,144 @@
+import { ShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { newHttpRoute, RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+
+type Labels = ReadonlyMap<string, string>;
+
+export const RouteLabel = {
+  host: 'shoal.http.host',
+  path: 'shoal.http.path',
+  stripPath: 'shoal.http.strip-path',
+  port: 'shoal.http.port',
+  protocol: 'shoal.http.protocol',
+  sticky: 'shoal.http.sticky',
+  tls: 'shoal.http.tls',
+} as const;
+
+const defaultTaskPort = 80;
+const hostCharsMax = 253;
+/** Keeps an error message short whatever the label holds. */
+const quotedCharsMax = 100;
+const dnsLabel = /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/;
+const pathSegment = /^[\w.~!$&'()+=:@-]+$/;
+const secretName = /^[a-z\d](?:[\w.-]{0,62}[a-z\d])?$/i;
+
+/**
+ * Parses a service's `shoal.http.*` labels. Returns undefined without `shoal.http.host`. The control API stores the result as
+ * `ServiceSpec.route`, which all other code reads.
+ *
+ * @throws ShoalError `invalidSpec {field}`, with the label named in the message
+ */
+export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
+  const route = newHttpRoute({
+    hosts: parseHosts(labels),
+    path: parsePath(labels),
+    stripPath: choice(labels, RouteLabel.stripPath, ['false', 'true']) === 'true',
+    port: parsePort(labels),
+    h2c: choice(labels, RouteLabel.protocol, ['http', 'h2c']) === 'h2c',
+    sticky: choice(labels, RouteLabel.sticky, ['none', 'cookie']) === 'cookie',
+    ...parseTls(labels),
+  });
+  const wildcard = route.hosts.find((host) => host.startsWith('*'));
+  if (wildcard !== undefined && route.tls === RouteTls.auto) {
+    throw routeLabelError(
+      `label ${RouteLabel.tls}=auto cannot be used with the wildcard ${wildcard} in ${RouteLabel.host}: an HTTP-01 challenge cannot prove a wildcard; use internal or secret:NAME`,
+    );
+  }
+  return route.hosts.length === 0 ? undefined : route;
+}
+
+/** True when both sets of labels have the same `shoal.http.*` values. */
+export function hasSameRouteLabels(left: Labels, right: Labels): boolean {
+  return Object.values(RouteLabel).every((name) => left.get(name) === right.get(name));
+}
+
+/** Returns a route's TLS mode as the value of `shoal.http.tls`. */
+export function tlsLabelValue({ tls, tlsSecret }: HttpRoute): string {
+  if (tls === RouteTls.secret) return `secret:${tlsSecret}`;
+  if (tls === RouteTls.auto) return 'auto';
+  return tls === RouteTls.internal ? 'internal' : 'off';
+}
+
+/** The error for a route that cannot be accepted. The message must name the label. */
+export function routeLabelError(message: string): ShoalError {
+  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
+}
+
+function parseHosts(labels: Labels): string[] {
+  const value = labels.get(RouteLabel.host);
+  if (value === undefined) return [];
+  const names = value.split(/[\s,]+/).filter((name) => name !== '');
+  if (names.length === 0) refuse(RouteLabel.host, value, 'must be a list of host names');
+  const hosts = [...new Set(names.map(parseHost))];
+  if (hosts.length > limits.routeHosts)
+    refuse(RouteLabel.host, value, `must have at most ${limits.routeHosts} host names`);
+  return hosts;
+}
+
+function parseHost(name: string): string {
+  // Checked before the case is folded, because some other characters fold to ASCII letters.
+  if (/[^ -~]/.test(name))
+    refuse(RouteLabel.host, name, 'must be ASCII: write an international name as xn--...');
+  const host = name.toLowerCase().replace(/\.$/, '');
+  if (/^[\d.]+$|^\[/.test(host))
+    refuse(RouteLabel.host, name, 'must be a host name, not an IP address');
+  const parts = host.replace(/^\*\./, '').split('.');
+  if (host.length > hostCharsMax || !parts.every((part) => dnsLabel.test(part))) {
+    refuse(
+      RouteLabel.host,
+      name,
+      'must be a host name such as shop.example.com or *.example.com, without scheme, port or path',
+    );
+  }
+  return host;
+}
+
+/** Refuses escapes, dot segments and parameters, which servers read in different ways. */
+function parsePath(labels: Labels): string {
+  const value = labels.get(RouteLabel.path) ?? '';
+  const path = value.trim().replace(/\/$/, '');
+  if (path === '') return '/';
+  if (path.length > limits.routePathChars)
+    refuse(RouteLabel.path, value, `must have at most ${limits.routePathChars} characters`);
+  const [first, ...segments] = path.split('/');
+  if (first !== '' || !segments.every((part) => pathSegment.test(part) && !/^\.\.?$/.test(part))) {
+    refuse(
+      RouteLabel.path,
+      value,
+      'must be one path prefix such as /api/v1, without wildcards, escapes, a query, or empty, . or .. segments',
+    );
+  }
+  return path;
+}
+
+function parsePort(labels: Labels): number {
+  const value = labels.get(RouteLabel.port);
+  if (value === undefined) return defaultTaskPort;
+  const port = /^\d{1,5}$/.test(value.trim()) ? Number(value) : 0;
+  if (port < 1 || port > 65_535) refuse(RouteLabel.port, value, 'must be a port from 1 to 65535');
+  return port;
+}
+
+function parseTls(labels: Labels): Pick<HttpRoute, 'tls' | 'tlsSecret'> {
+  const value = labels.get(RouteLabel.tls) ?? 'off';
+  const word = value.trim().toLowerCase();
+  if (word === 'off' || word === 'auto' || word === 'internal')
+    return { tls: RouteTls[word], tlsSecret: '' };
+  const tlsSecret = word.startsWith('secret:') ? value.trim().slice('secret:'.length).trim() : '';
+  if (!secretName.test(tlsSecret))
+    refuse(RouteLabel.tls, value, 'must be off, auto, internal or secret:NAME');
+  return { tls: RouteTls.secret, tlsSecret };
+}
+
+/** Reads a label that has one of a few values, ignoring case and the spaces or carriage return that a label file may leave. */
+function choice(labels: Labels, name: string, allowed: readonly string[]): string | undefined {
+  const value = labels.get(name);
+  if (value === undefined) return undefined;
+  const word = value.trim().toLowerCase();
+  return allowed.includes(word) ? word : refuse(name, value, `must be ${allowed.join(' or ')}`);
+}
+
+function refuse(name: string, value: string, rule: string): never {
+  const quoted = JSON.stringify(value.slice(0, quotedCharsMax));
+  throw routeLabelError(`invalid value ${quoted} for label ${name}: ${rule}`);
+}
