@@ -1,4 +1,10 @@
-import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import {
+  createConnection,
+  createServer,
+  type Server,
+  type ServerOpts,
+  type Socket,
+} from 'node:net';
 import type {
   Address,
   ByteSink,
@@ -20,12 +26,13 @@ export const keepAliveMs = 60_000;
  */
 const unixSocketMask = 0o177;
 
-const socketOptions = {
+/** The options of every TCP socket. */
+export const socketOptions: Readonly<ServerOpts> = {
   allowHalfOpen: true,
   noDelay: true,
   keepAlive: true,
   keepAliveInitialDelay: keepAliveMs,
-} as const;
+};
 
 /** `Net` on real TCP and unix sockets. */
 export class NodeNet implements Net {
@@ -107,7 +114,7 @@ export async function dialByConnect(
 export function tcpAddress(end: {
   readonly address?: string | undefined;
   readonly port?: number | undefined;
-}): Address {
+}): Address & { kind: 'tcp' } {
   const host = (end.address ?? '').replace(/^::ffff:(?=\d+\.)/, '');
   return { kind: 'tcp', host, port: end.port ?? 0 };
 }
@@ -155,7 +162,8 @@ class SocketListener implements StreamListener {
   }
 }
 
-class SocketStream implements ByteStream {
+/** A `ByteStream` on a TCP, TLS or unix socket. */
+export class SocketStream implements ByteStream {
   readonly #socket: Socket;
   readonly #known: Address | undefined;
   #sink: ByteSink | undefined;
@@ -224,7 +232,8 @@ class SocketStream implements ByteStream {
 
   destroy(): void {
     if (this.#socket.destroyed) return;
-    if (this.#known?.kind === 'unix') this.#socket.destroy();
+    // Only a plain TCP socket can be reset.
+    if (this.#known?.kind === 'unix' || 'encrypted' in this.#socket) this.#socket.destroy();
     else this.#socket.resetAndDestroy();
   }
 }

@@ -624,6 +624,67 @@ export const limits = {
   /** Size at which the proxy process rotates its log file. One old file is kept. */
   proxyLogBytes: 262_144,
 
+  // ---- HTTP routes in the proxy (docs/http-proxy.md) ----
+
+  /** Concurrent client connections to the HTTP and HTTPS ports. Further connections are closed. */
+  httpConnections: 50_000,
+  /** Requests in flight to tasks. Further requests get 503. */
+  httpRequests: 50_000,
+  /** Size of a request line or status line with its headers, and of a trailer section. */
+  httpHeadBytes: 32_768,
+  /** Header fields in one message. */
+  httpHeaderFields: 200,
+  /** Size of the line that begins a chunk of a chunked body. */
+  httpChunkLineBytes: 256,
+  /** Interim (1xx) responses to one request. */
+  httpInterimResponses: 8,
+  /** Size of a request body that the proxy keeps so that it can repeat the request. */
+  httpRetryBodyBytes: 65_536,
+  /** Times that the proxy repeats a request that it has already sent. */
+  httpResends: 2,
+  /** Consecutive failed requests that eject a task. */
+  httpEjectFailures: 5,
+  /** Duration of a task's first ejection. It doubles with each further one. */
+  httpEjectFirstMs: 500,
+  /** Duration of a task's longest ejection. */
+  httpEjectMaxMs: 15_000,
+  /** Idle HTTP/1.1 connections that the proxy keeps to one task. */
+  httpPoolConnections: 256,
+  /** Idle timeout of such a connection. With the sweep's delay it stays below the 5 s after which many servers close it. */
+  httpPoolIdleMs: 2_000,
+  /** Timeout for a TLS handshake, for the first request of a connection, and for the rest of any request's headers. */
+  httpHeadMs: 10_000,
+  /** Idle timeout of a client's connection between requests, and of an HTTP/2 connection to a task. */
+  httpKeepAliveMs: 75_000,
+  /** Timeout for a client that neither continues its request body, nor reads the response, nor closes a finished connection. */
+  httpStallMs: 60_000,
+  /** Timeout for a task's response headers, counted from the last byte of the request. */
+  httpResponseMs: 120_000,
+  /** Idle timeout of a response body, a WebSocket or a gRPC call. */
+  httpStreamIdleMs: 3_600_000,
+  /** Idle timeout of a request whose client has closed its sending side. */
+  httpHalfClosedMs: 10_000,
+  /** Interval at which the proxy checks the timeouts above. Each may expire up to two intervals late. */
+  httpSweepMs: 1_000,
+  /** Certificates that the proxy keeps parsed. It parses any other again on its next handshake. */
+  httpTlsContexts: 1_000,
+  /** Concurrent streams of one HTTP/2 connection. */
+  http2Streams: 100,
+  /** Bytes that a peer may send on one HTTP/2 stream before the proxy has passed them on. */
+  http2StreamWindowBytes: 131_072,
+  /** Memory of one HTTP/2 connection beyond which it takes no new stream. */
+  http2SessionBytes: 32_000_000,
+  /** Streams that an HTTP/2 client may reset at once before its connection is closed. */
+  http2ResetBurst: 1_000,
+  /** Streams that an HTTP/2 client may reset each second in the long run. */
+  http2ResetsPerSecond: 100,
+  /** Size at which the access log is rotated. One old file is kept. */
+  httpAccessLogBytes: 67_108_864,
+  /** Size of the access log lines at which the proxy writes them. */
+  httpAccessLogBatchBytes: 65_536,
+  /** Time after which the proxy writes a smaller batch of access log lines. */
+  httpAccessLogFlushMs: 1_000,
+
   // ---- DNS server ----
 
   /** Size of one DNS query, and of one UDP response from the cluster's records. */

@@ -9,6 +9,7 @@ import { Proxy } from '../../worker/proxy/proxy.ts';
 import { EndpointsFile } from '../../worker/proxy/endpoints-file.ts';
 import { KeptLog } from './kept-log.ts';
 import { MemoryDatagrams } from './memory-datagrams.ts';
+import { memoryHttpPlatform } from './memory-http-platform.ts';
 import type { MemoryNetwork } from './memory-net.ts';
 
 const never = new AbortController().signal;
@@ -41,6 +42,7 @@ export class VirtualProxyProcess implements ProxySpawner {
     const net = this.#network.host(this.#host);
     const random = seededRandom(this.spawned);
     const proxy = new Proxy({
+      http: memoryHttpPlatform(),
       net,
       datagrams: new MemoryDatagrams(),
       clock: this.#network.clock,

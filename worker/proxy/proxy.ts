@@ -19,11 +19,13 @@ import {
   type TaskConnections,
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
-import { CertificateTable } from '../routing/http/certificate-table.ts';
+import type { CertificateTable } from '../routing/http/certificate-table.ts';
 import { planPorts } from '../routing/port-plan.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
 import { DialDeadlines } from './dial-deadlines.ts';
+import { HttpProxy } from './http/http-proxy.ts';
+import type { HttpPlatform } from './http/platform.ts';
 import type { BoundSocket, PortListener } from './port-listener.ts';
 import { PortTable } from './port-table.ts';
 import type { ProxyStatus, PublishedPorts } from './port.ts';
@@ -32,6 +34,7 @@ import { UdpFlows } from './udp-flows.ts';
 export interface ProxyDependencies {
   readonly net: Net;
   readonly datagrams: Datagrams;
+  readonly http: HttpPlatform;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -55,17 +58,17 @@ interface Drain {
 
 /**
  * The userland proxy. It listens on published ports and forwards each TCP connection and UDP flow
- * to one of the service's tasks.
+ * to one of the service's tasks. Its `HttpProxy` serves the HTTP routes.
  *
  * When a backend refuses or times out, the proxy transparently tries another, each at most once. If
  * no backend accepts, the client is reset.
  */
 export class Proxy implements PublishedPorts, AsyncDisposable {
-  readonly certificates: CertificateTable = new CertificateTable();
   readonly #dependencies: ProxyDependencies;
   readonly #group = new TaskGroup();
   readonly #ports: PortTable;
   readonly #flows: UdpFlows;
+  readonly #http: HttpProxy;
   readonly #connections = new Set<Connection>();
   readonly #owner: ConnectionOwner;
   /** Notified when the number of open connections falls to zero. */
@@ -83,16 +86,31 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     this.#owner = this.#newOwner();
     const { datagrams, clock, random, log, openFilesMax = Infinity } = dependencies;
     const group = this.#group;
-    this.#ports = new PortTable({
+    const listenerParts = {
       clock,
       random,
       log,
       group,
-      listen: (port, host) => this.#listen(port, host),
       addresses: dependencies.addresses ?? (() => []),
-      filesMax: openFilesMax / 2,
       failuresChanged: () => {
         for (const listener of this.#onFailures) listener(this.#acknowledge());
+      },
+    };
+    this.#ports = new PortTable({
+      ...listenerParts,
+      listen: (port, host) => this.#listen(port, host),
+      filesMax: openFilesMax / 2,
+    });
+    this.#http = new HttpProxy({
+      ...listenerParts,
+      random: random.fork('http'),
+      net: dependencies.net,
+      platform: dependencies.http,
+      deadlines: this.#owner.deadlines,
+      traffic: this.#owner,
+      onTaskIdle: (taskId) => this.#drains.get(taskId)?.closed.notify(),
+      onIdle: () => {
+        this.#idle.notify();
       },
     });
     const flowsMax = Math.min(limits.proxyUdpFlows, openFilesMax / 4);
@@ -104,11 +122,16 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     return this.#group.signal;
   }
 
+  /** The certificates and ACME challenges of the HTTP routes. */
+  get certificates(): CertificateTable {
+    return this.#http.context.router.certificates;
+  }
+
   async apply(
     version: number,
     sets: readonly EndpointSet[],
     signal: AbortSignal,
-    _http?: ProxyHttp,
+    http?: ProxyHttp,
   ): Promise<ProxyAcknowledge> {
     const turn = Promise.withResolvers<void>();
     const previous = this.#applied;
@@ -116,7 +139,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     try {
       await previous;
       signal.throwIfAborted();
-      if (!this.#isStopped) await this.#follow(sets);
+      if (!this.#isStopped) await this.#follow(sets, http);
       this.#version = version;
       return this.#acknowledge();
     } finally {
@@ -140,6 +163,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         bytesUp,
         bytesDown,
         tasks: this.#openByTask(),
+        http: this.#http.context.router.table.stats(),
       }),
     );
   }
@@ -163,7 +187,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     const deadline = { clock: this.#dependencies.clock, durationMs: graceMs, signal };
     try {
       await withDeadline(deadline, async (inner) => {
-        while (this.#counts.open > 0) await this.#idle.next(inner);
+        while (this.#counts.open + this.#http.openConnections > 0) await this.#idle.next(inner);
       });
     } catch (error) {
       if (!isShoalError(error, 'timeout')) throw error;
@@ -194,26 +218,32 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
 
   #openByTask(): TaskConnections[] {
     const byTask = new Map<string, number>();
-    for (const { target, open } of this.#ports.busy()) {
-      byTask.set(target.taskId, (byTask.get(target.taskId) ?? 0) + open);
-    }
+    for (const [taskId, open] of this.#busy()) byTask.set(taskId, (byTask.get(taskId) ?? 0) + open);
     return [...byTask].map(([taskId, open]) => newTaskConnections({ taskId, open }));
   }
 
   #openTo(taskId: string): number {
     let count = 0;
-    for (const { target, open } of this.#ports.busy()) if (target.taskId === taskId) count += open;
+    for (const [id, open] of this.#busy()) if (id === taskId) count += open;
     return count;
   }
 
-  async #follow(sets: readonly EndpointSet[]): Promise<void> {
+  /** Yields the open connections or requests in flight of each backend that has any. */
+  *#busy(): Generator<[taskId: string, open: number]> {
+    for (const { target, open } of this.#ports.busy()) yield [target.taskId, open];
+    for (const { target, load } of this.#http.context.backends.busy()) yield [target.taskId, load];
+  }
+
+  async #follow(sets: readonly EndpointSet[], http: ProxyHttp | undefined): Promise<void> {
+    this.#http.setRoutes(http);
     const following = this.#ports.follow(planPorts(sets));
     this.#flows.leaveRemovedTasks();
     await following;
+    await this.#http.listenFor(http);
   }
 
   async #closePorts(): Promise<void> {
-    await this.#ports.closeAll();
+    await Promise.all([this.#ports.closeAll(), this.#http.listenFor(undefined)]);
     this.#flows.closeAll();
   }
 
@@ -230,7 +260,8 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   #acknowledge(): ProxyAcknowledge {
-    return newProxyAcknowledge({ version: this.#version, failures: this.#ports.failures });
+    const failures = [...this.#ports.failures, ...this.#http.failures];
+    return newProxyAcknowledge({ version: this.#version, failures });
   }
 
   #accept(client: ByteStream, port: PortListener): void {
@@ -290,5 +321,6 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
 
   #dropConnections(): void {
     for (const connection of this.#connections) connection.destroy();
+    this.#http.dropConnections();
   }
 }

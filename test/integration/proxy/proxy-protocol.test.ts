@@ -13,6 +13,7 @@ import { newBalancing, newEndpoint, newEndpointSet } from '../../../proto/gen/di
 import { newPortConfig } from '../../../proto/gen/specs.ts';
 import { HandleNet } from '../../../worker/proxy/process/handle-net.ts';
 import { NodeDatagrams } from '../../../worker/proxy/process/node-datagrams.ts';
+import { memoryHttpPlatform } from '../../lib/memory-http-platform.ts';
 import { tcpHandles } from '../../../worker/proxy/process/tcp-handles.ts';
 import { Proxy } from '../../../worker/proxy/proxy.ts';
 import { KeptLog } from '../../lib/kept-log.ts';
@@ -51,6 +52,7 @@ describe.each([
 ])('on %s', (_, newNet) => {
   test.each([1, 2])('version %i names the client and the address it called', async (version) => {
     await using proxy = new Proxy({
+      http: memoryHttpPlatform(),
       net: newNet(),
       datagrams: new NodeDatagrams(),
       clock: new NodeClock(),

@@ -2,21 +2,24 @@ import { appendFileSync, renameSync, statSync } from 'node:fs';
 import type { Log, LogFields, LogLevel } from '../../../common/ports/log.ts';
 import { limits } from '../../../common/pure/limits.ts';
 
-/** The proxy's log file, rotated by size. */
-class LogFile {
+/** A log file that is renamed to `<path>.1` when it exceeds `bytesMax`. */
+export class LogFile {
   readonly #path: string;
+  readonly #bytesMax: number;
   #bytes: number;
 
-  constructor(path: string) {
+  constructor(path: string, bytesMax: number = limits.proxyLogBytes) {
+    this.#bytesMax = bytesMax;
     this.#path = path;
     this.#bytes = sizeOf(path);
   }
 
   append(line: string): void {
     try {
-      if (this.#bytes > limits.proxyLogBytes) {
-        renameSync(this.#path, `${this.#path}.1`);
+      if (this.#bytes > this.#bytesMax) {
+        // The count restarts first, so that logging continues if somebody has deleted the file.
         this.#bytes = 0;
+        renameSync(this.#path, `${this.#path}.1`);
       }
       appendFileSync(this.#path, line, { mode: 0o600 });
       this.#bytes += line.length;

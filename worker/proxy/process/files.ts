@@ -8,6 +8,7 @@ export interface ProxyFiles {
   readonly snapshot: string;
   readonly pid: string;
   readonly log: string;
+  readonly accessLog: string;
   /** Node's compile cache, which speeds up the proxy's start. */
   readonly cache: string;
 }
@@ -20,6 +21,7 @@ export function proxyFiles(directory: string): ProxyFiles {
     snapshot: join(directory, 'endpoints.bin'),
     pid: join(directory, 'pid'),
     log: join(directory, 'log'),
+    accessLog: join(directory, 'access.log'),
     cache: join(directory, 'cache'),
   };
 }

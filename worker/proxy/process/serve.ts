@@ -19,6 +19,7 @@ import { DnsServer } from './dns/server.ts';
 import { proxyFiles } from './files.ts';
 import { HandleNet } from './handle-net.ts';
 import { hostAddresses, openFilesMax } from './host-info.ts';
+import { NodeHttpPlatform } from './http/node-platform.ts';
 import { NodeDatagrams } from './node-datagrams.ts';
 import { tcpHandles } from './tcp-handles.ts';
 
@@ -55,7 +56,9 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   const ending = Promise.withResolvers<Ending>();
   const life = new AbortController();
   const random = seededRandom(newSeed());
+  using http = new NodeHttpPlatform(files.accessLog, log);
   await using proxy = new Proxy({
+    http,
     net,
     datagrams: new NodeDatagrams(),
     clock,

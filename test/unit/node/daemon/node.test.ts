@@ -20,6 +20,7 @@ import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
 import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDatagrams } from '../../../lib/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../lib/memory-http-platform.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { MemoryNetwork } from '../../../lib/memory-net.ts';
 import { freePort } from '../../../lib/sockets.ts';
@@ -47,6 +48,7 @@ async function newNode(
     engine: new FakeEngine({ clock, random, hostname: 'n1' }),
     commands: new FakeKernel(),
     publishedPorts: new Proxy({
+      http: memoryHttpPlatform(),
       net: new MemoryNetwork({ clock }).host('n1'),
       datagrams: new MemoryDatagrams(),
       clock,

@@ -7,6 +7,7 @@ import { newPortConfig } from '../../../../proto/gen/specs.ts';
 import { Proxy } from '../../../../worker/proxy/proxy.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDatagrams } from '../../../lib/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../lib/memory-http-platform.ts';
 import { MemoryNetwork } from '../../../lib/memory-net.ts';
 import { StreamPeer } from '../../../lib/stream-peer.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
@@ -24,6 +25,7 @@ class Stage implements AsyncDisposable {
   constructor() {
     const net = this.network.host('node', ['192.168.0.1']);
     this.proxy = new Proxy({
+      http: memoryHttpPlatform(),
       net,
       datagrams: new MemoryDatagrams(),
       clock: this.clock,
@@ -351,7 +353,12 @@ describe('Proxy', () => {
     const addresses = ['192.168.1.1'];
     const { clock, log } = stage;
     const parts = { net, clock, log, datagrams: new MemoryDatagrams(), random: seededRandom(1) };
-    await using proxy = new Proxy({ ...parts, addresses: () => addresses, openFilesMax: 4 });
+    await using proxy = new Proxy({
+      ...parts,
+      http: memoryHttpPlatform(),
+      addresses: () => addresses,
+      openFilesMax: 4,
+    });
     expect((await proxy.apply(1, [webSet([1])], never)).failures).toEqual([]);
     // The third address exceeds the limit of open files, which must not cost the others.
     addresses.push('192.168.1.2', '192.168.1.3');

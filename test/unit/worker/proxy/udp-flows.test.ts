@@ -7,6 +7,7 @@ import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { Proxy } from '../../../../worker/proxy/proxy.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDatagrams } from '../../../lib/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../lib/memory-http-platform.ts';
 import { MemoryNetwork } from '../../../lib/memory-net.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
@@ -19,7 +20,7 @@ beforeEach(() => {
   const net = new MemoryNetwork({ clock }).host('node');
   const parts = { net, clock, random: seededRandom(1), log: new KeptLog() };
   // Room for 6 UDP ports and 6 flows.
-  proxy = new Proxy({ ...parts, datagrams: udp, openFilesMax: 24 });
+  proxy = new Proxy({ ...parts, http: memoryHttpPlatform(), datagrams: udp, openFilesMax: 24 });
 });
 afterEach(() => proxy[Symbol.asyncDispose]());
 

@@ -1,0 +1,214 @@
+// HTTP routes in a real proxy process: its life cycle, TLS, and the protocols that need real sockets.
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readdir, readFile } from 'node:fs/promises';
+import { Agent, createServer } from 'node:http';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { newProxyChallenge } from '../../../proto/gen/node.ts';
+import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
+import { connectTo, readAll, startBackends, type BackendGroup } from '../../lib/sockets.ts';
+import { askHttp2, describeRequest, HttpStage, never, startHttpTasks } from './http-stage.ts';
+
+const shop = selfSigned('shop.test', 'www.shop.test');
+const wild = selfSigned('*.wild.test');
+let tasks: BackendGroup;
+let stage: HttpStage;
+
+beforeAll(async () => {
+  tasks = await startHttpTasks(2, describeRequest);
+  stage = await HttpStage.start();
+});
+afterAll(async () => {
+  await stage[Symbol.asyncDispose]();
+  await tasks[Symbol.asyncDispose]();
+});
+
+describe('the proxy process', () => {
+  it('listens only while a route needs the port', async () => {
+    await stage.route([]);
+    expect(stage.daemon.client.status().running).toBe(false);
+    await stage.route([routeTo('shop.test', tasks)]);
+    expect((await stage.ask('shop.test')).status).toBe(200);
+    await expect(connectTo(stage.httpsPort)).rejects.toThrow('ECONNREFUSED');
+    await stage.route([]);
+    await expect(connectTo(stage.httpPort)).rejects.toThrow('ECONNREFUSED');
+  });
+
+  it('reports a port that another program holds', async () => {
+    const { failures } = await stage.route([routeTo('shop.test', tasks, { tls: true })], {
+      httpsPort: await heldPort(),
+    });
+    expect(failures).toMatchObject([{ protocol: 'https', error: 'address is already in use' }]);
+  });
+
+  it('gets its certificates again after a crash, keeps them off the disk, and serves without the daemon', async () => {
+    await using own = await HttpStage.start();
+    await own.certify([shop]);
+    await own.route([routeTo('shop.test', tasks, { tls: true })], { accessLog: true });
+    const { client, directory } = own.daemon;
+    const first = client.status().pid;
+    process.kill(first, 'SIGKILL');
+    await expect
+      .poll(() => client.status().pid, { timeout: 20_000 })
+      .toSatisfy((pid) => pid !== 0 && pid !== first);
+    await client.stats(never);
+    await own.daemon.leave();
+
+    const reply = await own.ask('shop.test', { serverName: 'shop.test', path: '/cart?secret=1' });
+    expect(reply.status).toBe(200);
+    const accessLog = () =>
+      readFile(join(directory, 'access.log'), 'utf8').then(JSON.parse, () => ({}));
+    await expect
+      .poll(accessLog, { timeout: 20_000 })
+      .toMatchObject({ path: '/cart', status: 200, task: reply.headers['x-task'] });
+    for (const entry of await readdir(directory, { withFileTypes: true })) {
+      if (entry.isFile())
+        expect(await readFile(join(directory, entry.name), 'latin1')).not.toContain('PRIVATE KEY');
+    }
+  });
+
+  it('fails no request while tasks are replaced under HTTP/1.1 and HTTP/2 load', async () => {
+    await using group = await startHttpTasks(5, describeRequest);
+    const serve = (from: number) =>
+      stage.route([
+        routeTo('shop.test', { ...group, backends: group.backends.slice(from, from + 2) }),
+      ]);
+    await serve(0);
+    const agent = new Agent({ keepAlive: true });
+    const session = stage.http2();
+    const statuses: number[] = [];
+    const load = { isOn: true };
+    const clients = Array.from({ length: 8 }, async (_, index) => {
+      while (load.isOn) {
+        const reply = await (index % 2 === 0
+          ? stage.ask('shop.test', { method: 'POST', body: 'order', agent })
+          : askHttp2(session, { ':authority': 'shop.test', ':method': 'POST' }, 'order'));
+        statuses.push(reply.status);
+      }
+    });
+    for (const [index, old] of group.backends.slice(0, 3).entries()) {
+      await expect
+        .poll(() => statuses.length, { timeout: 20_000 })
+        .toBeGreaterThan((index + 1) * 100);
+      await serve(index + 1);
+      await stage.daemon.client.drained(old.taskId, never);
+      for (const socket of old.sockets) socket.resetAndDestroy();
+    }
+    load.isOn = false;
+    await Promise.all(clients);
+    agent.destroy();
+    expect(new Set(statuses)).toEqual(new Set([200]));
+  });
+});
+
+describe('TLS', () => {
+  beforeAll(async () => {
+    const challenge = newProxyChallenge({
+      host: 'shop.test',
+      token: 'tok',
+      keyAuthorization: 'tok.key',
+    });
+    const broken = { ...selfSigned('broken.test'), keyPem: 'no key' };
+    await stage.certify([shop, wild, selfSigned('unrouted.test'), broken], [challenge]);
+    const hosts = ['shop.test', 'www.shop.test', '*.wild.test', 'uncertified.test', 'broken.test'];
+    await stage.route([routeTo('shop.test', tasks, { tls: true, hosts })]);
+  });
+
+  it('picks the certificate by server name and the protocol by ALPN', async () => {
+    const overHttp1 = await stage.ask('a.wild.test', { serverName: 'A.wild.test' });
+    expect(JSON.parse(overHttp1.body).headers['x-forwarded-proto']).toBe('https');
+    const overHttp2 = await askHttp2(stage.http2('shop.test'), { ':authority': 'shop.test' });
+    expect(JSON.parse(overHttp2.body).headers).toMatchObject({
+      host: 'shop.test',
+      'x-forwarded-for': '127.0.0.1',
+    });
+  });
+
+  it('redirects plain HTTP, except for a pending challenge', async () => {
+    const redirect = await stage.ask('shop.test:8080', { path: '/a?b' });
+    expect(redirect).toMatchObject({
+      status: 308,
+      headers: { location: `https://shop.test:${stage.httpsPort}/a?b` },
+    });
+    const challenge = await stage.ask('shop.test', { path: '/.well-known/acme-challenge/tok' });
+    expect(challenge).toMatchObject({ status: 200, body: 'tok.key' });
+  });
+
+  it.each(['', 'other.test', 'unrouted.test', 'uncertified.test', 'broken.test', 'a.b.wild.test'])(
+    'shows no certificate for the server name "%s" (N74)',
+    async (servername) => {
+      const socket = connect({
+        host: '127.0.0.1',
+        port: stage.httpsPort,
+        servername,
+        rejectUnauthorized: false,
+      });
+      await expect(once(socket, 'secureConnect')).rejects.toThrow(/handshake failure/);
+    },
+  );
+
+  it('answers 421 for a host outside the certificate of the connection (N74)', async () => {
+    const session = stage.http2('shop.test');
+    expect((await askHttp2(session, { ':authority': 'www.shop.test' })).status).toBe(200);
+    expect((await askHttp2(session, { ':authority': 'a.wild.test' })).status).toBe(421);
+    expect((await stage.ask('a.wild.test', { serverName: 'shop.test' })).status).toBe(421);
+  });
+
+  it('relays large bodies in both directions, and answers a client that has half-closed', async () => {
+    const body = randomBytes(2_000_000).toString('hex');
+    const reply = await stage.ask('shop.test', { serverName: 'shop.test', method: 'PUT', body });
+    expect(JSON.parse(reply.body).body === body).toBe(true);
+    const socket = connect({
+      host: '127.0.0.1',
+      port: stage.httpsPort,
+      servername: 'shop.test',
+      ca: stage.ca,
+    });
+    expect(await readAll(socket.end('GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n'))).toMatch(
+      /^HTTP\/1.1 200/,
+    );
+  });
+
+  it('uses a renewed certificate for new connections and keeps the open ones', async () => {
+    const before = stage.http2('shop.test');
+    await askHttp2(before, { ':authority': 'shop.test' });
+    await stage.certify([selfSigned('shop.test')]);
+    expect((await stage.ask('shop.test', { serverName: 'shop.test' })).status).toBe(200);
+    expect((await askHttp2(before, { ':authority': 'shop.test' })).status).toBe(200);
+  });
+});
+
+it('carries the messages of a WebSocket client', async () => {
+  const server = createServer().on('upgrade', ({ headers }, socket) => {
+    const key = `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
+    const accept = createHash('sha1').update(key).digest('base64');
+    socket.write(
+      `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
+    );
+    // Echoes each short frame without its mask.
+    socket.on('data', (frame: Buffer) => {
+      const payload = frame
+        .subarray(6)
+        .map((byte, index) => byte ^ frame.readUInt8(2 + (index % 4)));
+      socket.write(Buffer.from([frame.readUInt8(0), payload.length, ...payload]));
+      if (frame[0] === 0x88) socket.end();
+    });
+  });
+  await using group = await startBackends(1, (socket) => server.emit('connection', socket));
+  await stage.route([routeTo('127.0.0.1', group)]);
+  const socket = new WebSocket(`ws://127.0.0.1:${stage.httpPort}/chat`);
+  await once(socket, 'open');
+  socket.send('hello');
+  expect(await once(socket, 'message')).toMatchObject([{ data: 'hello' }]);
+  socket.close(1000);
+  expect(await once(socket, 'close')).toMatchObject([{ wasClean: true }]);
+});
+
+/** A port that this process holds on every address until it exits. */
+async function heldPort(): Promise<number> {
+  const server = createServer().listen(0).unref();
+  await once(server, 'listening');
+  return (server.address() as { port: number }).port;
+}

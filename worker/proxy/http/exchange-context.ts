@@ -1,0 +1,25 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { Random } from '../../../common/pure/random.ts';
+import type { Router } from '../../routing/http/router.ts';
+import type { DialDeadlines } from '../dial-deadlines.ts';
+import type { AccessLog } from './access-log.ts';
+import type { Backends } from './backends.ts';
+import type { Latin1 } from './latin1.ts';
+
+/** Counts the bytes that the proxy relays. */
+export interface Traffic {
+  carriedUp(bytes: number): void;
+  carriedDown(bytes: number): void;
+}
+
+/** What all exchanges of a proxy share. */
+export interface ExchangeContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly latin1: Latin1;
+  readonly router: Router;
+  readonly backends: Backends;
+  readonly deadlines: DialDeadlines;
+  readonly accessLog: AccessLog;
+  readonly traffic: Traffic;
+}

@@ -1,0 +1,347 @@
+import type { Connecting } from '../../../common/ports/net.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { pickBackend, type Backend } from '../../routing/http/backend.ts';
+import { unknownLength } from '../../routing/http/header-fields.ts';
+import { refusal, type LocalResponse } from '../../routing/http/local-response.ts';
+import type { RequestHead } from '../../routing/http/request-head.ts';
+import type { ResponseHead } from '../../routing/http/response-head.ts';
+import type { Forward } from '../../routing/http/router.ts';
+import type { TimedDial } from '../dial-deadlines.ts';
+import type { ExchangeContext } from './exchange-context.ts';
+import { answerLocally, queueLocalResponse } from './local-answer.ts';
+import { RequestBody } from './request-body.ts';
+import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
+import { IdleTime } from './sweeper.ts';
+
+/** The idempotent methods (RFC 9110, section 9.2.2), which may be sent again after a task has received them. */
+const repeatable: ReadonlySet<string> = new Set([
+  'GET',
+  'HEAD',
+  'OPTIONS',
+  'TRACE',
+  'PUT',
+  'DELETE',
+]);
+/** The status that the counts and the access log record when the client left before the response. */
+const abandonedStatus = 499;
+const grpcContentType = /^content-type:[ \t]*application\/grpc/im;
+const noBackends: readonly Backend[] = [];
+
+/**
+ * Routes a request. Returns the exchange that relays it, or undefined if the proxy has already answered it. The caller passes on the part of the
+ * body that is at hand and then calls `flushRequest`.
+ */
+export function openExchange(
+  context: ExchangeContext,
+  client: ClientSide,
+  request: RequestHead,
+): Exchange | undefined {
+  const decision = context.router.decide(request, client.peer);
+  if (decision.kind === 'forward' && context.backends.inFlight < limits.httpRequests)
+    return new Exchange(context, client, decision);
+  const response =
+    decision.kind === 'answer' ? decision.response : refusal(503, 'too many requests in flight');
+  answerLocally(context, client, response, { request, route: decision.route });
+  return undefined;
+}
+
+/**
+ * Relays one request and its response between a client and a task, whichever protocol each speaks. It picks the task, retries on another, applies
+ * backpressure in both directions and enforces the timeouts. After a WebSocket upgrade, the two directions are relayed like endless bodies.
+ */
+export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
+  readonly #context: ExchangeContext;
+  readonly #client: ClientSide;
+  readonly #forward: Forward;
+  readonly #startMs: number;
+  readonly #cookie: string | undefined;
+  readonly #idle = new IdleTime();
+  /** Undefined for a request without a body. */
+  #body: RequestBody | undefined;
+  #backend: Backend | undefined;
+  #connecting: Connecting | undefined;
+  #attempt: Attempt | undefined;
+  #tried = noBackends;
+  #resends = 0;
+  #interimResponses = 0;
+  /** The final status. It is 0 until the response head is queued. */
+  #status = 0;
+  #expectedBytes = unknownLength;
+  #sentBytes = 0;
+  #isDialExtended = false;
+  #isClientBlocked = false;
+  #isClientPaused = false;
+  #isClientHalfClosed = false;
+  #isOver = false;
+
+  constructor(context: ExchangeContext, client: ClientSide, forward: Forward) {
+    const { route, request } = forward;
+    this.#context = context;
+    this.#client = client;
+    this.#forward = forward;
+    this.#startMs = context.clock.nowMs();
+    this.#cookie = route.cookie?.read(request.fields.passed);
+    if (request.bodyLength !== 0) this.#body = new RequestBody();
+    this.#tryOneOf(route.backends, this.#startMs, true);
+  }
+
+  // ---- Calls from the client's side ----
+
+  requestContent(bytes: Uint8Array): void {
+    this.#idle.reset();
+    this.#context.traffic.carriedUp(bytes.length);
+    this.#body?.add(bytes, this.#attempt);
+  }
+
+  requestEnd(trailers: string): void {
+    this.#idle.reset();
+    this.#body?.end(trailers, this.#attempt);
+  }
+
+  /** Called when no more of the request is at hand for now. */
+  flushRequest(): void {
+    if (this.#isOver) return;
+    const canSend = this.#attempt?.flush() ?? false;
+    this.#pauseClient(!canSend && this.#body?.hasEnded === false);
+  }
+
+  clientDrained(): void {
+    this.#idle.reset();
+    this.#isClientBlocked = false;
+    this.#attempt?.resume();
+  }
+
+  /** The client has stopped sending. It may still wait for the response, but more likely it has left. */
+  clientHalfClosed(): void {
+    this.#isClientHalfClosed = true;
+  }
+
+  /** Ends the exchange because the client's connection or stream has closed. */
+  clientLeft(): void {
+    if (this.#isOver) return;
+    if (this.#status === 0) this.#setStatus(abandonedStatus);
+    this.#end();
+  }
+
+  /** Ends the exchange with an error response, or aborts the response if it has begun. */
+  fail(response: LocalResponse): void {
+    if (this.#isOver) return;
+    if (this.#status !== 0) {
+      this.#end();
+      this.#client.abort();
+      return;
+    }
+    this.#setStatus(response.status);
+    const { request } = this.#forward;
+    this.#sentBytes = queueLocalResponse(this.#context, this.#client, response, request);
+    this.#end();
+    this.#client.finish('');
+  }
+
+  sweep(nowMs: number): void {
+    const idleMs = this.#idle.at(nowMs);
+    if (this.#isClientHalfClosed && !this.#isClientBlocked && idleMs >= limits.httpHalfClosedMs) {
+      this.clientLeft();
+      this.#client.abort();
+    }
+    if (idleMs < limits.httpStallMs) return;
+    // A gRPC stream may be silent in both directions before its response headers.
+    const isStream =
+      this.#status !== 0 || grpcContentType.test(this.#forward.request.fields.passed);
+    const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
+    if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
+    else if (idleMs >= (isStream ? limits.httpStreamIdleMs : limits.httpResponseMs)) {
+      if (!isStream) this.#backend?.failed(nowMs);
+      this.fail(refusal(504, 'the task did not respond in time'));
+    }
+  }
+
+  // ---- Calls from the backend's side ----
+
+  connected(attempt: Attempt): void {
+    this.#endDial();
+    this.#send(attempt);
+    this.flushRequest();
+  }
+
+  connectFailed(): void {
+    this.#endDial();
+    this.#backend?.eject(this.#context.clock.nowMs());
+    this.#retry(true);
+  }
+
+  expired(): void {
+    const backends = this.#context.router.currentBackends(this.#forward);
+    const hasOther = backends.some((one) => one !== this.#backend && !this.#tried.includes(one));
+    // The kernel repeats a lost SYN after one second. With no other task to try, that is worth waiting for.
+    if (!hasOther && !this.#isDialExtended) {
+      this.#isDialExtended = true;
+      this.#context.deadlines.add(this);
+      return;
+    }
+    this.#connecting?.cancel();
+    this.connectFailed();
+  }
+
+  responseHead(head: ResponseHead): void {
+    const { status } = head;
+    if (status < 200 && status !== 101) {
+      this.#interimResponses += 1;
+      if (this.#interimResponses <= limits.httpInterimResponses) this.#client.respond(head);
+      else this.#giveUpOnBackend('the task sent too many interim responses');
+      return;
+    }
+    this.#idle.reset();
+    const nowMs = this.#setStatus(status);
+    if (status >= 502 && status <= 504) this.#backend?.failed(nowMs);
+    else this.#backend?.succeeded();
+    if (status === 101) this.#body = new RequestBody();
+    this.#body?.forget();
+    this.#expectedBytes = head.hasBody ? head.contentLength : unknownLength;
+    this.#context.traffic.carriedDown(head.fields.length);
+    this.#client.respond(this.#withCookie(head));
+  }
+
+  responseContent(bytes: Uint8Array): void {
+    this.#idle.reset();
+    this.#sentBytes += bytes.length;
+    this.#context.traffic.carriedDown(bytes.length);
+    this.#client.write(bytes);
+  }
+
+  flushResponse(): void {
+    if (this.#isOver || this.#client.flush()) return;
+    this.#isClientBlocked = true;
+    this.#attempt?.pause();
+  }
+
+  responseEnd(trailers: string): void {
+    this.#attempt = undefined;
+    if (this.#expectedBytes !== unknownLength && this.#sentBytes !== this.#expectedBytes) {
+      this.#giveUpOnBackend('the response is shorter than its Content-Length');
+      return;
+    }
+    this.#end();
+    this.#client.finish(trailers);
+  }
+
+  backendDrained(): void {
+    this.#idle.reset();
+    this.#pauseClient(false);
+  }
+
+  attemptFailed(failure: AttemptFailure): void {
+    this.#attempt = undefined;
+    const isSafe = failure === 'unprocessed' || repeatable.has(this.#forward.request.method);
+    const canResend =
+      isSafe &&
+      failure !== 'invalid' &&
+      this.#status === 0 &&
+      this.#resends < limits.httpResends &&
+      this.#body?.canRepeat !== false;
+    const isTaskAtFault = failure === 'broken' || failure === 'invalid';
+    if (isTaskAtFault) this.#backend?.failed(this.#context.clock.nowMs());
+    if (canResend) {
+      this.#resends += 1;
+      this.#retry(isTaskAtFault);
+    } else if (failure === 'invalid') this.fail(refusal(502, 'the task sent a malformed response'));
+    else this.fail(refusal(502, 'the task closed the connection'));
+  }
+
+  /** Starts an attempt. Returns false if no backend is left. */
+  #tryOneOf(backends: readonly Backend[], nowMs: number, mayReuse: boolean): boolean {
+    const { random, deadlines } = this.#context;
+    const { route, request } = this.#forward;
+    const tried = this.#tried;
+    const backend = pickBackend(backends, { tried, cookie: this.#cookie, nowMs, random });
+    if (backend === undefined) return false;
+    this.#backend = backend;
+    const protocol = route.config.h2c && !request.isWebSocket ? 'h2c' : 'http1';
+    const pool = this.#context.backends.acquire(backend, protocol);
+    const attempt = mayReuse ? pool.take() : undefined;
+    if (attempt === undefined) {
+      this.#connecting = pool.connect(this);
+      deadlines.add(this);
+    } else this.#send(attempt);
+    return true;
+  }
+
+  #send(attempt: Attempt): void {
+    this.#attempt = attempt;
+    attempt.begin(this, this.#forward);
+    this.#body?.sendTo(attempt);
+  }
+
+  /** Tries again on a new connection, because a pooled one might be stale too. */
+  #retry(avoidsBackend: boolean): void {
+    const { router, backends, clock } = this.#context;
+    const backend = this.#backend;
+    this.#backend = undefined;
+    if (backend !== undefined) {
+      if (avoidsBackend) this.#tried = [...this.#tried, backend];
+      backends.release(backend);
+    }
+    const isSpent = this.#tried.length >= limits.proxyDialAttempts;
+    const left = isSpent ? noBackends : router.currentBackends(this.#forward);
+    if (this.#tryOneOf(left, clock.nowMs(), false)) {
+      this.#forward.route.counts.retries += 1;
+      this.flushRequest();
+    } else this.fail(refusal(502, 'no task of the service answered'));
+  }
+
+  #giveUpOnBackend(reason: string): void {
+    this.#backend?.failed(this.#context.clock.nowMs());
+    this.fail(refusal(502, reason));
+  }
+
+  #withCookie(head: ResponseHead): ResponseHead {
+    const { route, origin } = this.#forward;
+    const value = this.#backend?.cookie;
+    if (route.cookie === undefined || value === undefined || value === this.#cookie) return head;
+    return { ...head, fields: head.fields + route.cookie.line(value, origin.isSecure) };
+  }
+
+  #pauseClient(isPaused: boolean): void {
+    if (isPaused === this.#isClientPaused) return;
+    this.#isClientPaused = isPaused;
+    if (isPaused) this.#client.pause();
+    else this.#client.resume();
+  }
+
+  /** Records and counts the final status. Returns the current time. */
+  #setStatus(status: number): number {
+    const nowMs = this.#context.clock.nowMs();
+    this.#status = status;
+    this.#forward.route.counts.add(status, nowMs - this.#startMs);
+    return nowMs;
+  }
+
+  #endDial(): void {
+    this.#connecting = undefined;
+    this.#context.deadlines.delete(this);
+  }
+
+  /** Releases the backend and logs the request. */
+  #end(): void {
+    const { backends, accessLog, clock } = this.#context;
+    this.#isOver = true;
+    if (this.#connecting !== undefined) {
+      this.#connecting.cancel();
+      this.#endDial();
+    }
+    this.#attempt?.abort();
+    this.#attempt = undefined;
+    if (this.#backend !== undefined) backends.release(this.#backend);
+    if (!accessLog.isEnabled) return;
+    const { route, request, origin } = this.#forward;
+    accessLog.add({
+      client: origin.address,
+      request,
+      status: this.#status,
+      bytes: this.#sentBytes,
+      durationMs: clock.nowMs() - this.#startMs,
+      service: route.config.serviceName,
+      task: this.#backend?.target.taskId,
+    });
+  }
+}

@@ -1,0 +1,141 @@
+import type { ByteStream, Net } from '../../../common/ports/net.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import {
+  newProxyHttp,
+  type PortFailure,
+  type ProxyCertificate,
+  type ProxyHttp,
+} from '../../../proto/gen/node.ts';
+import type { Peer } from '../../routing/http/forwarded.ts';
+import { httpListenPorts, type HttpListenPort } from '../../routing/http/listen-ports.ts';
+import { Router } from '../../routing/http/router.ts';
+import type { DialDeadlines } from '../dial-deadlines.ts';
+import type { BoundSocket } from '../port-listener.ts';
+import { AccessLog } from './access-log.ts';
+import { Backends } from './backends.ts';
+import type { ExchangeContext, Traffic } from './exchange-context.ts';
+import { HttpListeners, type HttpListenersParts } from './http-listeners.ts';
+import { Http1ClientConnection } from './http1-client-connection.ts';
+import { Http1Pool } from './http1-pool.ts';
+import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
+import { PrefaceSniffer } from './preface-sniffer.ts';
+import { Sweeper } from './sweeper.ts';
+
+interface HttpProxyParts extends Omit<HttpListenersParts, 'listen'> {
+  readonly net: Net;
+  readonly platform: HttpPlatform;
+  readonly deadlines: DialDeadlines;
+  readonly traffic: Traffic;
+  /** Called when the last request in flight to one of a task's backends has ended. */
+  readonly onTaskIdle: (taskId: string) => void;
+  /** Called when the last client connection has closed. */
+  readonly onIdle: () => void;
+}
+
+/** Serves the HTTP routes of a node. It owns their listeners, the client connections and the state that all requests share. */
+export class HttpProxy implements ConnectionHost {
+  readonly context: ExchangeContext;
+  readonly #parts: HttpProxyParts;
+  readonly #listeners: HttpListeners;
+  readonly #sweeper: Sweeper;
+  readonly #connections = new Set<ClientConnection>();
+  #ports: readonly HttpListenPort[] = [];
+
+  constructor(parts: HttpProxyParts) {
+    const { net, platform, clock, random, group, deadlines, traffic } = parts;
+    const { latin1 } = platform;
+    const sweeper = new Sweeper(clock, group);
+    this.#parts = parts;
+    this.#sweeper = sweeper;
+    this.#listeners = new HttpListeners({
+      ...parts,
+      listen: (port, host) => this.#listen(port, host),
+    });
+    this.context = {
+      clock,
+      random,
+      latin1,
+      deadlines,
+      traffic,
+      router: new Router(),
+      backends: new Backends({
+        newPool: (target, protocol) =>
+          protocol === 'h2c'
+            ? platform.h2cPool(target, sweeper)
+            : new Http1Pool({ net, latin1, sweeper }, target),
+        onIdle: parts.onTaskIdle,
+      }),
+      accessLog: new AccessLog(clock, (line) => {
+        platform.logAccess(line);
+      }),
+    };
+  }
+
+  get failures(): PortFailure[] {
+    return this.#listeners.failures;
+  }
+
+  get openConnections(): number {
+    return this.#connections.size;
+  }
+
+  /** Replaces the routes. The next request on any connection uses the new ones, and requests in flight continue. */
+  setRoutes(http: ProxyHttp = newProxyHttp()): void {
+    const { router, backends, accessLog } = this.context;
+    router.configure(http);
+    backends.replace(router.table.backends());
+    accessLog.isEnabled = http.accessLog;
+  }
+
+  /** Listens on the ports that `http` needs. The connections of any other port close after their requests in flight. */
+  async listenFor(http: ProxyHttp | undefined): Promise<void> {
+    const before = this.#ports;
+    this.#ports = httpListenPorts(http);
+    await this.#listeners.replace(this.#ports);
+    if (before.every(({ port }) => this.#isServed(port))) return;
+    for (const connection of this.#connections)
+      if (!this.#isServed(connection.peer.port)) connection.drain();
+  }
+
+  /** Closes all connections to clients and tasks at once. */
+  dropConnections(): void {
+    for (const connection of this.#connections) connection.destroy();
+    this.setRoutes();
+  }
+
+  opened(connection: ClientConnection): void {
+    this.#connections.add(connection);
+    this.#sweeper.add(connection);
+    if (this.#connections.size > limits.httpConnections) connection.destroy();
+    else if (!this.#isServed(connection.peer.port)) connection.drain();
+  }
+
+  closed(connection: ClientConnection): void {
+    this.#connections.delete(connection);
+    this.#sweeper.delete(connection);
+    if (this.#connections.size === 0) this.#parts.onIdle();
+  }
+
+  serveHttp1(stream: ByteStream, peer: Peer): void {
+    new Http1ClientConnection(this, stream, peer);
+  }
+
+  certificateFor(serverName: string): ProxyCertificate | undefined {
+    const { table, certificates } = this.context.router;
+    return table.hasTls(serverName) ? certificates.certificateFor(serverName) : undefined;
+  }
+
+  #isServed(port: number): boolean {
+    return this.#ports.some((served) => served.port === port);
+  }
+
+  async #listen({ port, protocol }: HttpListenPort, host: string): Promise<BoundSocket> {
+    const { net, platform } = this.#parts;
+    if (protocol === 'https') return await platform.listenTls({ kind: 'tcp', host, port }, this);
+    return await net.listen({ kind: 'tcp', host, port }, (stream) => {
+      const { remote } = stream;
+      const address = remote.kind === 'tcp' ? (remote.host.split('%')[0] ?? '') : '';
+      new PrefaceSniffer(this, platform, stream, { address, port, serverName: undefined });
+    });
+  }
+}

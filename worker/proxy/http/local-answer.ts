@@ -1,0 +1,49 @@
+import { reasonPhrase, type LocalResponse } from '../../routing/http/local-response.ts';
+import type { RequestHead } from '../../routing/http/request-head.ts';
+import type { Route } from '../../routing/http/route-table.ts';
+import type { ExchangeContext } from './exchange-context.ts';
+import type { ClientSide } from './sides.ts';
+
+/** What is known about a request that the proxy answers itself. */
+interface Answered {
+  readonly request?: RequestHead;
+  readonly route?: Route | undefined;
+}
+
+/** Answers a request that goes to no task, and counts and logs it. */
+export function answerLocally(
+  context: ExchangeContext,
+  client: ClientSide,
+  response: LocalResponse,
+  { request, route }: Answered = {},
+): void {
+  const { status } = response;
+  (route?.counts ?? context.router.table.unrouted).add(status, 0);
+  const bytes = queueLocalResponse(context, client, response, request);
+  if (context.accessLog.isEnabled) {
+    const service = route?.config.serviceName;
+    const entry = { request, status, bytes, durationMs: 0, service, task: undefined };
+    context.accessLog.add({ client: client.peer.address, ...entry });
+  }
+  client.finish('');
+}
+
+/** Queues the head and body of a response. Returns the body's size. */
+export function queueLocalResponse(
+  { latin1 }: ExchangeContext,
+  client: ClientSide,
+  { status, body, fields }: LocalResponse,
+  request: RequestHead | undefined,
+): number {
+  const hasBody = body !== '' && request?.method !== 'HEAD';
+  client.respond({
+    status,
+    reason: reasonPhrase(status),
+    fields: `Content-Type: text/plain; charset=utf-8\r\n${fields}`,
+    contentLength: body.length,
+    hasBody,
+  });
+  if (!hasBody) return 0;
+  client.write(latin1.join([body], body.length));
+  return body.length;
+}

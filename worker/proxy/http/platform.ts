@@ -1,0 +1,41 @@
+import type { Address, ByteStream } from '../../../common/ports/net.ts';
+import type { ProxyBackend, ProxyCertificate } from '../../../proto/gen/node.ts';
+import type { Peer } from '../../routing/http/forwarded.ts';
+import type { BoundSocket } from '../port-listener.ts';
+import type { ExchangeContext } from './exchange-context.ts';
+import type { Latin1 } from './latin1.ts';
+import type { BackendPool } from './sides.ts';
+import type { Swept, Sweeper } from './sweeper.ts';
+
+/** A client's connection, in either protocol. */
+export interface ClientConnection extends Swept {
+  readonly peer: Peer;
+  /** Closes the connection once its requests in flight have ended. */
+  drain(): void;
+  destroy(): void;
+}
+
+/** What a client's connection needs from the HTTP proxy. */
+export interface ConnectionHost {
+  readonly context: ExchangeContext;
+  /** Registers a new connection. The host may destroy or drain it at once. */
+  opened(connection: ClientConnection): void;
+  closed(connection: ClientConnection): void;
+  /** Serves HTTP/1.1 on a stream that has not been started. */
+  serveHttp1(stream: ByteStream, peer: Peer): void;
+  /** Returns the certificate for a lower-case TLS server name, or undefined to refuse the handshake. */
+  certificateFor(serverName: string): ProxyCertificate | undefined;
+}
+
+/** The parts of the HTTP proxy that need Node: TLS, HTTP/2, fast text conversion and the access log's file. */
+export interface HttpPlatform {
+  readonly latin1: Latin1;
+  /** Listens for HTTPS and hands the connections to `host`. It fails like `Net.listen`. */
+  listenTls(address: Address & { kind: 'tcp' }, host: ConnectionHost): Promise<BoundSocket>;
+  /** Serves HTTP/2 on a stream that has not been started. */
+  serveHttp2(stream: ByteStream, peer: Peer, host: ConnectionHost): void;
+  /** Returns a pool of HTTP/2 connections without TLS. */
+  h2cPool(target: ProxyBackend, sweeper: Sweeper): BackendPool;
+  /** Appends a line to the access log. */
+  logAccess(line: string): void;
+}

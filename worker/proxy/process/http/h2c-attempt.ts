@@ -1,0 +1,133 @@
+import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
+import { http2Headers, http2Response, http2Trailers } from '../../../routing/http/http2-fields.ts';
+import type { Forward } from '../../../routing/http/router.ts';
+import type { Attempt, AttemptFailure, AttemptOwner } from '../../http/sides.ts';
+import { cancelCode, endStreamFlag, refusedStreamCode } from './http2-options.ts';
+
+/** One request to a task as a stream of an HTTP/2 connection. */
+export class H2cAttempt implements Attempt {
+  readonly #session: ClientHttp2Session;
+  readonly #onClosed: () => void;
+  #stream: ClientHttp2Stream | undefined;
+  #owner: AttemptOwner | undefined;
+  #hasResponse = false;
+  #responseTrailers = '';
+
+  /** @param onClosed called once, when the stream has closed or could not be opened. */
+  constructor(session: ClientHttp2Session, onClosed: () => void) {
+    this.#session = session;
+    this.#onClosed = onClosed;
+  }
+
+  begin(owner: AttemptOwner, { request, origin, target }: Forward): void {
+    const { method, authority, fields, bodyLength } = request;
+    const headers = http2Headers(fields.passed + origin.fields);
+    Object.assign(headers, { ':method': method, ':authority': authority, ':path': target });
+    if (fields.acceptsTrailers) headers['te'] = 'trailers';
+    if (bodyLength > 0) headers['content-length'] = String(bodyLength);
+    const hasBody = bodyLength !== 0;
+    this.#owner = owner;
+    try {
+      this.#stream = this.#session.request(headers, {
+        endStream: !hasBody,
+        waitForTrailers: hasBody,
+      });
+    } catch {
+      // The task sent GOAWAY a moment ago. The owner expects no call during this one.
+      queueMicrotask(() => {
+        this.#fail('unprocessed');
+        this.#onClosed();
+      });
+      return;
+    }
+    this.#listen(this.#stream, method);
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.#stream?.writable === true) this.#stream.write(bytes);
+  }
+
+  finish(trailers: string): void {
+    const stream = this.#stream;
+    if (stream?.writable !== true) return;
+    stream.once('wantTrailers', () => {
+      stream.sendTrailers(http2Headers(trailers));
+    });
+    stream.end();
+  }
+
+  flush(): boolean {
+    return this.#stream?.writableNeedDrain === false;
+  }
+
+  pause(): void {
+    this.#stream?.pause();
+  }
+
+  resume(): void {
+    this.#stream?.resume();
+  }
+
+  abort(): void {
+    this.#owner = undefined;
+    this.#stream?.close(cancelCode);
+    this.#stream?.resume();
+  }
+
+  #listen(stream: ClientHttp2Stream, method: string): void {
+    const onHead = (_headers: unknown, flags: number, raw?: string[]): void => {
+      const head = http2Response(raw ?? [], method, (flags & endStreamFlag) === 0);
+      if (head === undefined) {
+        this.#fail('invalid');
+        return;
+      }
+      this.#hasResponse = head.status >= 200;
+      this.#owner?.responseHead(head);
+      if (this.#hasResponse && !head.hasBody) this.#complete(stream);
+      else this.#owner?.flushResponse();
+    };
+    stream.on('headers', onHead);
+    stream.on('response', onHead);
+    // Node delivers the head a tick late, so reading earlier could pass the body on before it.
+    stream.once('response', () => {
+      stream.on('data', (bytes: Uint8Array) => {
+        this.#owner?.responseContent(bytes);
+        this.#owner?.flushResponse();
+      });
+    });
+    stream.on('trailers', (_headers: unknown, _flags: number, raw?: string[]) => {
+      const trailers = http2Trailers(raw ?? []);
+      if (trailers === undefined) this.#fail('invalid');
+      else this.#responseTrailers = trailers;
+    });
+    stream.on('end', () => {
+      // Node also ends the body of a stream that was reset.
+      if (this.#hasResponse && !stream.rstCode) this.#complete(stream);
+      else this.#fail(failureOf(stream));
+    });
+    stream.on('drain', () => this.#owner?.backendDrained());
+    stream.on('error', () => undefined);
+    stream.on('close', () => {
+      this.#fail(failureOf(stream));
+      this.#onClosed();
+    });
+  }
+
+  #complete(stream: ClientHttp2Stream): void {
+    const owner = this.#owner;
+    this.#owner = undefined;
+    if (!stream.closed && stream.state.localClose !== 1) this.abort();
+    owner?.responseEnd(this.#responseTrailers);
+  }
+
+  #fail(failure: AttemptFailure): void {
+    const owner = this.#owner;
+    if (owner === undefined) return;
+    this.abort();
+    owner.attemptFailed(failure);
+  }
+}
+
+function failureOf({ rstCode }: ClientHttp2Stream): AttemptFailure {
+  return rstCode === refusedStreamCode ? 'unprocessed' : 'broken';
+}

@@ -1,0 +1,83 @@
+import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { Duplex } from 'node:stream';
+import { limits } from '../../../../common/pure/limits.ts';
+import type { Peer } from '../../../routing/http/forwarded.ts';
+import type { ClientConnection, ConnectionHost } from '../../http/platform.ts';
+import { IdleTime } from '../../http/sweeper.ts';
+import { Http2ClientStream } from './http2-client-stream.ts';
+import { http2ConnectionWindowBytes, http2Options } from './http2-options.ts';
+
+const serverOptions = {
+  ...http2Options,
+  streamResetBurst: limits.http2ResetBurst,
+  streamResetRate: limits.http2ResetsPerSecond,
+};
+
+/** Serves HTTP/2 on one client's connection. */
+export class Http2ClientConnection implements ClientConnection {
+  readonly peer: Peer;
+  readonly #host: ConnectionHost;
+  readonly #socket: Duplex;
+  readonly #session: ServerHttp2Session;
+  readonly #streams = new Set<Http2ClientStream>();
+  /** The time without any stream. Pings and settings do not reset it. */
+  readonly #idle = new IdleTime();
+  #hasServed = false;
+
+  constructor(host: ConnectionHost, socket: Duplex, peer: Peer) {
+    this.peer = peer;
+    this.#host = host;
+    this.#socket = socket;
+    const http2 = process.getBuiltinModule('node:http2');
+    const session = http2.performServerHandshake(socket, serverOptions);
+    this.#session = session;
+    session.setLocalWindowSize(http2ConnectionWindowBytes);
+    // A protocol error closes the session, and each stream then ends its own exchange.
+    session.on('error', () => undefined);
+    session.on('stream', (stream: ServerHttp2Stream, _headers, _flags, raw: string[]) => {
+      this.#serve(stream, raw);
+    });
+    socket.on('error', () => undefined);
+    socket.on('close', () => {
+      session.destroy();
+      host.closed(this);
+    });
+    host.opened(this);
+  }
+
+  /** Sends GOAWAY, after which the client opens no more streams here. */
+  drain(): void {
+    this.#session.close();
+  }
+
+  destroy(): void {
+    for (const stream of this.#streams) stream.destroy();
+    this.#session.destroy();
+    this.#socket.destroy();
+  }
+
+  sweep(nowMs: number): void {
+    for (const stream of this.#streams) stream.sweep(nowMs);
+    if (this.#streams.size > 0) return;
+    const idleMs = this.#idle.at(nowMs);
+    if (this.#session.closed || this.#session.destroyed) {
+      if (idleMs >= limits.httpStallMs) this.destroy();
+    } else if (!this.#hasServed) {
+      if (idleMs >= limits.httpHeadMs) this.destroy();
+    } else if (idleMs >= limits.httpKeepAliveMs) {
+      this.#idle.reset();
+      this.drain();
+    }
+  }
+
+  #serve(stream: ServerHttp2Stream, raw: readonly string[]): void {
+    stream.on('error', () => undefined);
+    // The client may have reset the stream in the same packet that opened it.
+    if (stream.closed || stream.destroyed) return;
+    this.#hasServed = true;
+    this.#idle.reset();
+    const served = new Http2ClientStream(this.#host.context, stream, this.peer, raw);
+    this.#streams.add(served);
+    stream.on('close', () => this.#streams.delete(served));
+  }
+}

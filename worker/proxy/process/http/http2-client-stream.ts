@@ -1,0 +1,138 @@
+import type { ServerHttp2Stream } from 'node:http2';
+import { limits } from '../../../../common/pure/limits.ts';
+import type { Peer } from '../../../routing/http/forwarded.ts';
+import { unknownLength } from '../../../routing/http/header-fields.ts';
+import { http2Headers, http2Request, http2Trailers } from '../../../routing/http/http2-fields.ts';
+import { LocalResponse, refusal } from '../../../routing/http/local-response.ts';
+import type { ResponseHead } from '../../../routing/http/response-head.ts';
+import type { ExchangeContext } from '../../http/exchange-context.ts';
+import { openExchange, type Exchange } from '../../http/exchange.ts';
+import { answerLocally } from '../../http/local-answer.ts';
+import type { ClientSide } from '../../http/sides.ts';
+import { IdleTime } from '../../http/sweeper.ts';
+
+/** One request of a client over HTTP/2. */
+export class Http2ClientStream implements ClientSide {
+  readonly peer: Peer;
+  readonly #stream: ServerHttp2Stream;
+  /** The time since the exchange ended. */
+  readonly #idle = new IdleTime();
+  #exchange: Exchange | undefined;
+
+  constructor(
+    context: ExchangeContext,
+    stream: ServerHttp2Stream,
+    peer: Peer,
+    raw: readonly string[],
+  ) {
+    this.peer = peer;
+    this.#stream = stream;
+    const request = http2Request(raw, !stream.endAfterHeaders);
+    if (request instanceof LocalResponse) {
+      answerLocally(context, this, request);
+      return;
+    }
+    this.#exchange = openExchange(context, this, request);
+    if (this.#exchange === undefined) return;
+    const onGone = (): void => {
+      this.destroy();
+    };
+    stream.on('aborted', onGone);
+    stream.on('close', onGone);
+    stream.on('drain', () => this.#exchange?.clientDrained());
+    if (request.bodyLength !== 0) this.#readBody(request.bodyLength);
+    this.#exchange.flushRequest();
+  }
+
+  destroy(): void {
+    this.#exchange?.clientLeft();
+    this.abort();
+  }
+
+  sweep(nowMs: number): void {
+    if (this.#exchange !== undefined) this.#exchange.sweep(nowMs);
+    // The whole response is sent, so the client can stop sending its request.
+    else if (this.#isOpen() && this.#stream.state.localClose === 1) this.#stream.close();
+    else if (this.#idle.at(nowMs) >= limits.httpStallMs) this.abort();
+  }
+
+  respond({ status, fields, contentLength, hasBody }: ResponseHead): void {
+    if (!this.#isOpen()) return;
+    const stream = this.#stream;
+    const headers = http2Headers(fields);
+    headers[':status'] = String(status);
+    if (contentLength !== unknownLength) headers['content-length'] = String(contentLength);
+    try {
+      if (status < 200) stream.additionalHeaders(headers);
+      else stream.respond(headers, { endStream: !hasBody, waitForTrailers: hasBody });
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.#isOpen() && !this.#stream.writableEnded) this.#stream.write(bytes);
+  }
+
+  flush(): boolean {
+    return !this.#stream.writableNeedDrain;
+  }
+
+  finish(trailers: string): void {
+    const stream = this.#stream;
+    this.#exchange = undefined;
+    stream.resume();
+    if (!this.#isOpen() || stream.writableEnded) return;
+    stream.once('wantTrailers', () => {
+      stream.sendTrailers(http2Headers(trailers));
+    });
+    stream.end();
+  }
+
+  pause(): void {
+    this.#stream.pause();
+  }
+
+  resume(): void {
+    this.#stream.resume();
+  }
+
+  abort(): void {
+    this.#exchange = undefined;
+    // Without an error, Node would reset the stream with NO_ERROR, which reads like a complete response.
+    if (!this.#stream.destroyed) this.#stream.destroy(new Error('the response was aborted'));
+  }
+
+  #isOpen(): boolean {
+    return !this.#stream.closed && !this.#stream.destroyed;
+  }
+
+  /** @param length the declared length, which is enforced here because it frames the body on an HTTP/1.1 connection that others reuse. */
+  #readBody(length: number): void {
+    const stream = this.#stream;
+    const wrongLength = (): void =>
+      this.#exchange?.fail(refusal(400, 'the body differs from its Content-Length'));
+    let received = 0;
+    let trailers: string | undefined = '';
+    stream.on('data', (bytes: Uint8Array) => {
+      received += bytes.length;
+      if (length !== unknownLength && received > length) wrongLength();
+      this.#exchange?.requestContent(bytes);
+      this.#exchange?.flushRequest();
+    });
+    stream.on('trailers', (_headers: unknown, _flags: number, raw?: string[]) => {
+      trailers = http2Trailers(raw ?? []);
+    });
+    stream.on('end', () => {
+      if (this.#exchange === undefined) return;
+      // Node also ends the body of a stream that was reset.
+      if (!this.#isOpen()) this.destroy();
+      else if (length !== unknownLength && received !== length) wrongLength();
+      else if (trailers === undefined) this.#exchange.fail(refusal(400, 'forbidden trailer field'));
+      else {
+        this.#exchange.requestEnd(trailers);
+        this.#exchange.flushRequest();
+      }
+    });
+  }
+}

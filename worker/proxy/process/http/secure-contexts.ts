@@ -1,0 +1,38 @@
+import type { SecureContext } from 'node:tls';
+import type { Log } from '../../../../common/ports/log.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import type { ProxyCertificate } from '../../../../proto/gen/node.ts';
+
+/** Builds the TLS context of a certificate on first use, and keeps the most recently used ones. Each takes about 35 kB. */
+export class SecureContexts {
+  readonly #log: Log;
+  /** Least recently used first. The value is undefined for a certificate that cannot be loaded. */
+  readonly #contexts = new Map<ProxyCertificate, SecureContext | undefined>();
+
+  constructor(log: Log) {
+    this.#log = log;
+  }
+
+  of(certificate: ProxyCertificate): SecureContext | undefined {
+    const contexts = this.#contexts;
+    const context = contexts.has(certificate) ? contexts.get(certificate) : this.#load(certificate);
+    contexts.delete(certificate);
+    contexts.set(certificate, context);
+    for (const oldest of contexts.keys()) {
+      if (contexts.size <= limits.httpTlsContexts) break;
+      contexts.delete(oldest);
+    }
+    return context;
+  }
+
+  #load({ hosts, chainPem, keyPem }: ProxyCertificate): SecureContext | undefined {
+    try {
+      return process
+        .getBuiltinModule('node:tls')
+        .createSecureContext({ cert: chainPem, key: keyPem });
+    } catch (error) {
+      this.#log.at('error', 'the certificate of an HTTP route cannot be loaded', { hosts, error });
+      return undefined;
+    }
+  }
+}

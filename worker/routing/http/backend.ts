@@ -1,0 +1,81 @@
+import { backoffMs } from '../../../common/pure/backoff.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { mixName, type Random } from '../../../common/pure/random.ts';
+import type { ProxyBackend } from '../../../proto/gen/node.ts';
+
+const ejectionBackoff = { firstMs: limits.httpEjectFirstMs, maxMs: limits.httpEjectMaxMs };
+
+/** One task of an HTTP route, with its load and its recent failures. */
+export class Backend {
+  readonly target: ProxyBackend;
+  /** The value of the sticky cookie. Every node computes the same one, and it reveals neither the task's id nor its address. */
+  readonly cookie: string;
+  /** Requests in flight, including those that are still connecting. */
+  load = 0;
+  #failures = 0;
+  #ejections = 0;
+  #ejectedUntilMs = 0;
+
+  constructor(target: ProxyBackend) {
+    this.target = target;
+    this.cookie = [1, 2].map((seed) => mixName(seed, target.taskId).toString(36)).join('-');
+  }
+
+  isEjected(nowMs: number): boolean {
+    return nowMs < this.#ejectedUntilMs;
+  }
+
+  succeeded(): void {
+    this.#failures = 0;
+    this.#ejections = 0;
+  }
+
+  /** Records a failed request. `limits.httpEjectFailures` of them in a row eject the backend. */
+  failed(nowMs: number): void {
+    this.#failures += 1;
+    if (this.#failures >= limits.httpEjectFailures) this.eject(nowMs);
+  }
+
+  /** Takes the backend out of the rotation for a time that grows with each ejection since its last success. */
+  eject(nowMs: number): void {
+    if (this.isEjected(nowMs)) return;
+    this.#ejectedUntilMs = nowMs + backoffMs(ejectionBackoff, this.#ejections);
+    this.#ejections += 1;
+  }
+}
+
+/** What limits the choice of a backend for one request. */
+export interface PickOptions {
+  /** The backends that have already failed this request. */
+  readonly tried: readonly Backend[];
+  /** The value of the request's sticky cookie. */
+  readonly cookie: string | undefined;
+  readonly nowMs: number;
+  readonly random: Random;
+}
+
+/**
+ * Picks the backend that the cookie names, or else the less loaded of two random ones. An ejected backend is picked only when no other is left.
+ * Returns undefined when all have been tried.
+ */
+export function pickBackend(all: readonly Backend[], options: PickOptions): Backend | undefined {
+  const { tried, cookie, nowMs, random } = options;
+  const untried = tried.length === 0 ? all : all.filter((backend) => !tried.includes(backend));
+  if (cookie !== undefined) {
+    const named = untried.find((backend) => backend.cookie === cookie);
+    if (named !== undefined && !named.isEjected(nowMs)) return named;
+  }
+  const picked = lessLoadedOfTwo(untried, random);
+  if (picked === undefined || !picked.isEjected(nowMs)) return picked;
+  const healthy = untried.filter((backend) => !backend.isEjected(nowMs));
+  return lessLoadedOfTwo(healthy, random) ?? picked;
+}
+
+function lessLoadedOfTwo(backends: readonly Backend[], random: Random): Backend | undefined {
+  const count = backends.length;
+  if (count < 2) return backends[0];
+  const index = random.below(count);
+  const first = backends[index];
+  const second = backends[(index + 1 + random.below(count - 1)) % count];
+  return first !== undefined && second !== undefined && second.load < first.load ? second : first;
+}

@@ -1,0 +1,71 @@
+import type { RequestHead } from './request-head.ts';
+import { isIpAddress, type TrustedProxies } from './trusted-proxies.ts';
+
+/** The client's end of a connection to the proxy. */
+export interface Peer {
+  /** The client's IP address, without a zone. */
+  readonly address: string;
+  /** The proxy's port that the client connected to. */
+  readonly port: number;
+  /** The lower-case TLS server name. Undefined on a plain connection. */
+  readonly serverName: string | undefined;
+}
+
+/** Where a request came from, taking the word of trusted proxies. */
+export interface Origin {
+  readonly address: string;
+  /** True when the original client used HTTPS. */
+  readonly isSecure: boolean;
+  /** The `Forwarded`, `X-Forwarded-*` and `X-Real-IP` header lines for the task. */
+  readonly fields: string;
+}
+
+/**
+ * Builds the forwarding headers of a request. Those that the client sent are replaced, unless it is a trusted proxy.
+ *
+ * @param strippedPrefix the path prefix that the task does not receive, or an empty string.
+ */
+export function originOf(
+  request: RequestHead,
+  peer: Peer,
+  trusted: TrustedProxies,
+  strippedPrefix: string,
+): Origin {
+  const { address } = peer;
+  const { authority, fields } = request;
+  const isSecure = peer.serverName !== undefined;
+  const proto = isSecure ? 'https' : 'http';
+  const node = address.includes(':') ? `"[${address}]"` : address;
+  const forwarded = `for=${node};host="${authority}";proto=${proto}`;
+  if (fields.forwarding === undefined || !trusted.has(address)) {
+    const prefix = strippedPrefix === '' ? '' : `X-Forwarded-Prefix: ${strippedPrefix}\r\n`;
+    const lines = `X-Forwarded-For: ${address}\r\nX-Forwarded-Host: ${authority}\r\nX-Forwarded-Port: ${peer.port}\r\nX-Forwarded-Proto: ${proto}\r\nX-Real-IP: ${address}\r\nForwarded: ${forwarded}\r\n${prefix}`;
+    return { address, isSecure, fields: lines };
+  }
+  const values = new Map(fields.forwarding);
+  const append = (name: string, separator: string, value: string): void => {
+    const earlier = values.get(name);
+    values.set(name, earlier === undefined ? value : earlier + separator + value);
+  };
+  const client = clientOf(values.get('x-forwarded-for') ?? '', trusted) ?? address;
+  const claimedProto = values.get('x-forwarded-proto')?.toLowerCase() ?? proto;
+  append('x-forwarded-for', ', ', address);
+  append('forwarded', ', ', forwarded);
+  if (strippedPrefix !== '') append('x-forwarded-prefix', '', strippedPrefix);
+  // The proxy's own port would contradict a scheme that another proxy has set.
+  if (claimedProto === proto && !values.has('x-forwarded-port'))
+    values.set('x-forwarded-port', String(peer.port));
+  if (!values.has('x-forwarded-host')) values.set('x-forwarded-host', authority);
+  values.set('x-forwarded-proto', claimedProto);
+  // Many load balancers pass a client's own X-Real-IP on unchecked, so it is always computed here.
+  values.set('x-real-ip', client);
+  const lines = [...values].map(([name, value]) => `${name}: ${value}\r\n`).join('');
+  return { address: client, isSecure: claimedProto === 'https', fields: lines };
+}
+
+/** Returns the last address in an `X-Forwarded-For` list that is no trusted proxy. Earlier entries may be forged. */
+function clientOf(list: string, trusted: TrustedProxies): string | undefined {
+  const hops = list.split(',').map((hop) => hop.trim());
+  const client = hops.findLast((hop) => !trusted.has(hop)) ?? hops[0] ?? '';
+  return isIpAddress(client) ? client : undefined;
+}

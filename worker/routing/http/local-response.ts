@@ -1,0 +1,38 @@
+/** A plain-text response that the proxy generates itself: an error, a redirect or an ACME challenge response. */
+export class LocalResponse {
+  readonly status: number;
+  /** ASCII text. It never repeats anything that the client sent. */
+  readonly body: string;
+  /** Additional header lines, each ending in CRLF. */
+  readonly fields: string;
+
+  constructor(status: number, body: string, fields = '') {
+    this.status = status;
+    this.body = body;
+    this.fields = fields;
+  }
+}
+
+/** Returns an error response whose body is the line `reason`. */
+export function refusal(status: number, reason: string): LocalResponse {
+  return new LocalResponse(status, `${reason}\n`);
+}
+
+const reasonPhrases: Readonly<Record<number, string>> = {
+  200: 'OK',
+  308: 'Permanent Redirect',
+  400: 'Bad Request',
+  404: 'Not Found',
+  408: 'Request Timeout',
+  421: 'Misdirected Request',
+  431: 'Request Header Fields Too Large',
+  501: 'Not Implemented',
+  502: 'Bad Gateway',
+  503: 'Service Unavailable',
+  504: 'Gateway Timeout',
+};
+
+/** Returns the reason phrase of a status that the proxy generates, or an empty string. */
+export function reasonPhrase(status: number): string {
+  return reasonPhrases[status] ?? '';
+}

@@ -1,0 +1,32 @@
+/** Matches a path that some server might read differently from its literal form. */
+const unusual = /[%\\;]|\/[./]/;
+/** A malformed escape, an escaped NUL, or an overlong UTF-8 sequence. */
+const badEscape = /%(?![\da-f]{2})|%00|%c[01]%[89ab]|%e0%[89]|%f0%8/i;
+const dotSegment = /\/\.\.?(?:[/;]|$)/;
+
+/** Returns the path of a request target, without the query. */
+export function pathOf(target: string): string {
+  const query = target.indexOf('?');
+  return query === -1 ? target : target.slice(0, query);
+}
+
+/**
+ * Returns the path as the most lenient server would read it: escapes decoded, backslashes as slashes, and without `;parameters` or repeated
+ * slashes. Returns undefined if it has a `.` or `..` segment in that reading, or a bad escape.
+ */
+export function lenientPath(path: string): string | undefined {
+  if (!unusual.test(path)) return path;
+  if (badEscape.test(path)) return undefined;
+  const decoded = path
+    .replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
+      String.fromCharCode(Number.parseInt(hex, 16)),
+    )
+    .replaceAll('\\', '/');
+  if (dotSegment.test(decoded)) return undefined;
+  return decoded.replaceAll(/;[^/]*/g, '').replaceAll(/\/{2,}/g, '/');
+}
+
+/** True when `prefix`, which has no trailing slash, consists of the first whole segments of `path`. */
+export function hasPathPrefix(path: string, prefix: string): boolean {
+  return path.startsWith(prefix) && (path.length === prefix.length || path[prefix.length] === '/');
+}

@@ -1,0 +1,98 @@
+import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
+import { Backend } from './backend.ts';
+import { RequestCounts } from './request-counts.ts';
+import { hasPathPrefix, lenientPath } from './request-path.ts';
+import { StickyCookie } from './sticky-cookie.ts';
+import { isIpAddress } from './trusted-proxies.ts';
+import { wildcardOf } from './wildcard.ts';
+
+/** A route with the state that serving it needs. */
+export interface Route {
+  readonly config: ProxyRoute;
+  /** The path prefix without a trailing slash, so the root is the empty string. */
+  readonly prefix: string;
+  /** The prefix as `lenientPath` reads it. */
+  readonly lenientPrefix: string;
+  readonly backends: readonly Backend[];
+  readonly cookie: StickyCookie | undefined;
+  readonly counts: RequestCounts;
+}
+
+/** Finds the route of a host and path. A table never changes; its successor inherits the state of the backends and services that remain. */
+export class RouteTable {
+  /** Counts the requests that match no route. */
+  readonly unrouted: RequestCounts;
+  /** Each host's routes, longest prefix first. */
+  readonly #byHost = new Map<string, Route[]>();
+  readonly #backends = new Map<string, Backend>();
+  readonly #counts = new Map<string, RequestCounts>();
+
+  constructor(configs: readonly ProxyRoute[], previous?: RouteTable) {
+    this.unrouted = previous?.unrouted ?? new RequestCounts();
+    const routes = configs.map((config) => this.#routeOf(config, previous)).toSorted(byPrecedence);
+    for (const route of routes) {
+      for (const host of route.config.hosts) {
+        const known = this.#byHost.get(host);
+        if (known === undefined) this.#byHost.set(host, [route]);
+        else known.push(route);
+      }
+    }
+  }
+
+  /** @param reading which form of the routes' prefixes to compare `path` with. */
+  match(host: string, path: string, reading: 'prefix' | 'lenientPrefix'): Route | undefined {
+    const matches = (route: Route): boolean => hasPathPrefix(path, route[reading]);
+    return (
+      this.#byHost.get(host)?.find(matches) ?? this.#byHost.get(wildcardOf(host))?.find(matches)
+    );
+  }
+
+  /** True when a route with TLS matches `host`. */
+  hasTls(host: string): boolean {
+    return [host, wildcardOf(host)].some((name) =>
+      this.#byHost.get(name)?.some(({ config }) => config.tls),
+    );
+  }
+
+  backends(): Set<Backend> {
+    return new Set(this.#backends.values());
+  }
+
+  stats(): HttpStats[] {
+    const services = [...this.#counts].map(([serviceId, counts]) => counts.toStats(serviceId));
+    return services.length === 0 ? [] : [...services, this.unrouted.toStats('')];
+  }
+
+  #routeOf(config: ProxyRoute, previous: RouteTable | undefined): Route {
+    const { serviceId } = config;
+    const inherited = previous === undefined ? undefined : previous.#counts.get(serviceId);
+    const counts = this.#counts.get(serviceId) ?? inherited ?? new RequestCounts();
+    counts.serviceName = config.serviceName;
+    this.#counts.set(serviceId, counts);
+    const prefix = config.pathPrefix.replace(/\/+$/, '');
+    return {
+      config,
+      prefix,
+      lenientPrefix: lenientPath(prefix) ?? prefix,
+      // Only IP addresses are dialled, so that no route can make the proxy look up a name.
+      backends: config.backends
+        .filter(({ address, port }) => isIpAddress(address) && port >= 1 && port <= 65_535)
+        .map((target) => this.#backendOf(target, previous)),
+      cookie: config.sticky ? new StickyCookie(serviceId) : undefined,
+      counts,
+    };
+  }
+
+  #backendOf(target: ProxyBackend, previous: RouteTable | undefined): Backend {
+    const key = `${target.taskId} ${target.address} ${target.port}`;
+    const inherited = previous === undefined ? undefined : previous.#backends.get(key);
+    const backend = this.#backends.get(key) ?? inherited ?? new Backend(target);
+    this.#backends.set(key, backend);
+    return backend;
+  }
+}
+
+function byPrecedence(left: Route, right: Route): number {
+  const byLength = right.prefix.length - left.prefix.length;
+  return byLength || (left.config.serviceId < right.config.serviceId ? -1 : 1);
+}

@@ -1,0 +1,96 @@
+import type { ProxyHttp } from '../../../proto/gen/node.ts';
+import type { Backend } from './backend.ts';
+import { CertificateTable } from './certificate-table.ts';
+import { originOf, type Origin, type Peer } from './forwarded.ts';
+import { LocalResponse, refusal } from './local-response.ts';
+import type { RequestHead } from './request-head.ts';
+import { lenientPath, pathOf } from './request-path.ts';
+import { RouteTable, type Route } from './route-table.ts';
+import { TrustedProxies } from './trusted-proxies.ts';
+
+/** A request that goes to a task. */
+export interface Forward {
+  readonly kind: 'forward';
+  readonly route: Route;
+  readonly request: RequestHead;
+  readonly origin: Origin;
+  /** The path and query that the task receives. */
+  readonly target: string;
+}
+
+/** A request that the proxy answers itself. */
+interface Answer {
+  readonly kind: 'answer';
+  readonly route: Route | undefined;
+  readonly response: LocalResponse;
+}
+
+/** Decides for each request whether the proxy answers it, or which service gets it. */
+export class Router {
+  readonly certificates: CertificateTable = new CertificateTable();
+  #table = new RouteTable([]);
+  #trusted = new TrustedProxies([]);
+  /** What follows the host in a redirect to HTTPS. */
+  #httpsPortSuffix = '';
+
+  get table(): RouteTable {
+    return this.#table;
+  }
+
+  configure({ routes, trustedProxies, httpsPort }: ProxyHttp): void {
+    this.#table = new RouteTable(routes, this.#table);
+    this.#trusted = new TrustedProxies(trustedProxies);
+    this.#httpsPortSuffix = httpsPort === 443 || httpsPort === 0 ? '' : `:${httpsPort}`;
+  }
+
+  decide(request: RequestHead, peer: Peer): Forward | Answer {
+    const { host } = request;
+    const path = pathOf(request.target);
+    const early = this.#answerBeforeRouting(request, path, peer);
+    if (early !== undefined) return answer(early);
+    const lenient = lenientPath(path);
+    if (lenient === undefined) return answer(refusal(400, 'dot segment or bad escape in the path'));
+    const route = this.#table.match(host, path, 'prefix');
+    // Otherwise `/%61dmin` would reach the service of `/`, which might serve it as `/admin`.
+    if (lenient !== path && this.#table.match(host, lenient, 'lenientPrefix') !== route)
+      return answer(refusal(400, 'the path is ambiguous between two routes'));
+    if (route === undefined) return answer(refusal(404, 'no route for this host and path'));
+    const stripped = route.config.stripPath ? route.prefix : '';
+    const origin = originOf(request, peer, this.#trusted, stripped);
+    if (route.config.tls && !origin.isSecure && peer.serverName === undefined) {
+      const location = `Location: https://${host}${this.#httpsPortSuffix}${request.target}\r\n`;
+      return answer(new LocalResponse(308, '', location), route);
+    }
+    if (route.backends.length === 0)
+      return answer(refusal(503, 'the service has no healthy task'), route);
+    const rest = request.target.slice(stripped.length);
+    const target = rest.startsWith('/') ? rest : `/${rest}`;
+    return { kind: 'forward', route, request, origin, target };
+  }
+
+  /** Returns the backends that a request may be retried on. The table may have changed since the request was routed. */
+  currentBackends({ route, request }: Forward): readonly Backend[] {
+    const current = this.#table.match(request.host, pathOf(request.target), 'prefix');
+    return current?.config.serviceId === route.config.serviceId ? current.backends : [];
+  }
+
+  #answerBeforeRouting(request: RequestHead, path: string, peer: Peer): LocalResponse | undefined {
+    const { host } = request;
+    const { certificates } = this;
+    if (peer.serverName === undefined) {
+      const body =
+        request.method === 'GET' ? certificates.challengeResponse(host, path) : undefined;
+      return body === undefined ? undefined : new LocalResponse(200, body);
+    }
+    if (host === peer.serverName) return undefined;
+    // A browser reuses an HTTP/2 connection for the other names of its certificate.
+    const certificate = certificates.certificateFor(host);
+    if (certificate !== undefined && certificate === certificates.certificateFor(peer.serverName))
+      return undefined;
+    return refusal(421, 'the host does not match the TLS server name');
+  }
+}
+
+function answer(response: LocalResponse, route?: Route): Answer {
+  return { kind: 'answer', route, response };
+}
