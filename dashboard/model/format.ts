@@ -34,7 +34,7 @@ export function ago(elapsedMs: number): string {
 
 /** Drops the digest that follows a tag. */
 export function shortImage(image = ''): string {
-  return image.replace(/(?<=:[\w.-]+)@sha256:\w+$/, '');
+  return image.replace(/(:[\w.-]+)@sha256:\w+$/, '$1');
 }
 
 export function capitalize(text: string): string {

@@ -8,7 +8,7 @@ export interface LogLine {
 
 const headerBytes = 8;
 const lineCharsMax = 4000;
-const linePattern = /^(\d{4}-\S+Z) \S*com\.docker\.swarm\.task\.id=(\w*)\S* (.*)$/s;
+const linePattern = /^(\d{4}-\S+Z) \S*,com\.docker\.swarm\.task\.id=(\w*)\S* (.*)$/s;
 /** Colour and cursor sequences of terminals. */
 const escapePattern = /\p{Cc}\[[\d;?]*[A-Za-z]/gu;
 

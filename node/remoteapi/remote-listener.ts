@@ -28,7 +28,7 @@ interface Connection {
   readonly closed: AbortController;
 }
 
-/** Serves the API over TLS on `--api-addr`, to callers with a token or a client certificate. */
+/** Serves the API over TLS on `--api-addr`, to callers with a token or a client certificate, and the dashboard to anyone. */
 export class RemoteListener implements AsyncDisposable {
   readonly #parts: RemoteListenerParts;
   readonly #authenticator: Authenticator;

@@ -130,7 +130,7 @@ function writeService(service: ServiceView, error: string | undefined): ServiceS
     Name: spec.name,
     Stack: spec.labels.get('com.docker.stack.namespace') ?? '',
     Mode: modeNames[spec.mode?.mode?.kind ?? 'replicated'],
-    Image: (spec.task?.container?.image ?? '').replace(/(?<=:[\w.-]+)@sha256:\w+$/, ''),
+    Image: (spec.task?.container?.image ?? '').replace(/(:[\w.-]+)@sha256:\w+$/, '$1'),
     Ports: (endpoint?.ports ?? []).map(
       (port) =>
         `${port.publishedPort || '*'}:${port.targetPort}/${enumName(protocolNames, port.protocol)}`,

@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { root } from '../../tidy/repository.ts';
+import { MemberDaemon } from '../node/lib/member-daemon.ts';
 
 function run(program: string, args: readonly string[], cwd: string): string {
   return execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe' });
 }
 
-test('the tarball holds the built programs, which load without any other package', () => {
+test('the tarball holds the built programs, which load without any other package', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-pack-'));
   run('npm', ['pack', '--pack-destination', folder.path], root);
   const [tarball = ''] = globSync('*.tgz', { cwd: folder.path });
@@ -52,4 +53,14 @@ test('the tarball holds the built programs, which load without any other package
   expect(readFileSync(join(folder.path, 'build/LICENSES.txt'), 'utf8')).toMatch(
     /^==== @grpc\/grpc-js /m,
   );
+
+  const address = '127.0.0.74:24906';
+  const launcher = join(folder.path, 'cli/shoal');
+  await using daemon = await MemberDaemon.start('one', '127.0.0.74:24900', launcher, {
+    '--api-addr': address,
+  });
+  await daemon.init();
+  expect(
+    run('curl', ['-ksS', '--noproxy', '*', `https://${address}/ui/app.js`], folder.path),
+  ).toContain('Log in to Shoal');
 });

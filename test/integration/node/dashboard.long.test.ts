@@ -51,7 +51,9 @@ beforeAll(async () => {
   });
   await daemon.init();
   const Labels = { 'com.docker.stack.namespace': markup, [markup]: markup };
-  await create('web', { Resources: { Reservations: { NanoCPUs: 5e8 } } }, { Labels });
+  // A scale that rounded this number would replace the running task.
+  const ForceUpdate = JSON.rawJSON('9007199254740993');
+  await create('web', { ForceUpdate, Resources: { Reservations: { NanoCPUs: 5e8 } } }, { Labels });
   await create('huge', { Resources: { Reservations: { MemoryBytes: 2 ** 40 } } });
   await create('broken', {
     ContainerSpec: { Image: 'broken:1' },
@@ -180,6 +182,16 @@ test.each([
     const overflowing = `[...document.querySelectorAll('html, .card')].filter((each) => each.scrollWidth > each.clientWidth).length`;
     expect(await page.evaluate(overflowing)).toBe(0);
   }
+});
+
+test('the theme switch overrides the system, also after a reload', async () => {
+  const scheme = () => page.evaluate('getComputedStyle(document.documentElement).colorScheme');
+  await page.getByRole('button', { name: 'light and dark' }).click();
+  await page.reload();
+  await page.getByRole('heading', { name: 'Timeline' }).waitFor();
+  expect(await scheme()).toBe('dark');
+  await page.getByRole('button', { name: 'light and dark' }).click();
+  expect(await scheme()).toBe('light dark');
 });
 
 test('a quiet cluster causes no requests', async () => {
