@@ -1,5 +1,5 @@
-/** Pure, shell or edge code, or the tests, which may do anything. */
-export type CodeClass = 'pure' | 'shell' | 'edge' | 'test';
+/** Pure, shell or edge code, code for the browser, or the tests, which may do anything. */
+export type CodeClass = 'pure' | 'shell' | 'edge' | 'browser' | 'test';
 
 export interface Folder {
   /** From the root of the repository, with forward slashes; '.' is the root itself. */
@@ -201,6 +201,9 @@ export const layout: readonly Folder[] = [
   ...manager(),
   ...worker(),
   ...nodeAndClient(),
+  folder('browser', 'dashboard', ['common/pure', 'proto/http'], {
+    packages: ['preact', '@preact/signals'],
+  }),
   folder('test', 'test', []),
   folder('test', '.', [], { flat: true, packages: ['vitest', 'oxlint'] }),
 ];

@@ -21,7 +21,7 @@ export function repositoryFiles(): string[] {
 }
 
 export function sourceFiles(): string[] {
-  return repositoryFiles().filter((path) => path.endsWith('.ts') && !path.startsWith('dashboard/'));
+  return repositoryFiles().filter((path) => /\.tsx?$/.test(path));
 }
 
 export function readText(path: string): string {
