@@ -170,7 +170,8 @@ export function smallService(name: string): JsonObject {
 export function fullService(name: string): JsonObject {
   let spec: JsonValue = {};
   for (const [path, sample] of Object.entries(serviceSamples)) {
-    const isAlone = path === 'Mode.Global' || /\.(?:Mounts|Secrets|Configs|Networks)\./.test(path);
+    const isAlone =
+      /^Mode\.(?!Replicated\.)/.test(path) || /\.(?:Mounts|Secrets|Configs|Networks)\./.test(path);
     if (!('kept' in sample) || isAlone) continue;
     spec = withValue(spec, path.replace('HealthCheck', 'Healthcheck').split('.'), sample.kept);
   }

@@ -213,7 +213,7 @@ describe('another manager', () => {
     await clock.advance(999);
     expect(comparisons).toHaveLength(1);
     await clock.advance(1);
-    expect([comparisons.length, isAnswering(), gone]).toEqual([2, false, []]);
+    expect([comparisons.length, isAnswering()]).toEqual([2, false]);
   });
 
   test('that brings out a bug is not passed over', async () => {

@@ -32,7 +32,7 @@ test('a replica leaves a node after five failures though its slot keeps fewer ro
     const task = rig.tasks('web').at(-1);
     if (task === undefined) throw new Error('the slot is empty');
     nodes.push(task.nodeId);
-    rig.advance(5000);
+    rig.advance(60_000);
     rig.converge([new RestartDecider()]);
     rig.report(task, TaskState.failed);
   }
@@ -52,7 +52,7 @@ function attempts(words: Record<string, string>, good: string, rounds: number): 
       rig.advance(1);
       rig.report(task, task.nodeId === good ? TaskState.running : TaskState.rejected);
     }
-    rig.advance(5000);
+    rig.advance(60_000);
     return live
       .map(({ nodeId }) => nodeId)
       .toSorted()

@@ -175,9 +175,11 @@ describe.each([
     expect(events).toEqual(
       actions.map((action) => ({ type: kind, action, id: 's1', attributes, timeMs: 5 })),
     );
-    expect(rig.cluster.proposer.requests.map(({ reason }) => reason)).toEqual(
-      actions.map((action) => `${kind} ${action}`),
-    );
+    expect(rig.cluster.proposer.requests.map(({ reason }) => reason)).toEqual([
+      `${kind} create`,
+      `${kind} update`,
+      `${kind} remove: key`,
+    ]);
   });
 
   test('is listed whole among many', async () => {
