@@ -73,7 +73,8 @@ function configOf(port: number, group: BackendGroup): string {
   ].join('\n');
 }
 
-async function started(
+/** Waits until the child listens on `port`. */
+export async function started(
   name: string,
   child: ChildProcess,
   port: number,

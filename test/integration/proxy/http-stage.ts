@@ -88,6 +88,8 @@ export class HttpStage implements AsyncDisposable {
             servername: serverName,
             ca: this.ca,
           });
+    // After the response head, an error surfaces when the body is read.
+    sent.on('error', () => undefined);
     const [response] = await once(sent.end(body), 'response');
     return { status: response.statusCode, headers: response.headers, body: await text(response) };
   }

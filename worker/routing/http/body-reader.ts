@@ -44,7 +44,7 @@ export class PlainBodyReader implements BodyReader {
 
 /** Twelve hexadecimal digits keep a chunk's size a safe integer. */
 const sizeLine = /^[\da-f]{1,12}\r\n$/i;
-const sizeLineWithExtension = /^[\da-f]{1,12}(?:[\t ;][\t -~]*)?\r\n$/i;
+const sizeLineWithExtension = /^[\da-f]{1,12}(?:;[\w.-]+(?:=(?:[\w.+-]+|"[ !#-[\]-~]*"))?)*\r\n$/i;
 
 /** Reads a chunked body (RFC 9112, section 7.1). */
 export class ChunkedBodyReader implements BodyReader {

@@ -6,8 +6,8 @@ import type { ProxyCertificate } from '../../../../proto/gen/node.ts';
 /** Builds the TLS context of a certificate on first use, and keeps the most recently used ones. Each takes about 35 kB. */
 export class SecureContexts {
   readonly #log: Log;
-  /** Least recently used first. The value is undefined for a certificate that cannot be loaded. */
-  readonly #contexts = new Map<ProxyCertificate, SecureContext | undefined>();
+  /** Keyed by the PEM texts, so that a context outlives updates of other certificates. Least recently used first. The value is undefined for a certificate that cannot be loaded. */
+  readonly #contexts = new Map<string, SecureContext | undefined>();
 
   constructor(log: Log) {
     this.#log = log;
@@ -15,9 +15,10 @@ export class SecureContexts {
 
   of(certificate: ProxyCertificate): SecureContext | undefined {
     const contexts = this.#contexts;
-    const context = contexts.has(certificate) ? contexts.get(certificate) : this.#load(certificate);
-    contexts.delete(certificate);
-    contexts.set(certificate, context);
+    const key = certificate.chainPem + certificate.keyPem;
+    const context = contexts.has(key) ? contexts.get(key) : this.#load(certificate);
+    contexts.delete(key);
+    contexts.set(key, context);
     for (const oldest of contexts.keys()) {
       if (contexts.size <= limits.httpTlsContexts) break;
       contexts.delete(oldest);

@@ -1,0 +1,132 @@
+// The HTTP proxies that are compared. Each has one thread, routes the host `localhost` to the same backend, and adds forwarding headers.
+import { spawn } from 'node:child_process';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { newProxyHttp, type ProxyCertificate } from '../../../proto/gen/node.ts';
+import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { routeTo } from '../../lib/proxy-routes.ts';
+import { freePort } from '../../lib/sockets.ts';
+import { started, type Subject } from '../proxy/subjects.ts';
+
+export interface HttpSubject extends Subject {
+  readonly tlsPort: number;
+}
+
+const never = new AbortController().signal;
+/** Includes the folder into which `npm run test:long` installs Traefik. */
+const path = `${process.env['PATH']}:${join(import.meta.dirname, '../../../node_modules/.cache/traefik/bin')}`;
+const haproxyHead = `global
+  nbthread 1
+  maxconn 1000
+defaults
+  mode http
+  timeout connect 2s
+  timeout client 1h
+  timeout server 1h
+`;
+
+/** A second HAProxy that answers every request with 1 kB, because it takes little of the CPU that the proxies need. */
+export async function startBackend(): Promise<Subject> {
+  const port = await freePort();
+  const config = `${haproxyHead}frontend backend
+  bind 127.0.0.1:${port}
+  http-request return status 200 content-type text/plain string ${'x'.repeat(1024)}
+`;
+  return await run('haproxy', port, ['-db', '-f', 'haproxy.cfg'], { 'haproxy.cfg': config });
+}
+
+export async function startShoal(
+  backendPort: number,
+  certificate: ProxyCertificate,
+): Promise<HttpSubject> {
+  const daemon = await startProxyDaemon();
+  const [port, tlsPort] = await Promise.all([freePort(), freePort()]);
+  const group = { port: backendPort, backends: [{ taskId: 'task', address: '127.0.0.1' }] };
+  // The second route only opens the HTTPS port. The first has no TLS, so that plain requests are not redirected.
+  const routes = [
+    routeTo('localhost', group),
+    routeTo('localhost', group, { pathPrefix: '/tls', tls: true }),
+  ];
+  await daemon.client.apply(
+    1,
+    [],
+    never,
+    newProxyHttp({ routes, httpPort: port, httpsPort: tlsPort }),
+  );
+  await daemon.client.setCertificates({ certificates: [certificate], challenges: [] }, never);
+  const { pid } = daemon.client.status();
+  return {
+    name: 'shoal',
+    pid,
+    port,
+    tlsPort,
+    [Symbol.asyncDispose]: () => daemon[Symbol.asyncDispose](),
+  };
+}
+
+export async function startHaproxy(
+  backendPort: number,
+  { chainPem, keyPem }: ProxyCertificate,
+): Promise<HttpSubject> {
+  const [port, tlsPort] = await Promise.all([freePort(), freePort()]);
+  const config = `${haproxyHead}frontend web
+  bind 127.0.0.1:${port}
+  bind 127.0.0.1:${tlsPort} ssl crt site.pem
+  option forwardfor
+  use_backend tasks if { req.hdr(host),field(1,:) -i localhost }
+backend tasks
+  http-reuse always
+  server task 127.0.0.1:${backendPort}
+`;
+  const files = { 'haproxy.cfg': config, 'site.pem': chainPem + keyPem };
+  return { ...(await run('haproxy', port, ['-db', '-f', 'haproxy.cfg'], files)), tlsPort };
+}
+
+export async function startTraefik(
+  backendPort: number,
+  { chainPem, keyPem }: ProxyCertificate,
+): Promise<HttpSubject> {
+  const [port, tlsPort] = await Promise.all([freePort(), freePort()]);
+  const router = { rule: 'Host(`localhost`)', service: 'tasks' };
+  const config = {
+    http: {
+      routers: {
+        plain: { ...router, entryPoints: ['plain'] },
+        tls: { ...router, entryPoints: ['tls'], tls: {} },
+      },
+      services: {
+        tasks: { loadBalancer: { servers: [{ url: `http://127.0.0.1:${backendPort}` }] } },
+      },
+    },
+    tls: { certificates: [{ certFile: chainPem, keyFile: keyPem }] },
+  };
+  const flags = [
+    '--global.checkNewVersion=false',
+    '--global.sendAnonymousUsage=false',
+    `--entryPoints.plain.address=127.0.0.1:${port}`,
+    `--entryPoints.tls.address=127.0.0.1:${tlsPort}`,
+    '--providers.file.filename=routes.yml',
+  ];
+  return {
+    ...(await run('traefik', port, flags, { 'routes.yml': JSON.stringify(config) })),
+    tlsPort,
+  };
+}
+
+/** Starts a program in a new directory that holds `files`, and waits until it listens. */
+async function run(
+  program: string,
+  port: number,
+  flags: string[],
+  files: Record<string, string>,
+): Promise<Subject> {
+  const cwd = await mkdtemp(join(tmpdir(), 'shoal-bench-'));
+  for (const [name, text] of Object.entries(files)) await writeFile(join(cwd, name), text);
+  const child = spawn(program, flags, {
+    cwd,
+    stdio: 'ignore',
+    env: { ...process.env, PATH: path, GOMAXPROCS: '1' },
+  });
+  return await started(program, child, port, () => rm(cwd, { recursive: true, force: true }));
+}
