@@ -7,6 +7,7 @@ import {
   affectedSets,
   inRotation,
   nodesToProbe,
+  nodesToWatch,
 } from '../../../../../worker/routing/liveness/exclusions.ts';
 import { memberOf, overlay, serviceOf } from '../../../../lib/network-fixture.ts';
 
@@ -52,4 +53,14 @@ test('a node is probed only if this node can use its backends and has a choice',
   expect(probed([web, single], back)).toEqual([]);
   expect(probed([{ ...web, ports: [newPortConfig({})] }], back)).toHaveLength(3);
   expect(probed([single], front, ['node5'])).toEqual(['node5']);
+});
+
+test('a node watches the next four nodes that have a backend, even the only one of a service', () => {
+  const network = overlay('single', 60);
+  const sets = [1, 2, 4, 5, 6, 7].map((node) =>
+    serviceOf(200 + node, [network], [memberOf(node, 10 + node, [network])]),
+  );
+  expect(nodesToWatch(sets, 'node5')).toEqual(['node6', 'node7', 'node1', 'node2']);
+  expect(nodesToWatch(sets, 'node3')).toEqual(['node4', 'node5', 'node6', 'node7']);
+  expect(nodesToWatch(sets.slice(0, 2), 'node1')).toEqual(['node2']);
 });
