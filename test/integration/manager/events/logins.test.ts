@@ -143,8 +143,9 @@ test('TLS verifies the server and presents the client certificate', async () => 
   const trusting = (name: string) => ['--nats-ca', path(name), ...client];
   expect(await outcomeOf(brokerOf(nats.url, trusting('server.pem')))).toBe('core');
   expect(await outcomeOf(brokerOf(nats.url, trusting('client.pem')))).toMatch(/self-signed/);
+  // Without a client certificate, the server's reset may overtake its TLS alert.
   expect(await outcomeOf(brokerOf(nats.url, ['--nats-ca', path('server.pem')]))).toMatch(
-    /certificate/,
+    /certificate|ECONNRESET|EPIPE|closed the connection/,
   );
   const wrongKey = brokerOf(nats.url, [
     '--nats-cert',
