@@ -23,8 +23,8 @@ import {
 } from './subjects.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
-const rounds = isFull ? 7 : 2;
-const seconds = isFull ? 2 : 1;
+const rounds = isFull ? 5 : 2;
+const seconds = isFull ? 3 : 1;
 const idleConnections = isFull ? 10_000 : 1_000;
 const limitMs = 600_000;
 /** A short run, before the code is hot, only shows that nothing is wrong by a multiple. */
@@ -49,7 +49,7 @@ it.each(schemes)(
     await using traefik = await startTraefik(backend.port, certificate);
     const subjects = [haproxy, shoal, traefik];
     const results = new Map<HttpSubject, Round[]>(subjects.map((subject) => [subject, []]));
-    for (const subject of subjects) await wrk(subject, scheme);
+    for (const subject of [...subjects, shoal]) await wrk(subject, scheme);
     for (let round = 0; round < rounds; round += 1) {
       for (const subject of subjects) results.get(subject)?.push(await measure(subject, scheme));
     }

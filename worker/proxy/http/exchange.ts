@@ -146,8 +146,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     }
     if (idleMs < limits.httpStallMs) return;
     // A gRPC stream may be silent in both directions before its response headers.
-    const isStream =
-      this.#status !== 0 || grpcContentType.test(this.#forward.request.fields.passed);
+    const { route, request } = this.#forward;
+    const isGrpc = route.config.h2c && grpcContentType.test(request.fields.passed);
+    const isStream = this.#status !== 0 || isGrpc;
     const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
     if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
     else if (idleMs >= (isStream ? limits.httpStreamIdleMs : limits.httpResponseMs)) {

@@ -298,10 +298,12 @@ describe('a slow client', () => {
     expect(stage.network.openStreams).toBe(0);
   });
 
-  it('that stalls in its body gets 408', async () => {
+  it('that stalls in its body gets 408, even if it claims to be gRPC', async () => {
     await using stage = await Stage.start(1);
     stage.answer = () => undefined;
-    const client = await stage.send(`${head('POST /', 'Content-Length: 9')}half`);
+    const client = await stage.send(
+      `${head('POST /', 'Content-Length: 9', 'Content-Type: application/grpc')}half`,
+    );
     await stage.clock.advance(limits.httpStallMs + late);
     expect([statuses(client), stage.task.isClosed]).toEqual([[408], true]);
   });
