@@ -35,9 +35,12 @@ export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
   );
 }
 
-/** Docker has no events of type `task` or `cluster`, so a client gets them only if it names them. */
-function isOffered({ type }: ClusterEvent, filters: Filters): boolean {
-  if (type !== 'task' && type !== 'cluster') return true;
+/**
+ * A client gets health and cluster events only if it names their type. Release 0.1.0 sent the other
+ * task events to every client, so those need no filter.
+ */
+function isOffered({ type, action }: ClusterEvent, filters: Filters): boolean {
+  if (action !== 'health_status' && type !== 'cluster') return true;
   return filters.get('type')?.includes(type) === true || (filters.get(type) ?? []).length > 0;
 }
 

@@ -125,7 +125,9 @@ test('events go on while the node makes and leaves swarms, and are told afterwar
   const answer = await ask('GET', `/events?since=${since}&until=${Date.now() / 1000 - 0.001}`);
   const past = eventsIn(answer?.text ?? '');
   const types = new Set(past.map(({ Type }) => Type));
-  expect([...types].sort()).toEqual(expect.arrayContaining(['container', 'node', 'service']));
+  expect([...types].sort()).toEqual(
+    expect.arrayContaining(['container', 'node', 'service', 'task']),
+  );
   expect(past.map(({ timeNano }) => timeNano)).toEqual(
     past.map(({ timeNano }) => timeNano).toSorted((left, right) => left - right),
   );

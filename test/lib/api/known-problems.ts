@@ -62,6 +62,12 @@ export const knownProblems: readonly KnownProblem[] = [
     reason: 'so swarm mode says that nothing is locked',
   },
   {
+    route: /^GET \/events$/,
+    at: /^\/Type$/,
+    text: 'must be equal to one of the allowed values',
+    reason: 'only Shoal has task events, so that clients need not poll',
+  },
+  {
     route: services,
     at: /PreviousSpec$/,
     text: notDefined,

@@ -75,15 +75,16 @@ describe('events', () => {
   });
 
   test.each([
-    [{ scope: ['swarm'] }, ['service']],
-    [{ type: ['task'] }, ['task']],
-    [{ task: ['id-web'], type: ['task', 'cluster'] }, ['task', 'cluster']],
-    [{ type: ['service', 'task'] }, ['service', 'task']],
-  ])('of tasks and the cluster come only on request: %j gives %j', async (filters, expected) => {
-    const types = ['service', 'task', 'cluster'] as const;
-    const events = types.map((type) => ({ ...serviceEvent('web'), type }));
-    const text = await textWhile(withFilters(filters), ...events);
-    expect(text.match(/(?<="Type":")\w+/g)).toEqual(expected);
+    [{ scope: ['swarm'] }, ['service create', 'task create']],
+    [{ type: ['task'] }, ['task create', 'task health_status']],
+    [{ task: ['id-web'], type: ['cluster'] }, ['cluster create']],
+  ])('of health and the cluster come only on request: %j gives %j', async (filters, expected) => {
+    const events = ['service create', 'task create', 'task health_status', 'cluster create']
+      .map((name) => name.split(' '))
+      .map(([type, action]) => ({ ...serviceEvent('web'), type, action }));
+    const lines = (await textWhile(withFilters(filters), ...events)).trim().split('\n');
+    const seen = lines.map((text) => JSON.parse(text));
+    expect(seen.map(({ Type, Action }) => `${Type} ${Action}`)).toEqual(expected);
   });
 
   test('of scope swarm do not ask the engine', async () => {
