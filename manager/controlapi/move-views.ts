@@ -1,5 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
-import { MoveState, taskStateName, type PlannedMove } from '../../proto/gen/objects.ts';
+import { MoveState, TaskState, taskStateName, type PlannedMove } from '../../proto/gen/objects.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../proto/http/moves.ts';
 import { whyStopsFirst } from '../orchestrator/move/drain-order.ts';
 import { isSilent } from '../orchestrator/restart/node-health.ts';
@@ -69,23 +69,26 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         Name: task.slot === 0 ? name : `${name}.${task.slot}`,
         StopsFirst: task.move === undefined ? (whyStopsFirst(view, task) ?? '') : '',
         State: stateOf(task, node),
-        ...(replacement && {
-          Replacement: {
-            Node: nodeName(view, replacement.nodeId),
-            State: taskStateName(taskState(replacement)).toLowerCase(),
-            Error: taskError(replacement, view),
-          },
-        }),
+        ...(replacement && { Replacement: replacement }),
       };
     })
     .toSorted((left, right) => compareText(left.Name, right.Name));
 }
 
 /** Skips the replacement of an earlier move that was cancelled. */
-function replacementOf(view: StoreView, task: TaskRow): TaskRow | undefined {
+function replacementOf(view: StoreView, task: TaskRow): DrainedTask['Replacement'] {
   if (task.slot === 0 || (isWanted(task) && task.move === undefined)) return undefined;
-  const newest = slotIn(view, task.serviceId, slotIdOf(task)).tasks.at(-1);
-  return newest === task ? undefined : newest;
+  const { tasks } = slotIn(view, task.serviceId, slotIdOf(task));
+  const newest = tasks.at(-1);
+  if (newest === undefined || newest === task) return undefined;
+  // While a failed replacement is being restarted, its error is on the previous task.
+  const previous = tasks.at(-2);
+  const isRetry = newest.desiredState === TaskState.ready && previous !== task;
+  return {
+    Node: nodeName(view, newest.nodeId),
+    State: taskStateName(taskState(newest)).toLowerCase(),
+    Error: taskError(newest, view) || (isRetry ? (previous?.error ?? '') : ''),
+  };
 }
 
 function stateOf(task: TaskRow, node: NodeRow): DrainedTask['State'] {

@@ -1,5 +1,7 @@
-import { renderPlan } from '../../cli/render/moves.ts';
+import { drainProgress, renderDrainPlan, renderPlan } from '../../cli/render/moves.ts';
 import { rebalanceChange } from '../../manager/controlapi/move-control.ts';
+import { drainedTasks } from '../../manager/controlapi/move-views.ts';
+import { findNode } from '../../manager/controlapi/node.ts';
 import { moveStateName, type ServiceRebalance } from '../../proto/gen/objects.ts';
 import type { DeciderRig } from './decider-rig.ts';
 
@@ -8,6 +10,13 @@ export function startRebalance(rig: DeciderRig, services: readonly string[]): re
   const { result, reads, ops } = rebalanceChange(rig.view, services, rig.fixture.wallMs);
   if (ops.length > 0) rig.fixture.change({ reads, ops });
   return renderPlan(result).trimEnd().split('\n');
+}
+
+/** What `shoal node drain --wait` prints of the node's tasks: its plan, or their progress. */
+export function describeDrain({ view }: DeciderRig, node: string, part: string): readonly string[] {
+  const tasks = drainedTasks(view, findNode(view, node));
+  if (part === 'plan') return renderDrainPlan(node, tasks).trimEnd().split('\n');
+  return tasks.map(drainProgress);
 }
 
 /** One line for each move of a stored plan. */

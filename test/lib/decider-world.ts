@@ -41,7 +41,7 @@ import {
   type PortConfig,
 } from '../../proto/gen/specs.ts';
 import { describeRuns } from './decider-jobs.ts';
-import { describeMoves, startRebalance } from './decider-moves.ts';
+import { describeDrain, describeMoves, startRebalance } from './decider-moves.ts';
 import { DeciderRig } from './decider-rig.ts';
 import {
   list,
@@ -166,6 +166,7 @@ export class DeciderWorld {
     },
     // `rebalance [SERVICE...]` stores the plan that it prints; `moves SERVICE` prints the plan's progress.
     rebalance: ({ words }) => startRebalance(this.#rig, words),
+    drain: ({ words: [node = '', part = ''] }) => describeDrain(this.#rig, node, part),
     moves: ({ words: [id = ''] }) => describeMoves(this.#rig.view.service(id as never)?.rebalance),
     run: ({ words: [service = ''] }) => this.#run(service),
     runs: ({ words: [id = ''] }) => describeRuns(this.#rig.view.service(id as never)?.job),

@@ -206,6 +206,13 @@ test("an operator drains a node and cannot change the node's role", async () => 
   expect((await operator('POST', path, { ...Spec, Availability: 'drain' })).status).toBe(200);
 });
 
+test('a reader sees the plan of a rebalance, and an operator starts it', async () => {
+  expect((await reader('GET', '/shoal/rebalance/plan')).json.Moves).toEqual([]);
+  expect((await reader('POST', '/shoal/rebalance')).status).toBe(403);
+  expect((await operator('POST', '/shoal/rebalance?services=web')).status).toBe(200);
+  expect((await operator('POST', '/shoal/rebalance?services=web,nope')).status).toBe(404);
+});
+
 test('the timeline names the token behind each change, and shows no login or value', async () => {
   const { text, json } = await reader('GET', '/shoal/timeline');
   const lines = json.Entries.map(({ Actor, Message }) => `${Actor} ${Message}`);

@@ -68,11 +68,17 @@ export class MoveRules {
       if ((this.#terms.get(task.id) ?? term) < term) this.#seen(`${kind}: another leader finished`);
       return;
     }
-    const waitedMs = task.updatedAtMs - (this.#drainedAtMs.get(node.id) ?? 0);
+    const waitedMs = task.updatedAtMs - this.#drainBeganMs(task);
     const hasWaited = kind === 'drain' && (waitedMs >= drainMs || !this.#isTimeTrue);
     if (hasWaited && others.some(({ createdAtMs }) => createdAtMs > task.createdAtMs))
       this.#seen('drain: no replacement ran within 60 s');
     else this.#complain('T12', `a ${kind} stops ${task.id} though nothing else runs in its slot`);
+  }
+
+  /** A move continues if its node is made active and drained again before the leader has seen that. */
+  #drainBeganMs({ nodeId, move }: TaskRow): number {
+    const movedMs = move?.byRebalance === false ? move.sinceMs : Infinity;
+    return Math.min(movedMs, this.#drainedAtMs.get(nodeId) ?? 0);
   }
 }
 
