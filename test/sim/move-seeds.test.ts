@@ -1,0 +1,25 @@
+/** Whole clusters that drain nodes and rebalance while leaders change, from fixed seeds. */
+import { describe } from 'vitest';
+
+import { testFixedSeeds } from './seed-tests.ts';
+
+/** Chosen to be short and to reach each rare thing several times. */
+const seeds = [271, 326, 823];
+
+const rareThings = [
+  'drain: the replacement ran first',
+  'drain: another leader finished',
+  'rebalance: the replacement ran first',
+  'rebalance: another leader finished',
+  'rebalance completed',
+  'move cancelled',
+];
+
+const options = [
+  'maintenance=1,managers=3,workers=0,engineCallMs=200',
+  'stackClients=0,sharedClients=0,jobClients=0,disasters=0,autolock=0',
+];
+
+describe('a simulated cluster moves replicas without a dip', () => {
+  testFixedSeeds(seeds, rareThings, options.join());
+});
