@@ -25,7 +25,7 @@ export function explainSteps(cluster: Cluster): void {
         .poll(() => explain(), patience)
         .toMatchObject({
           code: 0,
-          stdout: 'picky has converged: 1 of 1 task running\n',
+          stdout: 'picky has converged: 1 of 1 task running',
         });
       const timeline = (await n2.shoal('timeline', '--since', '5m')).stdout;
       expect(timeline).toMatch(/user:local +node n1 updated: labels \+disk/);
@@ -36,7 +36,7 @@ export function explainSteps(cluster: Cluster): void {
       await swarm.must(n1, 'service', 'rm', 'picky');
       await n1.shoal('node', 'update', '--label-rm', 'disk', 'n1');
     }
-    expect((await n2.shoal('timeline', 'picky')).stdout).toMatch(/service picky removed\n/);
+    expect((await n2.shoal('timeline', 'picky')).stdout).toMatch(/service picky removed$/m);
     await expect.poll(() => n1.containers(), patience).toEqual([]);
   });
 }
