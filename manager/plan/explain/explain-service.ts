@@ -8,7 +8,7 @@ import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { placementHold } from '../../store/dependencies.ts';
 import { isJobSpec, latestRun } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isLive, isTerminal } from '../../store/task-state.ts';
+import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { counted, taskName } from '../names.ts';
 import { explainPlacement } from './placement.ts';
@@ -79,7 +79,8 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
   const last = tasks.at(-1);
   if (last === undefined) return [];
   if (tasks.some(isWanted)) {
-    return tasks.filter(isLive).flatMap((task) => {
+    return tasks.filter(isWanted).flatMap((task) => {
+      if (isComplete(task) && isJobSpec(task.revision.spec)) return [];
       if (!isRunning(task)) return [{ task, wait: waitOf(scope, task, tasks) }];
       const wait = crashLoopWait(scope, task, tasks);
       return wait === undefined ? [] : [{ task, wait }];

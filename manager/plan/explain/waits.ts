@@ -30,6 +30,11 @@ export function waitOf(
   task: TaskRow,
   slot: readonly TaskRow[],
 ): Wait | undefined {
+  if (isTerminal(task)) {
+    // A task that ends during its own restart delay, as after a failed pull, stays until the delay is over.
+    const Message = `${endOf(scope.view, task)}; the restart policy applies next`;
+    return { Cause: 'restart', Blocked: false, Message };
+  }
   if (task.allocatedAtMs === 0) return allocationWait(scope, task);
   const { view, clusterMs, hold } = scope;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
