@@ -45,7 +45,7 @@ Exit codes:
   2    wrong command, option or argument: nothing was asked of the daemon
   3    the update failed and was rolled back: the service runs as before
   4    the update or the rollback stopped half-way: tasks of two specs are there
-  130  interrupted: what was asked for goes on in the background
+  130  interrupted: the requested operation continues in the background
 
 Run "shoal daemon --help" for the options of the node itself.
 `;

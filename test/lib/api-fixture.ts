@@ -31,7 +31,10 @@ export const productInfo: ProductInfo = {
   memoryBytes: 1024,
 };
 
-/** An engine that answers as told: by path without version and query; what it was asked is kept. */
+/**
+ * A fake engine HTTP client with scripted responses, keyed by path without version and query. It
+ * records the requests.
+ */
 export class FakeEngineHttp implements EngineHttp {
   version: string | undefined = '1.49';
   readonly requests: EngineRequest[] = [];
@@ -85,7 +88,7 @@ const caller: Caller = {
   traceId: 't1',
 };
 
-/** The API over fakes, asked without any server. */
+/** The HTTP API over fakes, called directly without a server. */
 export class ApiFixture {
   readonly control: FakeNodeControl;
   readonly engine: FakeEngineHttp = new FakeEngineHttp();
@@ -112,7 +115,10 @@ export class ApiFixture {
     });
   }
 
-  /** As `ask`, without reading the body; undefined = passes through. */
+  /**
+   * Like `ask`, but does not read the body. Undefined if the request would be forwarded to the
+   * engine.
+   */
   async open(
     method: string,
     target: string,

@@ -11,7 +11,7 @@ import { ConsensusProbe, fixedEntropy, testCipher } from './consensus.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** The clock of one life of a process: nothing that sleeps wakes after its end. */
+/** The clock of one process run. Pending sleeps never resolve after the process ends. */
 class LifeClock implements Clock {
   readonly #clock: VirtualClock;
   readonly #end = Promise.withResolvers<void>();
@@ -68,11 +68,14 @@ export interface GroupOptions {
   readonly diskMs?: number;
 }
 
-/** Drivers with disks in memory on one virtual clock, and a network between them that can be cut. */
+/**
+ * A Raft group of consensus drivers with in-memory disks, a virtual clock and a network that can be
+ * partitioned.
+ */
 export class ConsensusGroup {
   readonly clock = new VirtualClock();
   ids: readonly number[];
-  /** Who voted when the log was begun. */
+  /** The initial voters of the group. */
   readonly #voters: readonly number[];
   readonly random: Random;
   readonly #changes: Partial<DriverOptions>;
@@ -102,7 +105,9 @@ export class ConsensusGroup {
     return life.probe;
   }
 
-  /** Begins a life on what the last one left durable. Main applies all that it is given at once. */
+  /**
+   * Starts a member from its durable state. The fake main thread applies committed entries at once.
+   */
   start(id: number, extra: Partial<DriverOptions> = {}): void {
     this.#starts += 1;
     const random = this.random.fork(`life ${this.#starts}`);
@@ -131,13 +136,13 @@ export class ConsensusGroup {
     this.#lives.set(id, { probe, clock, disk });
   }
 
-  /** A member that nobody knows yet. */
+  /** Adds a process that is not yet in the Raft configuration. */
   addProcess(id: number): void {
     this.ids = [...this.ids, id];
     this.start(id);
   }
 
-  /** Asks the leader for one change; gives what became of it. */
+  /** Proposes one membership change to the leader and returns its outcome. */
   async change(type: ChangeType, nodeId: number): Promise<string | undefined> {
     const leader = await this.untilLeader();
     const request = this.probe(leader).changeMembers(type, nodeId);
@@ -145,7 +150,7 @@ export class ConsensusGroup {
     return this.probe(leader).outcomeOf(request);
   }
 
-  /** Who belongs to the group, as a member was told last. */
+  /** The Raft configuration that a member last reported. */
   members(id: number): ConfState | undefined {
     return this.probe(id).all('members').at(-1)?.confState;
   }
@@ -159,7 +164,7 @@ export class ConsensusGroup {
     this.#lives.delete(id);
   }
 
-  /** The thread of a member that lives is late by so much each time that it wakes. */
+  /** Delays every timer of a running member by `lateMs`. */
   delay(id: number, lateMs: number): void {
     const life = this.#lives.get(id);
     if (life !== undefined) life.clock.lateMs = lateMs;
@@ -170,12 +175,12 @@ export class ConsensusGroup {
     this.#lives.get(id)?.disk.setCapacity(bytes);
   }
 
-  /** Turns one bit of a file of a member that lives. */
+  /** Flips one bit in a file of a running member. */
   damage(id: number, path: string, offset: number): void {
     this.#lives.get(id)?.disk.corrupt(path, offset);
   }
 
-  /** The disk of a member that lives neither does what it is asked nor fails, until `resumeDisk`. */
+  /** Makes all disk calls of a running member hang until `resumeDisk`. */
   hangDisk(id: number): void {
     this.#lives.get(id)?.disk.hang();
   }
@@ -193,7 +198,7 @@ export class ConsensusGroup {
     return copy;
   }
 
-  /** Puts a copy in the place of what a member that is down has on its disk. */
+  /** Restores a stopped member's disk from a copy. */
   async putBack(id: number, copy: DiskCopy): Promise<void> {
     await this.#atDisk(id, async (disk) => {
       await disk.removeTree('/raft');
@@ -255,7 +260,7 @@ export class ConsensusGroup {
     return this.leader ?? 0;
   }
 
-  /** All that a member handed over in this life. */
+  /** The committed entries that a member has delivered since its last start. */
   entries(id: number): readonly CommittedEntry[] {
     return this.probe(id)
       .all('committed')

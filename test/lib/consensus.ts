@@ -63,7 +63,7 @@ export function entriesFrom(first: number, count: number, term = 1): Entry[] {
   return Array.from({ length: count }, (_, offset) => entryAt(first + offset, term));
 }
 
-/** What a lone member touches the world with. */
+/** The ports (I/O dependencies) of a single-member group. */
 export function lonePorts(
   disk: Disk,
   entropySeed: number,
@@ -73,15 +73,18 @@ export function lonePorts(
   return { disk, entropy, cipher: testCipher(), clock, peers: noPeers };
 }
 
-/** Main's end of an in-process consensus, with everything that it heard. */
+/** Plays the main thread for an in-process consensus driver, and records every message from it. */
 export class ConsensusProbe {
   readonly port: LocalConsensusPort;
   readonly heard: FromConsensus[] = [];
-  /** Whether it says of all entries at once that they are applied, gives their credit back, and sends the snapshots that are wanted. */
+  /**
+   * If true, acknowledges all entries as applied at once, releases their credit, and sends
+   * requested snapshots.
+   */
   appliesAll = false;
-  /** Whether main answers when it is told how far the others are. */
+  /** If true, responds to the driver's reports of the other members' progress. */
   answers = true;
-  /** Whether main says that it has taken in a piece of a snapshot. */
+  /** If true, acknowledges snapshot chunks. */
   takesChunks = true;
   #applied = { index: 0, term: 0 };
   #chunks: Uint8Array[] = [];
@@ -117,7 +120,7 @@ export class ConsensusProbe {
     this.post({ kind: 'credit', entries, bytes });
   }
 
-  /** Applies all that it was given and did not apply, and goes on doing so. */
+  /** Applies the backlog of entries, and every later entry as it arrives. */
   catchUp(): void {
     this.appliesAll = true;
     for (const { entries } of this.all('committed')) {

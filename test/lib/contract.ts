@@ -102,8 +102,8 @@ export function messageArbitrary(name: string): fc.Arbitrary<AnyMessage> {
 }
 
 /**
- * Message `name` with every field set, most of them to what tells them apart: their name or number. Of the alternatives of a oneof the one at
- * `turn`, counted round.
+ * Builds message `name` with every field set, mostly to its own name or number. `turn` selects the
+ * alternative of each oneof, modulo their count.
  */
 export function filledMessage(name: string, turn = 0): AnyMessage {
   const members = messageSchema(name).members.map((member) => {

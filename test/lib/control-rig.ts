@@ -53,7 +53,7 @@ export function spec(name: string, fields: Partial<ServiceSpec> = {}, replicas =
   });
 }
 
-/** Tasks that write nothing. */
+/** A log source without any output. */
 export const noLogs: ControlApiParts['logs'] = {
   async *read() {},
 };
@@ -64,7 +64,7 @@ export class ControlRig {
   readonly clock = new VirtualClock();
   /** Ids that services get, in order. */
   ids: string[] = ['s1', 's2', 's3', 's4'];
-  /** What whoever wants to change something is told. */
+  /** If set, every write fails with this error. */
   refusal: ShoalError | undefined;
   /** Ids of managers that do not answer. */
   readonly silent = new Set<string>();

@@ -28,7 +28,7 @@ import { allDeciders } from './loop-bench.ts';
 export const nodeIds = ['n1', 'n2', 'n3'];
 const serviceIds = ['web', 'job', 'slow'];
 
-/** Something that happens to a cluster; numbers pick among what is there. */
+/** A random cluster event. Its numbers are indexes into the existing objects. */
 export type Action =
   | { readonly kind: 'scale'; readonly service: number; readonly replicas: number }
   | { readonly kind: 'report'; readonly task: number; readonly state: TaskState }
@@ -210,7 +210,7 @@ function pick<Item>(items: readonly Item[], at: number): Item | undefined {
   return items[at % Math.max(1, items.length)];
 }
 
-/** Lets `step` happen; nothing happens when there is nothing to pick. */
+/** Applies `step`; does nothing if the object it needs does not exist. */
 export function perform(rig: DeciderRig, step: Action): void {
   if (step.kind === 'advance') rig.advance(step.ms);
   else if (step.kind === 'node') rig.nodeState(pick(nodeIds, step.node) ?? '', step.state);
@@ -266,7 +266,10 @@ function decide(rig: DeciderRig, at: number, keyAt: number): void {
   if (decider !== undefined && key !== undefined) rig.settle(decider, key, 50);
 }
 
-/** Holds what must be true at every moment: one wanted task a slot, start-first one more while it is replaced; one holder an address. */
+/**
+ * Asserts the safety invariants: one desired task per slot (two during a start-first update), and
+ * one owner per address.
+ */
 export function checkSafety(rig: DeciderRig): void {
   const wanted = new Map<string, number>();
   const owners = new Map<string, string>();
@@ -286,7 +289,7 @@ export function checkSafety(rig: DeciderRig): void {
   }
 }
 
-/** Everything heals, and nodes do what they are told, until nothing moves any more. */
+/** Recovers all nodes and lets them run their tasks until the cluster converges. */
 export function calmDown(rig: DeciderRig): void {
   for (const id of nodeIds) {
     rig.nodeState(id, NodeState.nodeReady);
@@ -308,7 +311,10 @@ export function obey(rig: DeciderRig, task: TaskRow): void {
   else if (task.desiredState > task.reportedState) rig.report(task, task.desiredState);
 }
 
-/** Holds what must be true in the end: the replicas that were asked for run or say why not, and nothing is left over. */
+/**
+ * Asserts liveness after convergence: each replica runs or has a pending reason, and no leftovers
+ * remain.
+ */
 export function checkLiveness(rig: DeciderRig): void {
   for (const service of rig.view.services()) {
     const mode = service.current.spec.mode?.mode;

@@ -37,7 +37,10 @@ export interface DecidedCall {
   readonly more: boolean;
 }
 
-/** Drives deciders by hand against a real store: decides, applies, and holds what every decider promises. */
+/**
+ * Runs deciders step by step against a real store, and asserts the contract that every decider must
+ * keep.
+ */
 export class DeciderRig {
   readonly fixture = new StoreFixture();
   nowMs = 1000;
@@ -74,14 +77,14 @@ export class DeciderRig {
     for (const draft of sets) this.fixture.change(draft);
   }
 
-  /** Applies the set, if nothing that it relies on has changed since it was decided. */
+  /** Applies the change set unless a row that it depends on has changed since the decision. */
   try(draft: Draft): boolean {
     return this.fixture.apply(draft).outcome.kind === 'done';
   }
 
   /**
-   * Decides and applies until nothing is left to do, and gives all sets.
-   * @throws when that takes more calls than any honest decision does.
+   * Decides and applies until the decider has nothing to do, and returns all change sets.
+   * @throws if the decider does not converge within the call limit
    */
   settle(decider: Decider, key: string, rows?: number): readonly Draft[] {
     const sets: Draft[] = [];
@@ -166,7 +169,10 @@ export class DeciderRig {
     this.fixture.service(id, { spec: whole, job: jobAfterDeploy(whole) });
   }
 
-  /** A user puts another spec, which ends what the last update said; or goes back to the previous one. */
+  /**
+   * Updates or rolls back a service's spec as a user would, which clears the previous update
+   * status.
+   */
   update(id: string, spec: Partial<ServiceSpec> | 'rollback'): void {
     const row = this.view.service(id as never);
     if (row === undefined) throw new Error(`no such service: ${id}`);

@@ -3,11 +3,11 @@ import { expectGolden } from './golden.ts';
 import { DeciderWorld } from './decider-world.ts';
 
 /**
- * Runs a script of commands against deciders and a real store, and compares what they print with what the script says;
- * `vitest -u` writes it anew.
+ * Runs a script of commands against the deciders and a real store, and compares the output with the
+ * script's. `vitest -u` rewrites the expected output.
  *
- * A script is paragraphs: comments (`# ...`), one command a line, `----`, and what the commands printed. Values of
- * `name=value` may not hold blanks; `_` stands for one. The commands are the methods of `DeciderWorld`.
+ * Each paragraph has comments (`# ...`), one command per line, `----`, and the output. In
+ * `name=value`, write `_` for a space. The commands are defined in `DeciderWorld`.
  */
 export async function runScript(path: string): Promise<void> {
   const text = readFileSync(new URL(`../testdata/${path}`, import.meta.url), 'utf8');

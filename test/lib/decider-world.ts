@@ -57,7 +57,10 @@ import { spreadPlanner } from '../../manager/plan/rebalance-plan.ts';
 
 type Handler = (command: Command) => readonly string[];
 
-/** A cluster made by commands, in which tasks are called `web.1#1`: service, slot, and which of the slot's tasks by age. */
+/**
+ * The cluster that decider scripts act on. Tasks are named like `web.1#1`: service, slot, and the
+ * task's ordinal in the slot.
+ */
 export class DeciderWorld {
   readonly #rig = new DeciderRig();
   /** Names of tasks as they were given, also when the row is gone. */
@@ -108,7 +111,7 @@ export class DeciderWorld {
       this.#rig.service(id, parseServiceSpec(options));
       return [];
     },
-    // Another spec: what is not named stays as the last command said.
+    // Updates a service's spec. Options that are not given keep their last value.
     respec: ({ words: [id = ''], options }) => {
       const merged = new Map([...(this.#options.get(id) ?? []), ...options]);
       this.#options.set(id, merged);
@@ -120,7 +123,7 @@ export class DeciderWorld {
       return [];
     },
     status: ({ words: [id = ''] }) => [this.#status(id)],
-    // Nodes do what they are told, once.
+    // Nodes move their tasks towards the desired state, once.
     work: ({ words: [id = ''] }) => {
       for (const task of this.#rig.tasks(id)) this.#workOn(task);
       return [];
@@ -286,7 +289,10 @@ export class DeciderWorld {
     return results;
   }
 
-  /** `wakes restart,update node-labels n1 zone:b`: lets that happen, and names what these deciders are to look at because of it. */
+  /**
+   * `wakes restart,update node-labels n1 zone:b` runs the command and prints the keys that it marks
+   * dirty in those deciders.
+   */
   #wakes({ words: [names, ...line] }: Command): readonly string[] {
     const watcher = this.#rig.fixture.store.watch(undefined, () => undefined);
     this.run(line.join(' '));
@@ -300,7 +306,10 @@ export class DeciderWorld {
     });
   }
 
-  /** All deciders to a standstill, the node's part included: what is placed and wanted runs, what is not wanted stops. */
+  /**
+   * Runs all deciders and the nodes until the cluster converges: assigned tasks run and unwanted
+   * tasks stop.
+   */
   #run(service: string): readonly string[] {
     const deciders = Object.values(this.#deciders).map((make) => make());
     this.#rig.converge(deciders);

@@ -52,7 +52,7 @@ import { VirtualClock } from './virtual-clock.ts';
 /** Reads one stream to its end and keeps what came. */
 export class Reader<Message> {
   readonly messages: Message[] = [];
-  /** Why it ended; undefined while it goes on. */
+  /** Why the stream ended; undefined while it is open. */
   ended: string | undefined;
 
   async follow(stream: AsyncIterable<Message>): Promise<void> {
@@ -104,7 +104,7 @@ export class NodeClient {
     return this.read(this.client.endpoints(request, this.options));
   }
 
-  /** Says that its picks follow the endpoints of `version`. */
+  /** Acknowledges the endpoints of `version`. */
   async acknowledge(version: number): Promise<void> {
     const request = newAcknowledgeEndpointsRequest({ sessionId: this.sessionId, version });
     await this.client.acknowledgeEndpoints(request, this.options);
@@ -167,7 +167,7 @@ export class DispatcherRig {
   readonly dispatcher: Dispatcher;
   readonly stop = new AbortController();
 
-  /** @param other one of another manager, whose store and time it has. */
+  /** @param other another manager's rig, whose store and clock this one shares */
   constructor(other?: DispatcherRig) {
     this.clock = other?.clock ?? new VirtualClock();
     this.proposer = other?.proposer ?? new StoreProposer();

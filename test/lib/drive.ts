@@ -1,6 +1,6 @@
 import type { VirtualClock } from './virtual-clock.ts';
 
-/** Lets virtual time pass, one timer at a time, until `call` has an outcome, and gives it. */
+/** Advances virtual time one timer at a time until `call` settles, and returns its result. */
 export async function drive<T>(clock: VirtualClock, call: Promise<T>): Promise<T> {
   let isOver = false;
   const end = (): void => {

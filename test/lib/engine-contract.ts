@@ -18,7 +18,7 @@ export interface ContractWorld {
   readonly run: <T>(call: Promise<T>) => Promise<T>;
   /** Lets a little time pass. */
   readonly pause: () => Promise<void>;
-  /** Takes a container off a network, with force, as somebody else than Shoal may do. */
+  /** Force-disconnects a container from a network, as an operator might. */
   readonly disconnect: (network: string, container: string) => Promise<void>;
 }
 
@@ -32,8 +32,8 @@ function uniqueName(): string {
 }
 
 /**
- * What `EngineApi` promises, as tests: the same for the fake engine, for the client on a fake `dockerd`, and for the client on a real one.
- * So what the simulator relies on is what the real engine does.
+ * The contract tests of `EngineApi`. They run against the fake engine, the client on a fake
+ * `dockerd`, and the client on a real one, so that the simulator's engine matches the real engine.
  */
 export function engineContract(world: () => ContractWorld): void {
   describesItself(world);

@@ -29,7 +29,7 @@ export const ingress: NodeNetwork = newNodeNetwork({
 });
 
 export function silent(): void {
-  // Progress that nobody wants.
+  // The test ignores progress reports.
 }
 
 /** Executors of one node over a fake engine, on virtual time. */

@@ -24,16 +24,20 @@ const signer = new X509Signer();
 const entropy: Entropy = { bytes: (length) => new Uint8Array(randomBytes(length)) };
 
 /**
- * Managers of one cluster at addresses, over memory: they take nodes in and renew certificates with real keys, and are told what to answer otherwise.
+ * In-memory managers that serve joins and certificate renewals with real keys. A test can script
+ * failures.
  */
 export class FakeManagers implements ClusterNets {
   readonly foundation: NewAuthority;
-  /** Thrown by the manager at that address, instead of an answer. Whoever is in no address book does not answer at all. */
+  /** The error that the manager at each address throws. Unknown addresses never respond. */
   readonly failures = new Map<string, ShoalError>();
   readonly dialed: string[] = [];
   readonly joined: JoinRequest[] = [];
   readonly renewed: RenewRequest[] = [];
-  /** Where nodes said that they are now, and to whom: `m2:2377: 10.0.0.9:2377`. */
+  /**
+   * Address changes that nodes reported, as `manager: new address`, such as `m2:2377:
+   * 10.0.0.9:2377`.
+   */
   readonly moved: string[] = [];
   /** What the next node becomes, or the node has become. */
   role: NodeRole = NodeRole.worker;

@@ -54,7 +54,7 @@ const fakeClusterId = 'cluster000000000000000a1a';
 /** 2026-01-01 00:00:00 UTC plus 1.5 s: shows how fractions are written. */
 export const fakeTimeMs = 1_767_225_601_500;
 
-/** A cluster of one node in memory that starts every task at once: what the API's tests ask. */
+/** An in-memory single-node cluster for API tests. It starts every task at once. */
 export class FakeCluster implements ClusterApi {
   /** The real use cases, over a store of their own. */
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
@@ -443,7 +443,7 @@ export class FakeNodeControl implements NodeControl {
     return Promise.reject(new ShoalError('conflict', 'swarm is not locked'));
   }
 
-  /** Ends all streams of events, those to come too, once they gave what is remembered. */
+  /** Ends all current and future event streams after they have delivered the stored events. */
   endEvents(): void {
     this.#ended.abort();
   }

@@ -13,7 +13,10 @@ export interface SeenRequest {
   readonly text: string;
 }
 
-/** What it answers: a value becomes JSON, a text goes out as it is, nothing at all ends the connection. */
+/**
+ * A scripted response: a value is sent as JSON, a string as it is, and no body closes the
+ * connection.
+ */
 export interface FakeAnswer {
   readonly status?: number;
   readonly json?: unknown;
@@ -30,8 +33,8 @@ export interface FakeAnswer {
 type Answerer = FakeAnswer | ((request: SeenRequest) => FakeAnswer);
 
 /**
- * An API daemon on a unix socket of its own, which answers what a test tells it and remembers what it was asked.
- * Routes are named by method and path, such as `GET /services/web`; all others answer 404.
+ * A fake API daemon on its own unix socket. It sends scripted responses and records the requests.
+ * Routes are keyed like `GET /services/web`; all others return 404.
  */
 export class FakeDaemon implements AsyncDisposable {
   readonly folder: string;

@@ -14,7 +14,10 @@ export type ExecutorCall =
   | 'list'
   | 'inspect';
 
-/** Engine states of containers, changed at once by the calls of the executor's contract unless told to wait or to fail. */
+/**
+ * A fake executor whose calls change container states at once, unless a test makes them wait or
+ * fail.
+ */
 export class FakeExecutor implements Executor {
   readonly containers = new Map<string, ContainerView>();
   /** Tasks whose container a shutdown of the engine stopped. */
@@ -31,7 +34,7 @@ export class FakeExecutor implements Executor {
   readonly #progress = new Map<string, (message: string) => void>();
   readonly #listeners = new Set<(event: ExecutorEvent) => void>();
 
-  /** The next `call` fails so. */
+  /** Makes the next `call` fail with `error`. */
   failOnce(call: ExecutorCall, error: ShoalError): void {
     this.#failures.set(call, [...(this.#failures.get(call) ?? []), error]);
   }
@@ -53,7 +56,7 @@ export class FakeExecutor implements Executor {
     this.emit({ kind: 'engine', available: isAvailable });
   }
 
-  /** Changes a container as the engine would by itself, and tells. */
+  /** Changes a container as the engine would, and emits an event. */
   change(taskId: string, fields: Partial<ContainerView>): void {
     const container = this.containers.get(taskId);
     if (container === undefined) throw new Error(`no container of ${taskId}`);
@@ -61,12 +64,12 @@ export class FakeExecutor implements Executor {
     this.emit({ kind: 'container', taskId });
   }
 
-  /** Puts a container that nobody asked for. */
+  /** Adds a container that the agent did not create. */
   put(taskId: string, fields: Partial<ContainerView> = {}): void {
     this.containers.set(taskId, { ...newContainer(taskId), ...fields });
   }
 
-  /** Says what a pull of the task's image says. */
+  /** Emits an image pull progress message for the task. */
   tell(taskId: string, message: string): void {
     this.#progress.get(taskId)?.(message);
   }

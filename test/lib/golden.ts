@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 
 /**
- * Compares text with the file `test/testdata/<path>`; `vitest -u` writes it anew.
- * A blank at the end of a line is marked with `$`, as editors strip what nobody sees.
+ * Compares text with the golden file `test/testdata/<path>`; `vitest -u` rewrites it. Trailing
+ * spaces are marked with `$`, because editors strip them.
  */
 export async function expectGolden(text: string, path: string): Promise<void> {
   const marked = text.replaceAll(/ $/gm, ' $');

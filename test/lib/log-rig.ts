@@ -53,7 +53,7 @@ export class LogClient {
   /** How it ended; undefined while it goes on. */
   ended: string | undefined;
   readonly #abort = new AbortController();
-  /** Messages that it still takes. */
+  /** Number of messages that the client will still read. */
   #appetite = Infinity;
   #hungry: (() => void) | undefined;
 
@@ -61,7 +61,7 @@ export class LogClient {
     return this.#abort.signal;
   }
 
-  /** Takes so many messages more, and then no more. */
+  /** Reads `count` more messages, then stalls. */
   eat(count: number): void {
     this.#appetite = count;
     this.#hungry?.();
@@ -164,7 +164,7 @@ export class LogNode {
   }
 }
 
-/** A manager, as far as logs are concerned. Others hear at once which nodes have sessions with it. */
+/** The log-serving part of a manager. Other managers learn of its sessions at once. */
 export class LogManager {
   readonly id: string;
   readonly broker: LogBroker;
@@ -278,7 +278,7 @@ export class LogRig implements AsyncDisposable {
     for (const id of ['one', 'two']) this.node(id).connect();
   }
 
-  /** Makes `change` as one that managers get within a snapshot: they hear of no event. */
+  /** Applies `change` without store events, as when a manager installs a snapshot. */
   passOver(change: () => void): void {
     this.#isPassingOver = true;
     change();

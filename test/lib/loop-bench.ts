@@ -22,7 +22,10 @@ import { MoveDecider } from '../../manager/orchestrator/move/move.ts';
 import { RebalanceDecider } from '../../manager/orchestrator/rebalance/rebalance.ts';
 import { spreadPlanner } from '../../manager/plan/rebalance-plan.ts';
 
-/** What becomes of a set; `lose answer` applies it, `lose set` does not, and neither says so. */
+/**
+ * The outcome of a proposed change set. `lose answer` applies it and `lose set` does not; neither
+ * reports a result.
+ */
 export type Fate = 'apply' | 'drop' | 'lose answer' | 'lose set';
 
 /** Applies each set after a while, or lets happen to it what the test says. */
@@ -65,7 +68,7 @@ export class LoopBench {
   readonly clock = new VirtualClock();
   readonly proposer = new SlowProposer(this.rig, this.clock);
   readonly outcomes: string[] = [];
-  /** How many sets had been proposed at each turn that the loop gave away. */
+  /** The number of proposed sets at each point where the loop yielded. */
   readonly turns: number[] = [];
   controller = new AbortController();
   /** Differs for each leadership, so that none repeats an id. */
@@ -120,7 +123,7 @@ export class LoopBench {
   }
 }
 
-/** Those of the product, in its order. */
+/** The production deciders, in production order. */
 export function allDeciders(): readonly Decider[] {
   return [
     new ReplicatedDecider(),

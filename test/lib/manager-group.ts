@@ -39,7 +39,7 @@ const managerToken = 'SWMTKN-1-manager';
 /** SubjectPublicKeyInfo of a key on P-256, up to the point. */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';
 
-/** What lasts of a manager beyond its process. */
+/** The state of a manager that survives a restart. */
 interface Member {
   readonly number: number;
   readonly nodeId: string;
@@ -63,15 +63,15 @@ interface Life {
   readonly ended: AbortController;
   /** Where it sends to, by raft id. */
   readonly places: Map<number, string>;
-  /** Who leads, as its main was told last. */
+  /** The leadership that consensus last reported to the main thread. */
   leadership: Leadership;
-  /** Incarnation of the cluster that was recovered without it, as its main was told. */
+  /** The incarnation of a cluster that was recovered without this manager, once reported. */
   leftBehindBy: number | undefined;
 }
 
 interface BeginOptions {
   readonly bootstrap?: Bootstrap;
-  /** It goes on alone. */
+  /** Starts the manager as the only member of a recovered cluster. */
   readonly recovers?: boolean;
 }
 
@@ -80,7 +80,10 @@ export interface ManagerGroupOptions {
   readonly changes?: Partial<DriverOptions>;
 }
 
-/** Managers of production code in one process, with disks in memory, on one virtual clock, and a network between them that can be cut. */
+/**
+ * Real managers in one process, with in-memory disks, a virtual clock and a network that can be
+ * partitioned.
+ */
 export class ManagerGroup {
   readonly clock = new VirtualClock();
   readonly members: Member[] = [];
@@ -169,7 +172,7 @@ export class ManagerGroup {
     return number;
   }
 
-  /** The process ends between two instructions; of what it had not synced some is lost. */
+  /** Kills the manager's process. Some unsynced writes are lost. */
   async kill(number: number): Promise<void> {
     const member = this.members[number - 1];
     const life = member?.life;
@@ -196,9 +199,10 @@ export class ManagerGroup {
   }
 
   /**
-   * The machine of a manager has another address from now on, which nobody knows. Its daemon notices while it runs, or was started again there.
+   * Gives a manager's host a new address, which the other managers do not know. The daemon notices
+   * the change while running or after a restart.
    * @param at the new address
-   * @param managersAt where it was told that managers are
+   * @param managersAt the manager addresses that the daemon is configured with
    */
   async move(
     number: number,
@@ -256,7 +260,7 @@ export class ManagerGroup {
     for (const number of this.living) await this.kill(number);
   }
 
-  /** Lets time pass until `work` has come to something. */
+  /** Advances virtual time until `work` settles. */
   async #run<Result>(work: Promise<Result>): Promise<Result> {
     let isDone = false;
     const noted = work.finally(() => {
@@ -363,7 +367,10 @@ export class ManagerGroup {
     );
   }
 
-  /** Dials as the product's transport does: where main says that a member is, unless that member has said something else since. */
+  /**
+   * Dials like the real transport: at the address from the main thread, unless the peer has
+   * announced a newer one.
+   */
   #peers(member: Member, places: Map<number, string>): Peers {
     const told = new Map<number, string>();
     let self = consensusAddress(addressOf(member.host));
@@ -399,7 +406,7 @@ export class ManagerGroup {
       sendSnapshot: async (message, content) => {
         const to = find(message.to);
         if (to?.life === undefined) throw new ShoalError('unavailable', 'gone');
-        // Where either process ends on the way, the other side hears that the connection is gone.
+        // If either process ends during the transfer, the other side sees a broken connection.
         const gone = AbortSignal.any([to.life.ended.signal, member.life?.ended.signal ?? never]);
         await awaitSignal(
           to.life.consensus.deliverSnapshot(message, cutShort(content, gone)),
@@ -409,7 +416,7 @@ export class ManagerGroup {
     };
   }
 
-  /** True when `to` takes what `from` says; if not, `from` hears why. */
+  /** True if `to` accepts messages from `from`. Otherwise `from` receives the refusal. */
   #isHeard(from: Member, to: Member): boolean {
     if (!this.#carries(from, to)) return false;
     const [own, other] = [from.life?.admission, to.life?.admission];
@@ -423,7 +430,7 @@ export class ManagerGroup {
     return false;
   }
 
-  /** Says hello to a member of before a recovery, again and again while that process lives. */
+  /** Repeatedly sends a hello to a member from before a recovery, while this process runs. */
   #tell(from: Member, raftId: number, life: Life | undefined): void {
     this.clock.schedule(limits.peerFormerMs, () => {
       if (life === undefined || from.life !== life) return;
@@ -462,7 +469,7 @@ export class ManagerGroup {
 
   #dialer(from: number): RpcDialer {
     return {
-      // Whoever joins is named in the store before it is one of the members here.
+      // A joining manager is in the store before it is in this group's member list.
       dial: ({ nodeId, address }) =>
         this.#dial(
           from,
@@ -474,7 +481,7 @@ export class ManagerGroup {
     };
   }
 
-  /** A channel that finds the other side's process of the moment for each call, as one that connects again does. */
+  /** A channel that resolves the peer's current process for each call, like a reconnecting one. */
   #dial(from: number, toNow: () => number, role: 'manager' | 'anyone'): DialedChannel {
     const connect = (): MemoryRpcChannel => {
       const to = toNow();
@@ -507,7 +514,7 @@ export class ManagerGroup {
 
 const never = new AbortController().signal;
 
-/** The content for as long as both processes live; then the reader hears that there is no more. */
+/** Yields the content while both processes run, then ends the stream early. */
 async function* cutShort(
   content: AsyncIterable<Uint8Array>,
   gone: AbortSignal,
@@ -536,7 +543,7 @@ function hostOf(number: number): string {
   return `10.0.0.${number}`;
 }
 
-/** The clock of one process: nothing that sleeps wakes after its end. */
+/** The clock of one process run. Pending sleeps never resolve after the process ends. */
 class LifeClock implements Clock {
   readonly #clock: VirtualClock;
   readonly #ended: AbortSignal;

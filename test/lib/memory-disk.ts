@@ -4,7 +4,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk, DiskEntry, DiskFile } from '../../common/ports/disk.ts';
 import { SectorFile } from './sector-file.ts';
 
-/** Calls that can be counted, delayed, failed or be the last one of a process. */
+/** Disk operations that a test can count, delay, fail or crash at. */
 export type DiskOperation =
   | 'open'
   | 'read'
@@ -111,7 +111,7 @@ export class MemoryDisk implements Disk {
     this.#faults.push({ fault, left: fault.nth });
   }
 
-  /** Whatever is asked from now on gets no answer before `resume`, as of a device that is gone for a while. */
+  /** Makes all later calls hang until `resume`, like a stalled device. */
   hang(): void {
     this.#hanging ??= Promise.withResolvers<void>();
   }
@@ -263,7 +263,8 @@ export class MemoryDisk implements Disk {
   }
 
   async write(path: string, file: SectorFile, offset: number, bytes: Uint8Array): Promise<void> {
-    // The caller may reuse its buffer only after the promise resolves; a copy keeps even a caller that does not honest.
+    // The caller may reuse its buffer only after the promise resolves. The copy guards against
+    // earlier reuse.
     await this.#enter('write', path, true);
     const growth = Math.max(0, offset + bytes.length - file.bytes);
     if (growth > 0 && usedBytes(this.#root) + growth > this.#capacityBytes) {
@@ -443,7 +444,7 @@ function failed(message: string, path: string): ShoalError {
   return new ShoalError('storageFailed', message, { fields: { path } });
 }
 
-/** What a dead process waits for. */
+/** Never settles, like any disk call of a dead process. */
 async function never(): Promise<never> {
   return await new Promise<never>(() => {});
 }

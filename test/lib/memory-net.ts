@@ -2,7 +2,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Address, ByteSink, ByteStream, Net, StreamListener } from '../../common/ports/net.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
-/** Bytes under way in one direction from which `write` answers false, as the sockets of Node do. */
+/** Bytes in flight in one direction at which `write` returns false, as with Node's sockets. */
 const highWaterBytes = 64 * 1024;
 const firstEphemeralPort = 49_152;
 
@@ -85,7 +85,10 @@ export class MemoryNetwork {
     this.#hostNamed(name).isUp = true;
   }
 
-  /** From now on dials between the two hosts hang. Streams that exist go on: reset them by `killProcesses`. */
+  /**
+   * Makes new dials between the two hosts hang. Existing streams continue; `killProcesses` resets
+   * them.
+   */
   cut(one: string, other: string): void {
     this.#cut.add(pairOf(one, other));
   }

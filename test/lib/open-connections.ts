@@ -1,12 +1,12 @@
 import { Wakeup } from '../../common/run/wakeup.ts';
 
-/** Tasks to which connections are open, in place of a proxy that knows. */
+/** Stands in for the proxy's knowledge of which tasks have open connections. */
 export class OpenConnections {
-  /** Tasks of which somebody wanted to know, in order. */
+  /** The tasks that were queried, in order. */
   readonly asked: string[] = [];
-  /** How many wait for an end now. */
+  /** Number of callers that wait for connections to close. */
   waiting = 0;
-  /** Answers the next question. */
+  /** If set, the next query fails with this error. */
   failure: Error | undefined;
   readonly #open = new Set<string>();
   readonly #closed = new Wakeup();

@@ -13,7 +13,10 @@ import { VirtualClock } from './virtual-clock.ts';
 
 type Propose = Extract<ToConsensus, { kind: 'propose' }>;
 
-/** Consensus played by hand: the test sees what was posted, and says what comes back and when. */
+/**
+ * A scripted consensus port: the test inspects posted messages and decides what is returned and
+ * when.
+ */
 export class FakeConsensus implements ConsensusPort {
   readonly posted: ToConsensus[] = [];
   #handler: ((message: FromConsensus) => void) | undefined;
@@ -75,7 +78,7 @@ export class FakeConsensus implements ConsensusPort {
   }
 }
 
-/** A proposer over that, leading in term 1 unless told otherwise. */
+/** A proposer over `FakeConsensus`. It is leader in term 1 by default. */
 export class ProposerRig implements AsyncDisposable {
   readonly consensus = new FakeConsensus();
   readonly store = new Store();
@@ -122,5 +125,5 @@ export class ProposerRig implements AsyncDisposable {
   }
 }
 
-/** A log that nobody reads. */
+/** A logger that discards everything. */
 export const silentLog: Log = { at: () => undefined, with: () => silentLog };

@@ -16,7 +16,7 @@ export interface ProxyDaemon extends AsyncDisposable {
   readonly client: ProxyClient;
   readonly log: KeptLog;
   readonly directory: string;
-  /** Ends the daemon's side alone: the proxy goes on. */
+  /** Stops only the daemon's side; the proxy process keeps running. */
   leave(): Promise<void>;
 }
 

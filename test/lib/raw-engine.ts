@@ -32,7 +32,7 @@ export class RawPeer {
     return this.#received;
   }
 
-  /** True when the other side has said all, or is gone. */
+  /** True once the peer has half-closed or disconnected. */
   get isEnded(): boolean {
     return this.#ended || this.socket.destroyed;
   }
@@ -70,7 +70,7 @@ export class RawPeer {
   }
 }
 
-/** An engine that says exactly what a test tells it, on a unix socket of its own. */
+/** A fake engine on its own unix socket that sends exactly the bytes that a test gives it. */
 export class RawEngine implements AsyncDisposable {
   readonly folder: string;
   readonly peers: RawPeer[] = [];

@@ -28,7 +28,7 @@ export class StoreProposer implements ProposerPort {
     return this.#stale ?? this.fixture.view;
   }
 
-  /** Shows `view` until the next barrier or outcome, as a manager does that has not applied what others acknowledged. */
+  /** Serves the stale `view` until the next barrier or outcome, like a lagging follower. */
   lagAt(view: StoreView): void {
     this.#stale = view;
   }
@@ -65,7 +65,7 @@ export class StoreProposer implements ProposerPort {
     return gate.resolve;
   }
 
-  /** Nobody can say what is committed until the result is called. */
+  /** Blocks read barriers until the returned function is called. */
   holdBarriers(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#barrier = promise;

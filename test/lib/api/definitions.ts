@@ -8,13 +8,16 @@ import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/http/json.ts';
 import { definitionsId, mapSchemas, resolved, strictSchema } from './strict-schema.ts';
 
-/** The definitions of the Docker Engine API as Docker publishes them, beside this repository; absent where it was cloned alone. */
+/**
+ * Path of Docker's published Engine API definition. The file is outside the repository and may be
+ * absent.
+ */
 const definitionsPath = resolve(
   import.meta.dirname,
   '../../../../shared/reference/docker-engine-api.yaml',
 );
 
-/** What is wrong with an answer. */
+/** A mismatch between an API response and its definition. */
 export interface Problem {
   /** `GET /services/{id}` */
   readonly route: string;
@@ -40,7 +43,7 @@ interface Operation {
   readonly responses: JsonObject;
 }
 
-/** An answer to hold against the definitions. */
+/** A recorded API response to validate. */
 export interface Answered {
   readonly method: string;
   /** Without version and query. */
@@ -50,7 +53,10 @@ export interface Answered {
   readonly body: JsonValue | undefined;
 }
 
-/** Holds answers against the published definitions: all that must be there, nothing that is not defined, and the statuses. */
+/**
+ * Validates responses against Docker's API definition: required fields, undefined fields and status
+ * codes.
+ */
 export class ApiDefinitions {
   readonly #definitions: JsonObject;
   readonly #operations: readonly Operation[];
@@ -67,7 +73,7 @@ export class ApiDefinitions {
     this.#ajv.addSchema({ $id: definitionsId, definitions });
   }
 
-  /** Undefined, with a word on the terminal, where the definitions are not there. */
+  /** Returns undefined and prints a notice if the definition file is absent. */
   static load(): ApiDefinitions | undefined {
     if (existsSync(definitionsPath)) {
       return new ApiDefinitions(parse(readFileSync(definitionsPath, 'utf8')) as JsonObject);
@@ -136,7 +142,9 @@ export class ApiDefinitions {
   }
 }
 
-/** Of numbers, the sizes; of texts, what only people read. */
+/**
+ * Schema formats that the validator ignores: integer sizes and purely descriptive string formats.
+ */
 const formatsForPeople = [
   'CIDR',
   'binary',
@@ -154,7 +162,9 @@ const formatsForPeople = [
 
 const undefinedRoute: Finding = { at: '', text: 'no such route is defined' };
 
-/** What may be null gives an error for the null that it is not, and one that sums up. */
+/**
+ * Filters out the two follow-up errors of a nullable field: "is not null" and the summary error.
+ */
 function isCause({ keyword, params }: ErrorObject): boolean {
   return keyword !== 'anyOf' && (params as { readonly type?: string }).type !== 'null';
 }

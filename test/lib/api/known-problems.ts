@@ -1,6 +1,6 @@
 import type { Problem } from './definitions.ts';
 
-/** Where the published definitions and what swarm mode answers are not the same, or cannot be. */
+/** An accepted mismatch between Docker's published API definition and real responses. */
 export interface KnownProblem {
   readonly route: RegExp;
   /** Undefined = any. */
@@ -17,7 +17,7 @@ const nowhere = /^$/;
 const services = /^GET \/services/;
 const tasks = /^GET \/tasks/;
 
-/** Answers of Shoal's own making. */
+/** Accepted mismatches in responses that Shoal builds itself. */
 export const knownProblems: readonly KnownProblem[] = [
   {
     route: /./,
@@ -123,7 +123,10 @@ export const knownProblems: readonly KnownProblem[] = [
   },
 ];
 
-/** What engines of the versions in use answer beyond the definitions, which Shoal hands on; and what stands for their silence. */
+/**
+ * Accepted mismatches in engine responses that Shoal forwards, and in its responses for an
+ * unreachable engine.
+ */
 export const knownOfEngines: readonly KnownProblem[] = [
   {
     route: /^GET \/distribution/,
@@ -146,7 +149,7 @@ export const knownOfEngines: readonly KnownProblem[] = [
   },
 ];
 
-/** Those of `problems` that nobody knows yet, as text, each once. */
+/** Returns the problems that are not in the known list, as unique strings. */
 export function unknownProblems(
   problems: readonly Problem[],
   known: readonly KnownProblem[],
@@ -157,7 +160,7 @@ export function unknownProblems(
   ].sort();
 }
 
-/** Those of `known` that none of `problems` is: they can go. */
+/** Returns the known problems that did not occur and can be deleted. */
 export function unusedKnown(
   problems: readonly Problem[],
   known: readonly KnownProblem[],

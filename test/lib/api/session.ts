@@ -3,7 +3,10 @@ import { requestTarget } from '../../../node/httpapi/target.ts';
 import type { Answered } from './definitions.ts';
 import { serviceSamples, valueAt, withValue } from './spec-samples.ts';
 
-/** Asks an API and reads its answer whole; undefined for what is not this API's to answer. */
+/**
+ * Sends an API request and reads the whole response. Undefined if the request would be forwarded to
+ * the engine.
+ */
 export type Ask = (
   method: string,
   target: string,
@@ -55,7 +58,7 @@ function decode(text: string): JsonValue {
   }
 }
 
-/** Every list and object of the cluster, and what is said of those that are not there. */
+/** Reads every list and singleton of the cluster, and requests objects that do not exist. */
 export async function readAll(session: Session): Promise<void> {
   for (const target of [
     '/info',
@@ -97,7 +100,7 @@ export async function readEach(session: Session): Promise<void> {
   }
 }
 
-/** What is wrong in each way that a client can be wrong. */
+/** Sends one invalid request for each kind of client error. */
 export async function askWrongly(session: Session): Promise<void> {
   const ask = session.ask.bind(session);
   for (const kind of ['nodes', 'services', 'tasks', 'secrets', 'configs', 'networks']) {
@@ -166,7 +169,7 @@ export function smallService(name: string): JsonObject {
   return { Name: name, TaskTemplate: { ContainerSpec: { Image: 'shoal-test/web:1' } } };
 }
 
-/** A service that says something in every field that is kept. */
+/** A service spec that sets every supported field. */
 export function fullService(name: string): JsonObject {
   let spec: JsonValue = {};
   for (const [path, sample] of Object.entries(serviceSamples)) {

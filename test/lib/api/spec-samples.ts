@@ -1,6 +1,9 @@
 import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/http/json.ts';
 
-/** What becomes of a field: it is kept and shown as it was given, refused under the name of what is not there yet, or not read at all. */
+/**
+ * A sample value for a spec field, with its expected handling: stored and echoed, refused as
+ * unsupported, or ignored.
+ */
 export type Sample =
   | { readonly kept: JsonValue }
   | { readonly refused: JsonValue; readonly as: string }

@@ -28,7 +28,10 @@ export interface ContainersOptions {
   readonly onChange: (change: FakeContainerChange) => void;
 }
 
-/** The containers of one fake engine and what their processes do. Synchronous: latency and faults are the engine's matter. */
+/**
+ * The containers of one fake engine and their simulated processes. Synchronous: the engine adds
+ * latency and faults.
+ */
 export class FakeContainers {
   readonly #options: ContainersOptions;
   readonly #byId = new Map<string, FakeContainer>();
@@ -189,7 +192,7 @@ export class FakeContainers {
     }
   }
 
-  /** Acts later in this run of the container, unless it is over by then. */
+  /** Schedules `action`, which is cancelled if this run of the container ends first. */
   #after(container: FakeContainer, delayMs: number, action: () => void): void {
     const { signal } = container.run;
     this.#options.clock.sleep(delayMs, signal).then(action, () => undefined);

@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineEvent, EngineFilters, StringMap } from '../../../common/ports/engine-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 
-/** Events that an engine remembers for those who ask with `since`. */
+/** Number of past events that the engine keeps for `since` queries. */
 const rememberedEvents = 256;
 
 interface Subscriber {

@@ -52,10 +52,12 @@ interface HeldImage {
 }
 
 /**
- * A Docker Engine in memory, as far as Shoal drives one: it keeps the engine's rules and words (compared with the real one by a
- * common test), on a clock and a chance that come in, so that a run repeats exactly.
+ * An in-memory Docker Engine with the features that Shoal uses. A shared contract test compares its
+ * behaviour and messages with the real engine. The clock and randomness are injected, so runs are
+ * reproducible.
  *
- * The methods of `EngineApi` are what Shoal calls. The others are for the test: they act at once and never fail by chance.
+ * Shoal calls the `EngineApi` methods. The other methods are for tests: they act at once and have
+ * no injected faults.
  */
 export class FakeEngine implements EngineApi {
   readonly #clock: Clock;
@@ -110,12 +112,12 @@ export class FakeEngine implements EngineApi {
     this.#registryFailure = failure;
   }
 
-  /** Somebody else removes the container, however it stands. */
+  /** Force-removes the container, as an operator might. */
   dropContainer(container: string): void {
     this.#containers.remove(this.#containers.find(container), true);
   }
 
-  /** Somebody else takes the container off a network. */
+  /** Disconnects the container from a network, as an operator might. */
   disconnectNetwork(network: string, container: string): void {
     this.#containers.disconnect(this.#containers.find(container), network);
   }
@@ -129,7 +131,10 @@ export class FakeEngine implements EngineApi {
     return this.#networks.all();
   }
 
-  /** Tells of containers that start and stop, at the very moment. The result ends it. */
+  /**
+   * Calls `observer` synchronously when a container starts or stops. Returns the unsubscribe
+   * function.
+   */
   observe(observer: (change: FakeContainerChange) => void): () => void {
     this.#observers.add(observer);
     return () => {

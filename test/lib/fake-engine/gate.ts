@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { unreachable } from './failure.ts';
 
-/** What goes wrong by chance, and how slow the engine is. Probabilities are in [0, 1). */
+/** Random faults and latency of the fake engine. Probabilities are in [0, 1). */
 export interface FakeFaults {
   /** A call fails before it takes effect. */
   readonly refusedCalls: number;
@@ -16,7 +16,7 @@ export interface FakeFaults {
 
 const noFaults: FakeFaults = { refusedCalls: 0, lostAnswers: 0, callMsMax: 0, eventMsMax: 0 };
 
-/** What every call to the fake engine goes through: is it there, does it hang, how long does it take, is the answer lost. */
+/** Injects outages, hangs, latency and lost responses into every call to the fake engine. */
 export class Gate {
   readonly #clock: Clock;
   readonly #random: Random;

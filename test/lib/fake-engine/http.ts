@@ -269,7 +269,10 @@ function empty(status: number): FakeHttpResponse {
   return { status, headers: {}, body: '' };
 }
 
-/** An engine that cannot be reached has no answer at all: that is for the server to play. */
+/**
+ * Converts an error to an HTTP response. For an unreachable engine the server drops the connection
+ * instead.
+ */
 function failure(error: unknown): FakeHttpResponse {
   if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
   const status = error.fields['statusCode'];

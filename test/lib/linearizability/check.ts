@@ -8,9 +8,12 @@ const explainedOperations = 12;
 
 export interface CheckOptions<State, Input, Output> {
   readonly model: Model<State, Input, Output>;
-  /** The object that an operation is about, where there are several that know nothing of each other: each has the model's state, and is checked alone. */
+  /**
+   * Maps an operation to its object. Independent objects each have their own model state and are
+   * checked separately.
+   */
   readonly objectOf?: (input: Input) => string;
-  /** Steps of the model for one object, before the verdict is that there is none. */
+  /** Maximum number of model steps per object; beyond it the verdict is `unknown`. */
   readonly stepsMax?: number;
 }
 
@@ -21,7 +24,10 @@ export type Verdict<Input, Output> =
       readonly object: string;
       /** The longest order that was found. */
       readonly order: readonly Operation<Input, Output>[];
-      /** What returned before all that is left, and cannot follow. */
+      /**
+       * The operation that cannot be linearized next, although it returned before all remaining
+       * ones.
+       */
       readonly stuck: Operation<Input, Output>;
     }
   | { readonly kind: 'unknown'; readonly object: string };

@@ -1,11 +1,17 @@
-/** One call of a client, with what it was told. */
+/** One client operation and its result. */
 export interface Operation<Input, Output> {
   /** For people: who called. */
   readonly client: string;
   readonly input: Input;
-  /** Any number that grows: what began at or before the moment when another returned may have taken effect before it. */
+  /**
+   * A monotonic timestamp. An operation invoked at or before another's return may be linearized
+   * before it.
+   */
   readonly invokedAt: number;
-  /** Undefined where nobody knows: it took effect at any time after its invocation, or never. */
+  /**
+   * Undefined if the outcome is unknown: the operation took effect at any time after its
+   * invocation, or never.
+   */
   readonly returned: { readonly at: number; readonly output: Output } | undefined;
 }
 
@@ -17,8 +23,8 @@ export interface PendingOperation<Output> {
 }
 
 /**
- * What clients did, in one order of invocations and returns: no two of them have the same moment. A call that is never said to have returned is one
- * whose outcome nobody knows.
+ * Records the clients' invocations and returns in a total order. An operation that never returns
+ * has an unknown outcome.
  */
 export class HistoryRecorder<Input, Output> {
   readonly #operations = new Map<number, Operation<Input, Output>>();

@@ -1,11 +1,11 @@
 import type { Operation } from './history.ts';
 
-/** What one object does when it is asked one thing after the other. States are values: steps make new ones. None is undefined. */
+/** The sequential specification of one object. States are immutable and never undefined. */
 export interface Model<State, Input, Output> {
   readonly initial: State;
   /** The state after `input` was answered with `output`; undefined if it cannot be answered so in `state`. */
   readonly step: (state: State, input: Input, output: Output) => State | undefined;
-  /** The state after `input` took effect with an answer that nobody saw. */
+  /** The state after `input` took effect with an unknown output. */
   readonly effect: (state: State, input: Input) => State;
   /** The same for two states if and only if they are equal. */
   readonly key: (state: State) => string;
@@ -31,7 +31,9 @@ interface Placed<State> {
   readonly before: State;
 }
 
-/** Where the search goes on: from this event of those that returned, then from this open operation. */
+/**
+ * Where the search resumes: at this event of the completed operations, then at this open operation.
+ */
 interface Cursor {
   readonly event: number;
   readonly open: number;
@@ -44,10 +46,11 @@ type Completed<Input, Output> = Operation<Input, Output> & {
 const head = 0;
 
 /**
- * Looks for an order in which a history may have taken effect one operation at a time, each between its invocation and its return.
+ * Searches for a linearization of a history.
  *
- * Wing and Gong's search, with Lowe's memory of what was tried ("Testing for linearizability", 2017): the set of operations that were placed
- * and the state that they led to. Operations whose outcome nobody knows are tried last: most explain nothing.
+ * This is Wing and Gong's search with Lowe's memoization ("Testing for linearizability", 2017) of
+ * the placed operations and the resulting state. Operations with an unknown outcome are tried last,
+ * because most of them explain nothing.
  */
 export class Search<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
@@ -177,7 +180,7 @@ export class Search<State, Input, Output> {
     return false;
   }
 
-  /** Takes the last one back; gives where to go on, or undefined if nothing is left to be taken back. */
+  /** Backtracks one operation. Returns where to resume, or undefined if no operation is placed. */
   #takeBack(): Cursor | undefined {
     const placed = this.#stack.pop();
     if (placed === undefined) return undefined;

@@ -40,14 +40,14 @@ export type ServiceState =
   | {
       readonly isThere: true;
       readonly value: string;
-      /** Undefined until somebody was told. */
+      /** Undefined until a client has seen the id. */
       readonly id: string | undefined;
       readonly version: number | undefined;
       /** Whatever has the name from now on has a newer version than this: versions are revisions of the whole store. */
       readonly versionAbove: number;
     };
 
-/** The service of one name, whatever services have it one after the other. */
+/** The model of one service name, across all services that hold it over time. */
 export const serviceModel: Model<ServiceState, ServiceInput, ServiceOutput> = {
   initial: { isThere: false, versionAbove: 0 },
   step: (state, input, output) => {
@@ -134,10 +134,11 @@ const label = 'value';
 const never = new AbortController().signal;
 
 /**
- * Clients of the control API that note what they ask and hear. Nothing here rejects: an error that says that nothing was changed takes the operation
- * out of the history, one that leaves it open leaves it open.
+ * Control API clients that record their operations. Calls never reject: an error that guarantees no
+ * effect removes the operation from the history, and any other error leaves its outcome unknown.
  *
- * `checkHistory({ model: serviceModel, objectOf: ({ name }) => name }, clients.recorder.operations)` is the verdict.
+ * Check the history with `checkHistory({ model: serviceModel, objectOf: ({ name }) => name },
+ * clients.recorder.operations)`.
  */
 export class ServiceClients {
   readonly recorder = new HistoryRecorder<ServiceInput, ServiceOutput>();
@@ -148,8 +149,8 @@ export class ServiceClients {
   #values = 0;
 
   /**
-   * @param names of all services that are ever asked for: what lists say of them is noted.
-   * @param patience aborts with a `ShoalError` once whoever asks waits no longer.
+   * @param names all service names in the test; list results are recorded for each
+   * @param patience returns a signal that aborts with a `ShoalError` when the client times out
    */
   constructor(names: readonly string[], patience: () => AbortSignal = () => never) {
     this.#names = names;

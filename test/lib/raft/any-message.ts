@@ -30,7 +30,7 @@ const types: readonly MessageType[] = [
   'MsgForgetLeader',
 ];
 
-/** None of them is a term, an index or an id. */
+/** Numbers that are invalid as a term, an index or an id. */
 export const absurdNumbers: readonly number[] = [
   NaN,
   -1,
@@ -89,7 +89,7 @@ const entryLists = fc.oneof(
     ),
 );
 
-/** A message for `to` that may say anything that its fields can hold, now and then what they should not. */
+/** Generates arbitrary Raft messages for `to`, sometimes with invalid field values. */
 export function anyMessage(to: MemberId): fc.Arbitrary<Message> {
   return fc.record({
     type: fc.constantFrom(...types),

@@ -48,7 +48,7 @@ export class RaftGroup {
     return this.member(received.to).node.step(received);
   }
 
-  /** The process ends: what it said to itself dies with it, what it sent does not. */
+  /** Restarts a member. Its local messages are lost; messages to other members stay in flight. */
   restart(id: MemberId): void {
     this.messages = this.messages.filter((one) => one.to !== id || !isOwn(one));
     this.member(id).restart();

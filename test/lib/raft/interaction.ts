@@ -45,8 +45,8 @@ interface Recipient {
 type Command = (directive: Directive) => string | undefined | void;
 
 /**
- * A group of members, whose every step a script asks for: messages wait in one bag until they are delivered, and storage
- * and state machine work when they are told to.
+ * A Raft group that a script drives step by step. Messages wait in one queue until the script
+ * delivers them; storage and the state machine also run only on command.
  */
 export class Interaction {
   readonly #group = new RaftGroup();

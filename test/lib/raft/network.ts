@@ -81,7 +81,7 @@ function storageOf(start: MemberStart): MemoryStorage {
   return storage;
 }
 
-/** A member with a driver that does at once whatever is `Ready`, and keeps what it saw. */
+/** A Raft member whose driver handles each `Ready` at once and records the results. */
 export class TestMember {
   node: RawNode;
   readonly id: MemberId;
@@ -139,7 +139,7 @@ export class TestMember {
     return texts.map((data) => decoder.decode(data)).filter((text) => text !== '');
   }
 
-  /** Does all that is to be done; the messages for others that came of it. */
+  /** Handles all pending work and returns the outgoing messages. */
   work(): readonly Message[] {
     const sent: Message[] = [];
     while (this.node.hasReady) sent.push(...this.#doReady());
@@ -187,7 +187,7 @@ export class TestMember {
       this.applied.push(one);
       const change = decodeConfChange(one);
       if (change === undefined) continue;
-      // Whoever joins needs a snapshot in which it is a member.
+      // A joining member needs a snapshot whose configuration includes it.
       const state = this.node.applyConfChange(change);
       this.storage.noteSnapshot(snapshotOf(one.term, one.index, state));
     }
@@ -202,12 +202,12 @@ export class TestMember {
   }
 }
 
-/** Members, and a network between them that delivers at once, where it delivers. */
+/** Raft members on a network that delivers messages instantly or drops them. */
 export class TestNetwork {
   readonly members = new Map<MemberId, TestMember>();
   /** Pairs `from-to` between whom everything is lost. */
   readonly #cut = new Set<string>();
-  /** Says of a message that it is lost. */
+  /** Returns true for messages to drop. */
   loses: (one: Message) => boolean = () => false;
 
   constructor(...members: readonly TestMember[]) {
@@ -239,7 +239,7 @@ export class TestNetwork {
     this.loses = () => false;
   }
 
-  /** Delivers these messages, and all that comes of them, until nobody has anything to say. */
+  /** Delivers these messages and all resulting ones, until none is left. */
   deliver(messages: readonly Message[] = []): void {
     const waiting = [...messages];
     for (const member of this.members.values()) waiting.push(...member.work());

@@ -24,7 +24,10 @@ export interface MemberObserver {
   restored(id: number, snapshot: Snapshot): void;
 }
 
-/** The storage of a member: what it hands out is a snapshot of the newest state, what it keeps is the last one taken. */
+/**
+ * A member's storage. It serves snapshots of the newest state, but persists only the last snapshot
+ * taken.
+ */
 class HistoryStorage extends MemoryStorage {
   history: Snapshot[];
   /** What a restart finds. */
@@ -127,7 +130,10 @@ export class ScriptMember {
     this.node = new RawNode({ ...this.#setup.options, applied, storage: this.storage });
   }
 
-  /** Keeps a snapshot of the state now, and all but `trailing` entries before it are forgotten. False: it is no news. */
+  /**
+   * Takes a snapshot and compacts all but `trailing` entries before it. Returns false if there is
+   * no newer state to snapshot.
+   */
   keepSnapshot(trailing: number): boolean {
     const { state, storage } = this;
     const { applied } = this.node.status();
