@@ -7,6 +7,7 @@
 import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
+import { dashboardSteps } from './smoke/dashboard-steps.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
 import { explainSteps } from './smoke/explain-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
@@ -50,4 +51,7 @@ describe('a replicated service', () => {
 });
 describe('secrets and configs', () => {
   secretSteps(cluster);
+});
+describe('the dashboard', () => {
+  dashboardSteps(cluster);
 });
