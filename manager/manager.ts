@@ -29,6 +29,7 @@ import { CallBroker } from './calls/call-broker.ts';
 import { RootRotationDecider } from './ca/rotation-decider.ts';
 import { clusterHandlers } from './cluster/cluster-handlers.ts';
 import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
+import { ManagerMetrics } from './cluster/manager-metrics.ts';
 import type { ConsensusPort, Leadership } from './consensus/port.ts';
 import { clusterEvents } from './controlapi/cluster-events.ts';
 import { ControlApi } from './controlapi/control-api.ts';
@@ -161,6 +162,7 @@ export class Manager implements AsyncDisposable {
    */
   #leaderless: object | undefined;
   #publisher: EventPublisher | undefined;
+  #metrics: ManagerMetrics | undefined;
   #endNoting: (() => void) | undefined;
   #leading: TaskGroup | undefined;
 
@@ -330,6 +332,12 @@ export class Manager implements AsyncDisposable {
     // Replayed changes were published as events when they happened, by this manager or another.
     if (bootstrap === undefined) this.#noteEvents();
     this.#followNodes();
+    this.#metrics = new ManagerMetrics({
+      ...this.#parts,
+      proposer: this.#proposer,
+      voters: () => this.#membership.voters,
+      isAnswering: (id) => this.#others.isAnswering(id),
+    });
     this.#spawn('unlock key', async (inner) => await this.#unlockKey?.run(inner));
     this.#spawn('event publisher', async (inner) => await this.#publisher?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#dispatcher.run(inner));
@@ -364,6 +372,7 @@ export class Manager implements AsyncDisposable {
    */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endNoting?.();
+    this.#metrics?.[Symbol.dispose]();
     this.#publisher?.[Symbol.dispose]();
     this.#logs[Symbol.dispose]();
     await this.#others[Symbol.asyncDispose]();

@@ -11,6 +11,24 @@ export interface HistogramSpec extends MetricSpec {
   readonly buckets: readonly number[];
 }
 
+/** A metric whose series come and go with services, nodes or ports. */
+export interface CollectedSpec {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'gauge' | 'counter';
+  /** The names of its labels: at least one. */
+  readonly labels: readonly string[];
+}
+
+/** The current value of one series. */
+export interface Sample {
+  readonly spec: CollectedSpec;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export type Collector = () => Iterable<Sample> | Promise<Iterable<Sample>>;
+
 /**
  * The metrics registry. A component registers each metric once, when it is created; the returned
  * functions are cheap to call.
@@ -22,6 +40,11 @@ export interface Metrics {
   histogram(spec: HistogramSpec, labelValue?: string): (value: number) => void;
   /** Registers a gauge that is read at each scrape, and returns a function that unregisters it. */
   gauge(spec: MetricSpec, read: () => number, labelValue?: string): () => void;
+  /**
+   * Registers a function that is called at each scrape, and returns a function that unregisters it.
+   * A series exists only while a collector returns it.
+   */
+  collector(collect: Collector): () => void;
 }
 
 /** A `Metrics` that discards everything. */
@@ -29,4 +52,5 @@ export const noMetrics: Metrics = {
   counter: () => () => undefined,
   histogram: () => () => undefined,
   gauge: () => () => undefined,
+  collector: () => () => undefined,
 };

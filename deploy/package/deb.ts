@@ -42,7 +42,7 @@ async function addProgram(tree: string, tarball: string): Promise<void> {
     '--strip-components=1',
     '-C',
     join(tree, home),
-    '--exclude=package/deploy',
+    '--exclude=package/deploy/systemd',
   );
   const node = join(root, 'node_modules', `node-linux-${process.arch}`);
   await fs.cp(join(node, 'bin', 'node'), join(tree, home, 'runtime', 'node'));
@@ -53,6 +53,9 @@ async function addProgram(tree: string, tarball: string): Promise<void> {
   for (const name of ['docs', 'README.md', 'CHANGELOG.md']) {
     await fs.rename(join(tree, home, name), join(tree, docs, name));
   }
+  await fs.mkdir(join(tree, 'usr/share/shoal'));
+  await fs.rename(join(tree, home, 'deploy/monitoring'), join(tree, 'usr/share/shoal/monitoring'));
+  await fs.rmdir(join(tree, home, 'deploy'));
   await fs.cp(join(root, 'LICENSE'), join(tree, docs, 'copyright'));
 }
 

@@ -79,7 +79,10 @@ export function networkView(row: NetworkRow): NetworkView {
  * Counts a service's tasks. Every running task on a live node counts, regardless of its desired
  * state, so a start-first update shows 4/3 as in swarm mode.
  */
-function serviceStatus(row: ServiceRow, { all, liveNodes }: ServiceTasks): ServiceStatusView {
+export function serviceStatus(
+  row: ServiceRow,
+  { all, liveNodes }: ServiceTasks,
+): ServiceStatusView {
   const mode = row.current.spec.mode?.mode;
   const running = all.filter(
     (task) => task.reportedState === TaskState.running && liveNodes.has(task.nodeId),

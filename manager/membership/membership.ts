@@ -74,6 +74,11 @@ export class Membership {
     this.#changed.notify();
   }
 
+  /** The Raft ids of the voting members. */
+  get voters(): readonly number[] {
+    return this.#confState.voters;
+  }
+
   /** True if the Raft group has a member other than this one. */
   get hasOthers(): boolean {
     const { voters, learners } = this.#confState;

@@ -402,6 +402,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
       this.#batchDelay.end();
       this.#proposedMs = this.#clock.nowMs();
       this.#metrics.proposed(queued - this.#outbox.queued, data.length);
+      this.#metrics.posted(requestId, this.#proposedMs);
       this.#consensus.post({ kind: 'propose', requestId, term: 0, data });
     }
   }
@@ -562,6 +563,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#changes.get(message.requestId)?.(message.outcome);
     if (this.#changes.delete(message.requestId)) return;
     const sets = this.#outbox.takeEntry(message.requestId);
+    this.#metrics.answered(message.requestId, message.outcome === 'committed', this.#clock.nowMs());
     switch (message.outcome) {
       case 'committed':
         // A committed change set gets its outcome later, when it is applied.

@@ -12,6 +12,7 @@ import { seededRandom, type Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/events/port.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
+import { proxyConnections } from '../../worker/proxy/connection-metrics.ts';
 import { dnsMetrics } from '../../worker/proxy/metrics.ts';
 import { ProcessCommands } from '../../worker/network/kernel/process-commands.ts';
 import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
@@ -87,6 +88,12 @@ function newProxyClient(
   });
 }
 
+function newMetrics(proxy: ProxyClient, clock: NodeClock): PrometheusMetrics {
+  const metrics = new PrometheusMetrics();
+  metrics.collector(proxyConnections(proxy, clock));
+  return metrics;
+}
+
 function traceIdSource(random: Random): () => string {
   const half = (): string => random.u32().toString(16).padStart(8, '0');
   return () => half() + half();
@@ -130,7 +137,7 @@ async function serve(
   await using engine = new EngineClient(config.engineSocket);
   const disk = new NodeDisk();
   const room = new DiskWatch({ disk, clock, log, path: root.path });
-  const counted = new PrometheusMetrics();
+  const counted = newMetrics(proxy, clock);
   const commands = new ProcessCommands(process.env['PATH']);
   const shared = { ...config, disk, engine, commands, publishedPorts: proxy, clock, random, log };
   await using doctor = wireDoctor({ ...shared, net, dataRoot: root.path, node: () => node });

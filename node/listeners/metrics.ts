@@ -1,7 +1,7 @@
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import { collectDefaultMetrics, type Registry } from 'prom-client';
+import { collectDefaultMetrics } from 'prom-client';
 
 import { ShoalError } from '../../common/pure/errors.ts';
 import { PrometheusMetrics } from './prometheus.ts';
@@ -16,7 +16,7 @@ export interface MetricSource {
 /** Serves `/metrics` for Prometheus, in plain text, on one TCP address. */
 export class MetricsListener implements AsyncDisposable {
   readonly #server: http.Server;
-  readonly #registry: Registry;
+  readonly #metrics: PrometheusMetrics;
   readonly #refresh: (() => Promise<void>) | undefined;
 
   /** @param refresh called before each scrape, for counts that another process holds. */
@@ -26,8 +26,8 @@ export class MetricsListener implements AsyncDisposable {
     refresh?: () => Promise<void>,
   ) {
     this.#refresh = refresh;
-    this.#registry = metrics.registry;
-    collectDefaultMetrics({ register: this.#registry });
+    this.#metrics = metrics;
+    collectDefaultMetrics({ register: metrics.registry });
     for (const { name, help, read } of sources) metrics.gauge({ name, help }, read);
     this.#server = http.createServer((request, response) => {
       void this.#answer(request, response);
@@ -70,8 +70,9 @@ export class MetricsListener implements AsyncDisposable {
       response.writeHead(404).end();
       return;
     }
-    await this.#refresh?.();
-    const text = await this.#registry.metrics();
-    response.writeHead(200, { 'content-type': this.#registry.contentType }).end(text);
+    await Promise.all([this.#refresh?.(), this.#metrics.collect()]);
+    const { registry } = this.#metrics;
+    const text = await registry.metrics();
+    response.writeHead(200, { 'content-type': registry.contentType }).end(text);
   }
 }

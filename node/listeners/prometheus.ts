@@ -1,6 +1,12 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 
-import type { HistogramSpec, Metrics, MetricSpec } from '../../common/ports/metrics.ts';
+import type {
+  CollectedSpec,
+  Collector,
+  HistogramSpec,
+  Metrics,
+  MetricSpec,
+} from '../../common/ports/metrics.ts';
 
 interface GaugeFamily {
   readonly gauge: Gauge;
@@ -17,6 +23,8 @@ export class PrometheusMetrics implements Metrics {
   readonly #counters = new Map<string, Counter>();
   readonly #histograms = new Map<string, Histogram>();
   readonly #gauges = new Map<string, GaugeFamily>();
+  readonly #collectors = new Set<Collector>();
+  readonly #collected = new Map<string, Counter | Gauge>();
 
   counter(spec: MetricSpec, labelValue?: string): (by: number) => void {
     const { name } = spec;
@@ -48,6 +56,35 @@ export class PrometheusMetrics implements Metrics {
     return () => {
       if (readers.get(labelValue) === read) readers.delete(labelValue);
     };
+  }
+
+  collector(collect: Collector): () => void {
+    this.#collectors.add(collect);
+    return () => {
+      this.#collectors.delete(collect);
+    };
+  }
+
+  /** Replaces the collected series in `registry` with what the collectors return now. */
+  async collect(): Promise<void> {
+    const results = await Promise.all(
+      [...this.#collectors].map(async (collect) => await collect()),
+    );
+    for (const metric of this.#collected.values()) metric.reset();
+    for (const samples of results) {
+      for (const { spec, labels, value } of samples) {
+        const metric = this.#collected.get(spec.name) ?? this.#newCollected(spec);
+        if (metric instanceof Gauge) metric.set(labels, value);
+        else metric.inc(labels, value);
+      }
+    }
+  }
+
+  #newCollected({ name, help, type, labels }: CollectedSpec): Counter | Gauge {
+    const config = { name, help, labelNames: labels, registers: [this.registry] };
+    const metric = type === 'gauge' ? new Gauge(config) : new Counter(config);
+    this.#collected.set(name, metric);
+    return metric;
   }
 
   #newGauge(spec: MetricSpec): GaugeFamily {

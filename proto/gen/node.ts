@@ -1847,6 +1847,8 @@ export interface ProxyStats {
   readonly dns: DnsStats | undefined;
   /** One entry for each service that has a route now. Requests that matched no route are counted under an empty service id. */
   readonly http: readonly HttpStats[];
+  /** The published ports that have had a connection since they were published. */
+  readonly ports: readonly PortConnections[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1862,6 +1864,7 @@ export function newProxyStats(fields: Partial<ProxyStats> = {}): ProxyStats {
     tasks: fields.tasks ?? noItems,
     dns: fields.dns,
     http: fields.http ?? noItems,
+    ports: fields.ports ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1899,10 +1902,15 @@ export function writeProxyStats(writer: Writer, value: ProxyStats): void {
     writeHttpStats(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.ports) {
+    const mark = writer.begin(74);
+    writePortConnections(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readProxyStats(reader: Reader): ProxyStats {
   const value: Draft<ProxyStats> = {
@@ -1914,6 +1922,7 @@ export function readProxyStats(reader: Reader): ProxyStats {
     tasks: noItems,
     dns: undefined,
     http: noItems,
+    ports: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1952,8 +1961,89 @@ export function readProxyStats(reader: Reader): ProxyStats {
         reader.leave(outerEnd);
         break;
       }
+      case 74: {
+        const outerEnd = reader.enter('ports');
+        value.ports = reader.added('ports', value.ports, readPortConnections(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, proxyStatsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PortConnections {
+  readonly serviceName: string;
+  readonly port: number;
+  /** `tcp` or `udp`. */
+  readonly protocol: string;
+  /** Accepted TCP connections, or new UDP flows. */
+  readonly accepted: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PortConnections of `fields`, with defaults for the rest. */
+export function newPortConnections(fields: Partial<PortConnections> = {}): PortConnections {
+  const value: PortConnections = {
+    serviceName: fields.serviceName ?? '',
+    port: fields.port ?? 0,
+    protocol: fields.protocol ?? '',
+    accepted: fields.accepted ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePortConnections(value: PortConnections): Uint8Array {
+  const writer = new Writer();
+  writePortConnections(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePortConnections(bytes: Uint8Array): PortConnections {
+  return readPortConnections(new Reader(bytes, 'PortConnections'));
+}
+
+export function writePortConnections(writer: Writer, value: PortConnections): void {
+  if (value.serviceName !== '') writer.string(10, value.serviceName);
+  if (value.port !== 0) writer.uint32(16, value.port, 'PortConnections.port');
+  if (value.protocol !== '') writer.string(26, value.protocol);
+  if (value.accepted !== 0) writer.uint64(32, value.accepted, 'PortConnections.accepted');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const portConnectionsFields: readonly number[] = [1, 2, 3, 4];
+
+export function readPortConnections(reader: Reader): PortConnections {
+  const value: Draft<PortConnections> = {
+    serviceName: '',
+    port: 0,
+    protocol: '',
+    accepted: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceName = reader.string('serviceName');
+        break;
+      case 16:
+        value.port = reader.uint32('port');
+        break;
+      case 26:
+        value.protocol = reader.string('protocol');
+        break;
+      case 32:
+        value.accepted = reader.uint64('accepted');
+        break;
+      default:
+        unknown = reader.skip(tag, portConnectionsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1,10 +1,11 @@
 // Measures how long the dashboard's overview takes to appear with 1,000 services and 10,000 tasks. Results are in docs/benchmarks.md.
 import { loadavg } from 'node:os';
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 
 import { MemberDaemon } from '../integration/node/lib/member-daemon.ts';
 import { Chromium, submitToken } from '../lib/browser.ts';
 import { median } from './cost.ts';
+import { createPendingServices } from './pending-services.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const [services, rounds] = isFull ? [1000, 7] : [50, 1];
@@ -22,24 +23,8 @@ test('the overview of a large cluster', async () => {
     '--api-addr': address,
   });
   await daemon.init();
-  const create = (number) =>
-    daemon.ask('POST', '/services/create', {
-      Name: `stack${number % 100}_service${number}`,
-      Labels: { 'com.docker.stack.namespace': `stack${number % 100}` },
-      Mode: { Replicated: { Replicas: 10 } },
-      TaskTemplate: {
-        ContainerSpec: { Image: 'registry.example/web:1' },
-        Placement: { Constraints: ['node.labels.nowhere==true'] },
-      },
-    });
-  for (let first = 0; first < services; first += 50)
-    await Promise.all(Array.from({ length: 50 }, (_, index) => create(first + index)));
+  const tasks = await createPendingServices(daemon, services);
   const summary = async () => (await daemon.ask('GET', '/shoal/summary')).json;
-  await daemon.until('every task is pending', async () =>
-    (await summary()).Services.every((each) => each.Error !== undefined),
-  );
-  const { json: tasks } = await daemon.ask('GET', '/tasks');
-  expect(tasks).toHaveLength(services * 10);
 
   const { json: token } = await daemon.ask('POST', '/shoal/tokens', {
     Name: 'a',

@@ -75,6 +75,13 @@ describe('the Debian package', () => {
     );
   });
 
+  test('ships the monitoring configuration', async () => {
+    const config = inRoot('usr/share/shoal/monitoring/prometheus.yml');
+    expect((await runCommand(['promtool', 'check', 'config', config], {})).stdout).toContain(
+      'rules found',
+    );
+  });
+
   test('has a unit that systemd accepts, a manual page and completions', async () => {
     const unit = await readFile(inRoot('lib/systemd/system/shoal.service'), 'utf8');
     const copy = join(directory, 'shoal.service');

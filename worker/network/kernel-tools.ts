@@ -9,7 +9,7 @@ import {
   readRoutes,
   type Link,
 } from '../routing/kernel/ip-listing.ts';
-import { readTable, type TableListing } from '../routing/kernel/nft-listing.ts';
+import { readCounters, readTable, type TableListing } from '../routing/kernel/nft-listing.ts';
 import { nftTable } from '../routing/kernel/nft-table.ts';
 
 /** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
@@ -61,6 +61,12 @@ export class KernelTools {
     if (exitCode === 0) return readTable(stdout);
     if (stderr.includes('No such file or directory')) return undefined;
     throw commandError('nft', stderr);
+  }
+
+  /** The number of connections that the kernel has seen to each published port, by `portKey`. */
+  async portConnections(signal: AbortSignal): Promise<Map<string, number>> {
+    const args = ['-j', 'list', 'set', ...nftTable.split(' '), 'counted_ports'];
+    return readCounters(await this.output('nft', args, signal));
   }
 
   /** The routes of the VXLAN device inside WireGuard. */

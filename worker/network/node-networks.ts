@@ -24,6 +24,7 @@ import { backendAddresses } from '../routing/kernel/desired-entries.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
 import { BridgeReconciler } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';
+import { kernelConnections } from './connection-metrics.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
 import { Flows } from './flows.ts';
@@ -197,6 +198,13 @@ export class NodeNetworks implements NetworkSink {
 
   /** Reconciles at once, after changes, and periodically, until `signal` aborts. Kernel state and bridges stay when it ends. */
   async run(signal: AbortSignal): Promise<void> {
+    const { metrics = noMetrics } = this.#parts;
+    const connections = kernelConnections({
+      ...this.#parts,
+      sets: this.#sets,
+      kernel: this.#kernel,
+    });
+    using _metrics = { [Symbol.dispose]: metrics.collector(connections) };
     await using group = new TaskGroup(signal);
     group.spawn('stale flows and ARP entries', (inner) => this.#stale.run(inner));
     group.spawn('WireGuard', (inner) => this.#encryption.run(inner));

@@ -26,6 +26,9 @@ export class PortListener {
   readonly protocol: PublishedPort['protocol'];
   readonly balancer: Balancer;
   options: Balancing = newBalancing();
+  serviceName = '';
+  /** The number of TCP connections or UDP flows so far. */
+  accepted = 0;
   readonly #listen: Listen;
   /**
    * The listening sockets by bound address. The key of the wildcard address is the empty string.

@@ -4,7 +4,12 @@ import { backoffMs } from '../../common/pure/backoff.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import { newPortFailure, type PortFailure } from '../../proto/gen/node.ts';
+import {
+  newPortConnections,
+  newPortFailure,
+  type PortConnections,
+  type PortFailure,
+} from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
 import { comparePorts, portKey, type ProxyPortPlan } from '../routing/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
@@ -46,6 +51,15 @@ export class PortTable {
     return [...this.#planFailures, ...unbound].toSorted(comparePorts);
   }
 
+  /** The counts of the ports that have had a connection. */
+  get connections(): readonly PortConnections[] {
+    return [...this.#ports.values()]
+      .filter(({ accepted }) => accepted > 0)
+      .map(({ serviceName, port, protocol, accepted }) =>
+        newPortConnections({ serviceName, port, protocol, accepted }),
+      );
+  }
+
   /** Every endpoint with open TCP connections, also through ports that are closed. */
   *busy(): Generator<BalancedEndpoint> {
     for (const ports of [this.#ports.values(), this.#closedPorts])
@@ -66,6 +80,7 @@ export class PortTable {
       }
       gone.delete(key);
       port.options = published.options;
+      port.serviceName = published.serviceName;
       port.balancer.follow(published.targets);
     }
     this.#planFailures = plan.failures;

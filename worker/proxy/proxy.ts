@@ -163,6 +163,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         bytesUp,
         bytesDown,
         tasks: this.#openByTask(),
+        ports: this.#ports.connections,
         http: this.#http.context.router.table.stats(),
       }),
     );
@@ -269,6 +270,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
       client.destroy();
       return;
     }
+    port.accepted += 1;
     this.#counts.accepted += 1;
     this.#counts.open += 1;
     const connection = new Connection(this.#owner, port, client);

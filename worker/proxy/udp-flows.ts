@@ -96,6 +96,7 @@ export class UdpFlows {
   }
 
   #open(key: string, source: FlowSource): Flow | undefined {
+    source.port.accepted += 1;
     const flow = new Flow(this, this.#parts, key, source);
     if (!flow.connectNext()) return undefined;
     if (this.#flows.size + this.#lingering.size >= this.#parts.flowsMax) {

@@ -21,6 +21,7 @@ export interface PublishedPort {
   readonly port: number;
   readonly protocol: 'tcp' | 'udp';
   readonly serviceId: string;
+  readonly serviceName: string;
   readonly options: Balancing;
   /** The port's backends, one for each task, sorted by task id. */
   readonly targets: readonly Target[];
@@ -103,6 +104,7 @@ function publish(set: EndpointSet, config: PortConfig): PublishedPort {
     port: config.publishedPort,
     protocol: config.protocol === PortProtocol.udp ? 'udp' : 'tcp',
     serviceId: set.serviceId,
+    serviceName: set.serviceName,
     options: set.balancing ?? newBalancing(),
     targets: [...targets.values()].toSorted((left, right) =>
       compareText(left.taskId, right.taskId),

@@ -1,10 +1,15 @@
 import type { Metrics, MetricSpec } from '../../../common/ports/metrics.ts';
+import { certificateBackdateMs } from '../../../common/pure/certificate-policy.ts';
 import { certificateFacts, issuingRoot } from '../../identity/certificate.ts';
 import type { IdentityStore } from '../../roles/identity.ts';
 
 const expiry: MetricSpec = {
   name: 'shoal_node_certificate_expiry_timestamp_seconds',
   help: 'When the certificate of this node expires, in seconds since 1970.',
+};
+const issued: MetricSpec = {
+  name: 'shoal_node_certificate_issued_timestamp_seconds',
+  help: 'When the certificate of this node was issued, in seconds since 1970.',
 };
 const rootExpiry: MetricSpec = {
   name: 'shoal_node_root_expiry_timestamp_seconds',
@@ -34,6 +39,12 @@ export function expiryGauges(metrics: Metrics, identity: IdentityStore): Disposa
     metrics.gauge(
       expiry,
       () => certificateFacts(identity.current.certificatePem).notAfterMs / 1000,
+    ),
+    metrics.gauge(
+      issued,
+      () =>
+        (certificateFacts(identity.current.certificatePem).notBeforeMs + certificateBackdateMs) /
+        1000,
     ),
     metrics.gauge(
       rootExpiry,

@@ -38,7 +38,7 @@ export class HttpListeners {
 
   /** Listens on exactly these ports. */
   async replace(wanted: readonly HttpListenPort[]): Promise<void> {
-    const unbalanced = { serviceId: '', options: newBalancing(), targets: [] };
+    const unbalanced = { serviceId: '', serviceName: '', options: newBalancing(), targets: [] };
     const changes = this.#tables.map(({ protocol, table }) => {
       const ports = wanted
         .filter((one) => one.protocol === protocol)

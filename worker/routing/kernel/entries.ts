@@ -14,6 +14,7 @@ export type NftCollection =
   | 'ingress'
   | 'ports'
   | 'closed_ports'
+  | 'counted_ports'
   | 'port_backends'
   | 'peer_zones'
   | 'peer_marks'

@@ -26,9 +26,10 @@ export function portEntries(
   return set.ports.flatMap((config) => {
     const key = publishedKey(config);
     if (key === undefined || !boundPorts.has(key)) return [];
-    if (sorted.length === 0) return [entry('closed_ports', key)];
+    const counted = entry('counted_ports', key);
+    if (sorted.length === 0) return [counted, entry('closed_ports', key)];
     const targets = sorted.map((address) => `${address} . ${config.targetPort}`);
-    return balanced(set, 'ports', key, targets);
+    return [counted, ...balanced(set, 'ports', key, targets)];
   });
 }
 

@@ -47,6 +47,16 @@ export function readTable(output: string): TableListing {
   };
 }
 
+/** Reads the packet count of each element from the output of `nft -j list set`. */
+export function readCounters(output: string): Map<string, number> {
+  const elements = listAt(parseOutput(output), 'nftables').flatMap((one) =>
+    listAt(one, 'set', 'elem'),
+  );
+  return new Map(
+    elements.map((one) => [textOf(one), Number(textAt(one, 'elem', 'counter', 'packets'))]),
+  );
+}
+
 function elementsOf(listed: unknown): Entry[] {
   const collection = textAt(listed, 'name');
   if (!isNftCollection(collection)) return [];

@@ -44,6 +44,9 @@ export const nftCollections: Readonly<Record<NftCollection, string>> = {
   ingress: 'type ipv4_addr; flags interval;',
   ports: 'type inet_proto . inet_service : verdict;',
   closed_ports: 'type inet_proto . inet_service;',
+  // The kernel counts the matches of each element. An element of `ports` could not keep the count,
+  // because it is replaced when the number of backends changes.
+  counted_ports: 'type inet_proto . inet_service; counter;',
   port_backends: 'type inet_proto . inet_service . mark : ipv4_addr . inet_service;',
   peer_zones: 'typeof ether saddr : ct zone;',
   peer_marks: 'type ether_addr : mark;',
@@ -90,7 +93,8 @@ const natChains: readonly NftChain[] = [
       // Do not translate non-SYN packets: a connection to the proxy that began before conntrack
       // tracked it must stay with the proxy.
       'tcp flags & syn == 0 return',
-      `${notLoopback} ip daddr != @nets fib daddr type local ${port} vmap @ports`,
+      // A NAT chain sees only the first packet of a connection, so `counted_ports` counts connections.
+      `${notLoopback} ip daddr != @nets fib daddr type local ${port} @counted_ports ${port} vmap @ports`,
     ],
   },
   {

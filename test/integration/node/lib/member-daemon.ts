@@ -105,12 +105,12 @@ export class MemberDaemon implements AsyncDisposable {
    */
   async start(options: Readonly<Record<string, string>> = {}): Promise<void> {
     const flags = {
+      '--metrics-addr': '127.0.0.1:0',
       ...options,
       '--data-root': this.dataRoot,
       '--host': `unix://${this.#socketPath}`,
       '--engine': `unix://${this.#dockerd.socketPath}`,
       '--hostname': this.name,
-      '--metrics-addr': '127.0.0.1:0',
       '--log-level': 'debug',
     };
     const log = openSync(join(this.directory, 'log'), 'a');

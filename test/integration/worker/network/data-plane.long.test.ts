@@ -225,6 +225,21 @@ describe('the data plane', { timeout: 90_000 }, () => {
     await apply({ put: [api(api2)] });
   });
 
+  test('counts each connection once, on its entry node, across a change of backends', async () => {
+    const counts = () => Promise.all([one.connections(8001), two.connections(8001)]);
+    const [onOne, onTwo] = await counts();
+    for (let round = 0; round < 3; round += 1) await get(bed.outside, '10.99.0.1:8001/slow?ms=1');
+    await apply({ put: [api(api1, api2)] });
+    await get(one.host.engine.inside, '10.99.0.1:8001');
+    await get(from(api2), '10.99.0.2:8001');
+    await apply({ put: [api()] });
+    await get(bed.outside, '10.99.0.2:8001');
+    await apply({ put: [api(api2)] });
+    expect(await counts()).toEqual([onOne + 4, onTwo + 2]);
+    expect(await one.connections(8000, 'udp')).toBeGreaterThan(0);
+    expect(await one.networks.audit(signal)).toEqual({ failure: '', repairs: [] });
+  });
+
   test('obeys DOCKER-USER, and keeps the other ports of ingress closed', async () => {
     const rule = 'DOCKER-USER -i eth0 -p tcp --dport 8000 -j DROP';
     await one.sh(`iptables -I ${rule}`);

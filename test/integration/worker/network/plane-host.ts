@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
 import type { Command } from '../../../../common/ports/commands.ts';
-import { noMetrics } from '../../../../common/ports/metrics.ts';
+import { noMetrics, type Collector } from '../../../../common/ports/metrics.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
@@ -30,6 +30,7 @@ export class PlaneHost implements AsyncDisposable {
   readonly repairs: Set<string> = new Set();
   readonly #parts;
   readonly #onBridge = new Set<string>();
+  #collect: Collector = () => [];
   readonly #group = new TaskGroup();
 
   constructor(host: Host) {
@@ -54,6 +55,10 @@ export class PlaneHost implements AsyncDisposable {
       metrics: {
         ...noMetrics,
         counter: (_, kind) => (by) => void (by > 0 && this.repairs.add(kind ?? '')),
+        collector: (collect) => {
+          this.#collect = collect;
+          return () => undefined;
+        },
       },
       guard: { refusal: () => undefined, warnings: [] },
       statusChanged: () => undefined,
@@ -90,6 +95,12 @@ export class PlaneHost implements AsyncDisposable {
     await this.executor.start(task, signal);
     const view = await this.executor.inspect(id, signal);
     return ['nsenter', '-t', String(view?.pid), '-n', '--'];
+  }
+
+  /** The connections that the metrics report for a published port. */
+  async connections(port: number, protocol = 'tcp'): Promise<number> {
+    const isIt = ({ labels }) => labels.port === String(port) && labels.protocol === protocol;
+    return [...(await this.#collect())].find(isIt)?.value ?? 0;
   }
 
   async sh(script: string): Promise<string> {

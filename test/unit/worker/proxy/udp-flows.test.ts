@@ -46,6 +46,9 @@ test('each client port is a flow that stays with one task and gets its replies',
   expect(hosts().toSorted()).toEqual(['10.0.0.1', '10.0.0.2']);
   reply(udp.flows[1], 'answer');
   expect(udp.replies).toEqual(['192.0.2.9:1002 answer']);
+  expect((await proxy.stats(never)).ports).toMatchObject([
+    { port: 53, protocol: 'udp', accepted: 2 },
+  ]);
 });
 
 test('with affinity all flows of a client reach one task', async () => {

@@ -24,6 +24,7 @@ describe('planPorts', () => {
           port: 8080,
           protocol: 'tcp',
           serviceId: 'web',
+          serviceName: '',
           options: { proxy: false, proxyProtocol: 0, clientAffinity: false },
           targets: [
             { taskId: 'a', nodeId: '', address: '10.0.0.2', port: 80 },

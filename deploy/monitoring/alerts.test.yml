@@ -1,0 +1,248 @@
+# Cases for `promtool test rules alerts.test.yml`.
+rule_files:
+  - alerts.yml
+
+tests:
+  - name: a service without replicas alerts once, also while the leader changes
+    interval: 1m
+    input_series:
+      - series: shoal_service_replicas_running{host="m1", service="web"}
+        values: 0x3 stale
+      - series: shoal_service_replicas_desired{host="m1", service="web"}
+        values: 2x3 stale
+      - series: shoal_service_replicas_running{host="m2", service="web"}
+        values: _x3 0x12
+      - series: shoal_service_replicas_desired{host="m2", service="web"}
+        values: _x3 2x12
+      - series: shoal_service_replicas_running{host="m1", service="off"}
+        values: 0x15
+      - series: shoal_service_replicas_desired{host="m1", service="off"}
+        values: 0x15
+    alert_rule_test:
+      - { alertname: ShoalServiceDown, eval_time: 1m, exp_alerts: [] }
+      - alertname: ShoalServiceDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, service: web }
+            exp_annotations:
+              summary: Service web has no running replica. Run shoal explain web.
+      - alertname: ShoalServiceDown
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, service: web }
+            exp_annotations:
+              summary: Service web has no running replica. Run shoal explain web.
+      - { alertname: ShoalServiceDegraded, eval_time: 14m, exp_alerts: [] }
+
+  - name: missing replicas alert, and the extra one of a start-first update does not
+    interval: 1m
+    input_series:
+      - series: shoal_service_replicas_running{host="m1", service="web"}
+        values: 2x15
+      - series: shoal_service_replicas_desired{host="m1", service="web"}
+        values: 3x15
+      - series: shoal_service_replicas_running{host="m1", service="api"}
+        values: 4x15
+      - series: shoal_service_replicas_desired{host="m1", service="api"}
+        values: 3x15
+    alert_rule_test:
+      - { alertname: ShoalServiceDegraded, eval_time: 9m, exp_alerts: [] }
+      - alertname: ShoalServiceDegraded
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web }
+            exp_annotations:
+              summary: Service web lacks replicas. Run shoal explain web.
+
+  - name: rollouts and jobs
+    interval: 1m
+    input_series:
+      - series: shoal_service_update_state{host="m1", service="web", state="paused"}
+        values: 1x70
+      - series: shoal_service_update_state{host="m1", service="api", state="updating"}
+        values: 1x70
+      - series: shoal_service_update_state{host="m1", service="db", state="completed"}
+        values: 1x70
+      - series: shoal_job_last_run_failed{host="m1", service="backup"}
+        values: 0 1 1 0
+    alert_rule_test:
+      - alertname: ShoalRolloutPaused
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web, state: paused }
+            exp_annotations:
+              summary: The rollout of web is paused.
+      - { alertname: ShoalRolloutSlow, eval_time: 50m, exp_alerts: [] }
+      - alertname: ShoalRolloutSlow
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: api, state: updating }
+            exp_annotations:
+              summary: The rollout of api has run for over an hour.
+      - alertname: ShoalJobFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: The last run of job backup failed.
+      - { alertname: ShoalJobFailed, eval_time: 3m, exp_alerts: [] }
+
+  - name: a node that is down alerts unless it was drained
+    interval: 1m
+    input_series:
+      - series: shoal_cluster_node_info{host="m1", node="w1", state="down", availability="active"}
+        values: 1x5
+      - series: shoal_cluster_node_info{host="m1", node="w2", state="down", availability="drain"}
+        values: 1x5
+      - series: shoal_cluster_node_info{host="m1", node="w3", state="ready", availability="active"}
+        values: 1x5
+    alert_rule_test:
+      - alertname: ShoalNodeDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, node: w1, state: down, availability: active }
+            exp_annotations:
+              summary: Node w1 is down.
+
+  - name: problems that a node reports about itself
+    interval: 1m
+    input_series:
+      - series: up{job="shoal", host="w1"}
+        values: 1 0x9
+      - series: up{job="other", host="w1"}
+        values: 0x10
+      - series: shoal_node_swarm_error{host="m1"}
+        values: 0x10
+      - series: shoal_node_swarm_error{host="w2"}
+        values: 1x10
+      - series: shoal_node_disk_short{host="m1"}
+        values: 0x10
+      - series: shoal_node_disk_short{host="w2"}
+        values: 1x10
+      - series: shoal_proxy_failed_ports{host="m1"}
+        values: 0x10
+      - series: shoal_proxy_failed_ports{host="w2"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: ShoalDaemonUnreachable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: shoal, host: w1 }
+            exp_annotations:
+              summary: Prometheus cannot scrape w1. Check its daemon and --metrics-addr.
+      - alertname: ShoalNodeError
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, host: w2 }
+            exp_annotations:
+              summary: The swarm state of w2 is error. Run shoal status there.
+      - alertname: ShoalDiskFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, host: w2 }
+            exp_annotations:
+              summary: The data root of w2 is nearly full.
+      - alertname: ShoalPortNotBound
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: w2 }
+            exp_annotations:
+              summary: A published port cannot be bound on w2. Run shoal doctor.
+
+  - name: a certificate for 100 minutes is due by minute 80
+    interval: 1m
+    input_series:
+      - series: shoal_node_certificate_issued_timestamp_seconds{host="m1"}
+        values: 0x100
+      - series: shoal_node_certificate_expiry_timestamp_seconds{host="m1"}
+        values: 6000x100
+      - series: shoal_node_root_expiry_timestamp_seconds{host="m1"}
+        values: 7779000x100
+    alert_rule_test:
+      - { alertname: ShoalCertificateNotRenewed, eval_time: 84m, exp_alerts: [] }
+      - alertname: ShoalCertificateNotRenewed
+        eval_time: 87m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: m1 }
+            exp_annotations:
+              summary: The certificate of m1 is overdue for renewal.
+      - { alertname: ShoalRootExpiresSoon, eval_time: 49m, exp_alerts: [] }
+      - alertname: ShoalRootExpiresSoon
+        eval_time: 51m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The root CA expires within 90 days. Rotate it.
+
+  - name: one manager is lost, then the quorum
+    interval: 1m
+    input_series:
+      - series: shoal_raft_leader{host="m1"}
+        values: 1x9 0x5
+      - series: shoal_raft_leader{host="m2"}
+        values: 0x15
+      - series: shoal_raft_voters{host="m1"}
+        values: 3x15
+      - series: shoal_raft_voters{host="m2"}
+        values: 3x15
+      - series: shoal_raft_reachable_voters{host="m1"}
+        values: 3 2x8 1x5
+      - series: shoal_raft_reachable_voters{host="m2"}
+        values: 3 2x8 1x5
+    alert_rule_test:
+      - alertname: ShoalManagerUnreachable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: m1 }
+            exp_annotations:
+              summary: The leader reaches only 2 of the voting managers.
+      - { alertname: ShoalNoLeader, eval_time: 9m, exp_alerts: [] }
+      - alertname: ShoalNoLeader
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: No manager is the leader, so the cluster accepts no changes.
+
+  - name: an unstable and slow Raft group
+    interval: 1m
+    input_series:
+      - series: shoal_raft_leader_changes_total{host="m1"}
+        values: 0 1x19 2+1x5
+      - series: shoal_raft_commit_seconds_bucket{host="m1", le="0.5"}
+        values: 0+10x20 200x20
+      - series: shoal_raft_commit_seconds_bucket{host="m1", le="1"}
+        values: 0+10x41
+      - series: shoal_raft_commit_seconds_bucket{host="m1", le="+Inf"}
+        values: 0+10x41
+    alert_rule_test:
+      - { alertname: ShoalFrequentLeaderChanges, eval_time: 10m, exp_alerts: [] }
+      - alertname: ShoalFrequentLeaderChanges
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The leader changed more than 3 times in 15 minutes.
+      - { alertname: ShoalSlowCommits, eval_time: 20m, exp_alerts: [] }
+      - alertname: ShoalSlowCommits
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Raft commits take over 500 ms. Check the disks and the network of the managers.
+
+  - name: repeated repairs alert, and one firewall reload does not
+    interval: 1m
+    input_series:
+      - series: shoal_network_repairs_total{host="m1", kind="nft"}
+        values: 0+1x40
+      - series: shoal_network_repairs_total{host="m1", kind="route"}
+        values: 0x5 200x35
+    alert_rule_test:
+      - { alertname: ShoalNetworkKeepsBreaking, eval_time: 12m, exp_alerts: [] }
+      - alertname: ShoalNetworkKeepsBreaking
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: m1, kind: nft }
+            exp_annotations:
+              summary: Something keeps changing the nft state of m1.

@@ -1,0 +1,32 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Collector } from '../../common/ports/metrics.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { connectionCountMs, portConnections } from '../routing/connection-metric.ts';
+import type { PublishedPorts } from './port.ts';
+
+/** Reports the connections that the proxy process has accepted on published ports. */
+export function proxyConnections(
+  proxy: Pick<PublishedPorts, 'stats' | 'status'>,
+  clock: Clock,
+): Collector {
+  return async () => {
+    if (!proxy.status().running) return [];
+    try {
+      const deadline = {
+        clock,
+        durationMs: connectionCountMs,
+        signal: new AbortController().signal,
+      };
+      const { ports } = await withDeadline(deadline, (inner) => proxy.stats(inner));
+      return ports.map(({ serviceName, port, protocol, accepted }) => ({
+        spec: portConnections,
+        labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
+        value: accepted,
+      }));
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      return [];
+    }
+  };
+}
