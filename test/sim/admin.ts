@@ -9,13 +9,13 @@ export interface NodeChange {
   readonly Role?: 'manager' | 'worker';
 }
 
-/** How often, and with what pause, virtual milliseconds, a change is asked for that has to come about. */
+/** Attempts, and the pause between them in virtual milliseconds, for a change that must succeed. */
 const triesMax = 100;
 const retryMs = 1000;
 /** The longest pause between two rotations of the unlock key, virtual milliseconds. */
 const rotateEveryMsMax = 15_000;
 
-/** Somebody who looks after the nodes, with the docker CLI. */
+/** A simulated administrator who manages the nodes with the docker CLI. */
 export class Admin {
   readonly #world: World;
   readonly #http: HttpClient;
@@ -25,7 +25,7 @@ export class Admin {
     this.#http = new HttpClient(world, 'admin');
   }
 
-  /** Asks once. False when it did not come about, or nobody knows. */
+  /** Tries the change once. Returns false if it failed or its outcome is unknown. */
   async change(node: Pick<SimNode, 'nodeId' | 'name'>, change: NodeChange): Promise<boolean> {
     if (node.nodeId === '') return false;
     const got = await this.#http.ask('GET', `/nodes/${node.nodeId}`);
@@ -42,7 +42,10 @@ export class Admin {
     return answer?.status === 200;
   }
 
-  /** Tries again until it was heard: what stays so by a lost answer is nobody's fault. */
+  /**
+   * Retries the change until it is acknowledged, so that a lost response does not leave the node
+   * changed for good.
+   */
   async insist(node: SimNode, change: NodeChange): Promise<void> {
     for (let tries = 0; tries < triesMax; tries += 1) {
       if (await this.change(node, change)) return;

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { addTallies, emptyTally, type Tally } from './tally.ts';
 
 /**
- * Seeds that one process runs. Processes that were killed within a world leave signals behind that the platform keeps for ever, a few
- * megabytes a seed; the end of the process ends them.
+ * Seeds per child process. Each killed simulated daemon leaks abort signals, a few megabytes per
+ * seed, which only the process's exit frees.
  */
 export const seedsPerProcess = 40;
 
@@ -21,7 +21,10 @@ export interface Batches {
   readonly jobs: number;
 }
 
-/** Runs many seeds in processes of a few each, `jobs` at a time; what they print goes on, what they came to is summed up. */
+/**
+ * Runs many seeds in child processes, `jobs` at a time. Forwards their output and sums their
+ * tallies.
+ */
 export async function runBatches(batches: Batches): Promise<Tally> {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-sim-'));
   let next = batches.first;

@@ -17,7 +17,10 @@ const firstUnlockKey = formatUnlockKey(new Uint8Array(unlockKeyBytes));
 
 const text = new TextEncoder();
 
-/** What the simulated cluster begins with. Its authority signs nothing: certificates are tested elsewhere. */
+/**
+ * The initial state of the simulated cluster. Its CA signs nothing: certificates are tested
+ * elsewhere.
+ */
 export function simBootstrap(nodeId: NodeId, random: Random, options: SimOptions): Bootstrap {
   return {
     setId: newId(random),

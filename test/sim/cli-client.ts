@@ -19,7 +19,10 @@ const updateStates = [
   'rollback_completed',
 ];
 
-/** A user with the docker CLI: does what the plan says to services of her own, and holds the answers to what she did. */
+/**
+ * A simulated docker CLI user. It runs the plan's operations on its own services and checks the
+ * responses against them.
+ */
 export class CliClient {
   readonly services = new ExpectedServices();
   readonly #world: World;
@@ -100,7 +103,10 @@ export class CliClient {
     await this.#change(operation, target, before.previous, before.shape);
   }
 
-  /** Writes a service; `body` is what is sent when that is not what is to become of it. */
+  /**
+   * Creates or updates a service. `body` is the request body if it differs from the expected
+   * result.
+   */
   async #change(
     { service, polls }: Operation,
     target: string,

@@ -21,7 +21,10 @@ interface Connection {
   readonly channel: MemoryRpcChannel;
   readonly client: End;
   readonly server: End;
-  /** What listened there: it takes its connections along when the manager ends, though the daemon goes on. */
+  /**
+   * The server that accepted the connection. Its connections close when the manager role ends, even
+   * if the daemon keeps running.
+   */
   readonly listener: MemoryRpcServer;
   isOver: boolean;
 }
@@ -33,7 +36,9 @@ export interface ConnectionsParts {
   readonly spawn: (name: string, job: () => Promise<void>) => void;
 }
 
-/** How long a connection that carries nothing lives, milliseconds: a ping is not answered. */
+/**
+ * How long an unresponsive connection lasts before the keepalive ping times out, in milliseconds.
+ */
 const silentMsMax = limits.rpcKeepAliveMs + limits.rpcKeepAliveAnswerMs;
 
 /** The connections between daemons and the cluster services of managers. */
@@ -80,7 +85,10 @@ export class Connections {
     };
   }
 
-  /** The process of `node` is gone; its machine, if that runs, says so to whoever can be reached. */
+  /**
+   * Handles the end of `node`'s process. If the machine is still up, it resets the connections of
+   * reachable peers.
+   */
   ended(node: SimNode, daemon: Daemon): void {
     for (const connection of this.#open) {
       const { client, server } = connection;
@@ -91,7 +99,7 @@ export class Connections {
     }
   }
 
-  /** A machine that is back answers what belongs to its former life by a reset. */
+  /** A rebooted machine resets the connections from before the reboot. */
   dropOld(node: SimNode): void {
     for (const connection of this.#open) {
       const { client, server } = connection;

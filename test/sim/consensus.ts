@@ -21,12 +21,15 @@ import type { Incarnation } from './incarnation.ts';
 export interface SimConsensusParts {
   readonly memberId: number;
   readonly founderRaftId: number;
-  /** It begins alone, whoever it had beside it. */
+  /** Starts as the only member, ignoring the stored configuration. */
   readonly recover: boolean;
   readonly disk: Disk;
   /** The clock of the thread. */
   readonly clock: Clock;
-  /** The clock of messages between the halves: they are on their way whichever half stands still. */
+  /**
+   * The clock for messages between the main and consensus threads. It keeps running while either
+   * thread is paused.
+   */
   readonly world: Clock;
   readonly entropy: Entropy;
   readonly peers: Peers;
@@ -36,13 +39,15 @@ export interface SimConsensusParts {
   /** How long a message between the two halves takes, milliseconds. */
   readonly handOverMs: number;
   readonly changes: Partial<DriverOptions>;
-  /** Puts something wrong between main and the thread. */
+  /** Wraps the port between the two threads to plant a bug. */
   readonly planted: (port: ConsensusPort) => ConsensusPort;
-  /** Hears who leads, as the thread says it. */
+  /** Called when the consensus thread reports a change of leadership. */
   readonly led: (leadership: Leadership) => void;
 }
 
-/** The consensus of one manager as a thread of its own: it goes on while its main stands still. */
+/**
+ * The simulated consensus thread of one manager. It keeps running while the main thread is paused.
+ */
 export class SimConsensus implements ConsensusPort {
   readonly done: Promise<void>;
   leadership: Leadership = { term: 0, leader: undefined, self: false };

@@ -15,12 +15,16 @@ const retryMs = 500;
 const taskIdLabel = 'com.docker.swarm.task.id';
 
 /**
- * Gives every running container a host on the virtual network, at its `ingress` address. Whoever connects hears the id of its task, and
- * the connection ends. All engines share one such network, as an overlay makes it.
+ * Gives every running container a host on the virtual network, at its `ingress` address. The host
+ * responds with its task id and closes the connection. All engines share this network, like an
+ * overlay.
  */
 export class ContainerHosts {
   readonly #network: MemoryNetwork;
-  /** Told when two running containers have one address; true when that may be, and passes. */
+  /**
+   * Called when two running containers have the same address. Returns true if the clash is allowed
+   * and temporary.
+   */
   readonly #clash: (address: string) => boolean;
   readonly #listeners = new Map<
     string,
@@ -82,7 +86,7 @@ export class ContainerHosts {
   }
 }
 
-/** The task that a container belongs to; empty when it is nobody's. */
+/** The id of a container's task; empty if it has none. */
 export function taskIdOf(container: Readonly<FakeContainer>): string {
   return container.body.Labels?.[taskIdLabel] ?? '';
 }

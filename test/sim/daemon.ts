@@ -87,10 +87,10 @@ export interface DaemonParts {
   readonly hooks: EngineHooks;
   readonly assigned: (nodeId: string, message: AssignmentsMessage) => void;
   readonly dialer: (daemon: Daemon) => RpcDialer;
-  /** Sees each manager before it applies anything. */
+  /** Called with each new manager before it applies any entry. */
   readonly managerCreated: (manager: Manager) => void;
   readonly led: (raftId: number, leadership: Leadership) => void;
-  /** Whoever looks after the machine has to do something. */
+  /** Called when the node enters an error state that needs an operator. */
   readonly degraded: (reason: string) => void;
   readonly failed: (error: unknown) => void;
   readonly planted?: PlantedParts;
@@ -102,11 +102,14 @@ export interface StartOptions {
   readonly identity?: Identity;
 }
 
-/** The daemon of one node, one incarnation: production code over simulated ports, composed as the real daemon composes it. */
+/** One run of a node's daemon: production code over simulated ports, wired like the real daemon. */
 export class Daemon {
   /** The main thread. */
   readonly life = new Incarnation();
-  /** The thread of consensus: of the same process, and on its own while main stands still. */
+  /**
+   * The consensus thread. It ends with the process, but keeps running while the main thread is
+   * paused.
+   */
   readonly thread = new Incarnation();
   readonly name: string;
   readonly handler: Handler;
@@ -127,7 +130,7 @@ export class Daemon {
   readonly #proxy: PublishedPorts;
   readonly #serviceNames: ServiceNames;
   #starting: Promise<void> | undefined;
-  /** It knows whether it is in a cluster. */
+  /** True once the daemon has checked its disk for a cluster identity. */
   #hasLooked = false;
   #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;
@@ -200,7 +203,10 @@ export class Daemon {
     return { nodeId, clusterId, role, raftId, host };
   }
 
-  /** Ends all threads between two instructions. @param isHeard its machine goes on, and says so to others */
+  /**
+   * Kills all threads.
+   * @param isHeard true if the machine stays up and resets the daemon's connections
+   */
   kill(isHeard: boolean): void {
     this.life.kill();
     this.thread.kill();
@@ -217,7 +223,10 @@ export class Daemon {
     this.life.resume();
   }
 
-  /** Takes up what the disk knows of the cluster, or founds one; resolves once its roles serve. Without a cluster it waits to join one. */
+  /**
+   * Resumes the cluster stored on disk, or initialises one, and resolves once the roles serve.
+   * Without a cluster the daemon waits to join one.
+   */
   async start(how: StartOptions = {}): Promise<void> {
     this.#starting = this.#start(how).catch(this.#failed);
     await this.#starting;
@@ -314,7 +323,10 @@ export class Daemon {
     return await this.#parts.autolock.unlock(this.#file);
   }
 
-  /** As the product does: what a leave that was cut short has left goes, a log that lies there for another reason is an error. */
+  /**
+   * Like the real daemon, deletes the leftovers of an interrupted leave. Any other unexpected Raft
+   * log is an error.
+   */
   async #clearWaste(): Promise<void> {
     if (await this.#unfinished.isSet()) await this.#forget();
     if (await this.#disk.exists(paths.raft))

@@ -1,6 +1,6 @@
 /**
- * A seed decides everything: two processes that run it have the same trace, event for event. Whoever reads the process's own clock or
- * chance within simulated code ends the run.
+ * Shows that a seed determines the whole run: two processes produce the same trace. Simulated code
+ * that reads the real clock or randomness fails the run.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

@@ -4,21 +4,23 @@ import { Owner } from './owner.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** How long people need to see that nothing comes back, at most, virtual milliseconds. */
+/** The longest wait before the operator starts the recovery, in virtual milliseconds. */
 const waitMsMax = 60_000;
 
-/** How soon managers of before hear of the recovery, once they are back, virtual milliseconds. */
+/** How soon returning old managers must learn of the recovery, in virtual milliseconds. */
 const toldMsMax = 30_000;
 
-/** A manager that begins to go on alone has often not got there within this, virtual milliseconds. */
+/** A crash within this many virtual milliseconds often interrupts the recovery. */
 const recoveryMsMax = 40;
 
 /**
- * Most managers are lost, all at once, and one of the others goes on alone, as with `docker swarm init --force-new-cluster`. Those that are
- * left, and new machines in the place of the lost ones, join anew. In half of the worlds the lost ones come back after all, enough to go on
- * without the one that did: they are told, and stop.
+ * Loses a majority of the managers at once and recovers on a survivor, as with `docker swarm init
+ * --force-new-cluster`. The other survivors and replacement machines join again. For half of the
+ * seeds the lost managers return, enough to form a quorum; they must learn of the recovery and
+ * stop.
  *
- * The cluster was at rest, so every manager has everything, and nothing may be lost. False when it is not such a cluster: nothing was done.
+ * The cluster was idle, so every manager had every change and none may be lost. Returns false, and
+ * does nothing, if the cluster does not qualify.
  */
 export async function loseMajority(world: World): Promise<boolean> {
   const random = world.random.fork('disaster');
@@ -73,7 +75,10 @@ async function cutShort(world: World, node: SimNode): Promise<void> {
   world.ensureUp(node);
 }
 
-/** In half of the worlds its daemon is started again before anybody else is there: nobody but its own disk tells it what it is. */
+/**
+ * For half of the seeds, restarts the recovered daemon before any node joins, so that it must rely
+ * on its own disk.
+ */
 async function startAgain(world: World, node: SimNode): Promise<void> {
   const random = world.random.fork('start again');
   if (random.below(2) === 0) return;
@@ -83,7 +88,7 @@ async function startAgain(world: World, node: SimNode): Promise<void> {
   world.ensureUp(node);
 }
 
-/** Nothing is under way that only some have. */
+/** True if no change is in flight between the managers. */
 function isAtRest(managers: readonly SimNode[]): boolean {
   const views = managers.flatMap(({ daemon }) => daemon?.manager?.view ?? []);
   const revisions = new Set(views.map(({ revision }) => revision));

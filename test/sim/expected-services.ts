@@ -1,6 +1,6 @@
 import type { ServiceShape } from './service-shape.ts';
 
-/** How long an operation whose outcome nobody knows may still take effect, virtual milliseconds. */
+/** How long an operation with an unknown outcome may still take effect, in virtual milliseconds. */
 const lateMs = 60_000;
 
 /** What is known of one service: it is there as this, or it is not there. */
@@ -17,10 +17,11 @@ interface Possible {
 }
 
 /**
- * What a client that alone writes its services may find: the last acknowledged state, that of an operation without an answer, or an earlier
- * one to which an update that failed went back.
+ * The states in which a sole writer may find its services: the last acknowledged one, that of an
+ * unanswered operation, or an earlier one restored by a rollback.
  *
- * An answer settles everything before it, since each operation names the version that it was meant for.
+ * A response settles all earlier operations, because each operation names the version that it
+ * expects.
  */
 export class ExpectedServices {
   readonly #possible = new Map<string, readonly Possible[]>();
@@ -37,13 +38,16 @@ export class ExpectedServices {
     this.#possible.set(name, [{ state, untilMs: undefined }]);
   }
 
-  /** Nobody knows what became of the operation. */
+  /** Records an operation whose outcome is unknown. */
   unanswered(name: string, state: ServiceState, nowMs: number): void {
     this.#note(name, state);
     this.#possible.set(name, [...this.#of(name), { state, untilMs: nowMs + lateMs }]);
   }
 
-  /** Takes what was read, and says whether it may be. `isBack`: the service says that it went back to what it was before. */
+  /**
+   * Records a read and returns whether the state is allowed. `isBack` is true if the service
+   * reports a rollback.
+   */
   read(name: string, found: ServiceState, isBack: boolean, nowMs: number): boolean {
     const possible = this.#of(name);
     const match = possible.find(

@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Incarnation } from './incarnation.ts';
 
-/** The disk as one process reaches it: what a call came to is heard only while the process runs. */
+/** Wraps a disk for one process: results are delivered only while that process runs. */
 export function heldDisk(disk: Disk, life: Incarnation): Disk {
   return {
     open: async (path, mode) => heldFile(await life.hold(disk.open(path, mode)), life),

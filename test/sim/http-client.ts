@@ -16,8 +16,8 @@ const apiVersion = '1.41';
 const moveOneIn = 3;
 
 /**
- * A client of the Docker API on the managers' machines. Its connection breaks when the daemon ends. It talks to one manager, now and then to another
- * one, and always when that does not answer or says that it can do nothing.
+ * A Docker API client of the managers. Its connection breaks when the daemon ends. It switches to
+ * another manager at random, and whenever the current one is unreachable or unavailable.
  */
 export class HttpClient {
   readonly #world: World;
@@ -34,8 +34,8 @@ export class HttpClient {
   }
 
   /**
-   * Asks one manager after the other until one takes the request. Undefined when there was no answer: nobody listens, or the connection broke, and
-   * nobody knows what became of the request.
+   * Tries the managers in turn until one accepts the request. Undefined if no response came, in
+   * which case the outcome is unknown.
    */
   async ask(
     method: string,
@@ -93,7 +93,7 @@ export class HttpClient {
   }
 }
 
-/** The manager serves nobody: it has not even looked at the request. */
+/** True if the manager refused the request without processing it. */
 function isRefused({ text }: Answer): boolean {
   return text.includes('not a swarm manager');
 }

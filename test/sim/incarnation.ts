@@ -2,15 +2,15 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { SimClock } from './sim-clock.ts';
 
 /**
- * One run of a process. What it awaits through a port comes back only while it lives and is not paused; after its end never, so the code
- * of a process that was killed stops where it stood, without a chance to clean up.
+ * One run of a simulated process. Port calls resolve only while it is alive and not paused. After a
+ * kill they never resolve, so its code stops without any cleanup.
  */
 export class Incarnation {
   /** It is paused again and again, and runs for a moment in between. */
   isLate = false;
   readonly #ends = new Set<() => void>();
   #paused: PromiseWithResolvers<void> | undefined;
-  /** How many things hold it. */
+  /** Number of pauses in effect. */
   #pauses = 0;
   #isDead = false;
 
@@ -30,7 +30,7 @@ export class Incarnation {
     this.#ends.clear();
   }
 
-  /** Calls `action` at the end. The result takes that back. */
+  /** Calls `action` when the process ends. Returns a function that cancels the call. */
   onEnd(action: () => void): () => void {
     this.#ends.add(action);
     return () => {
@@ -38,7 +38,7 @@ export class Incarnation {
     };
   }
 
-  /** Stops the process as by SIGSTOP, while time goes on, until each `pause` has had its `resume`. */
+  /** Pauses the process like SIGSTOP, until every `pause` has had its `resume`. */
   pause(): void {
     this.#pauses += 1;
     this.#paused ??= Promise.withResolvers<void>();
@@ -57,7 +57,9 @@ export class Incarnation {
     if (this.#isDead) await never();
   }
 
-  /** What `work` comes to, for this process. */
+  /**
+   * Returns the result of `work`, delayed while this process is paused and withheld after it ends.
+   */
   async hold<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;

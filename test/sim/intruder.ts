@@ -11,14 +11,17 @@ import type { Random } from '../../common/pure/random.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** A report that must come to nothing: by whom, in which session. */
+/** A forged status report that must be ignored: its sender and session. */
 interface Forgery {
   readonly name: string;
   readonly from: SimNode;
   readonly sessionId: string;
 }
 
-/** Reports the end of a running task on behalf of who may not: another node, or a session that is over (T9). */
+/**
+ * T9: reports the end of a running task from a sender that has no right to: another node, or an
+ * ended session.
+ */
 export async function intrude(world: World, random: Random): Promise<void> {
   const view = world.manager?.view;
   if (view === undefined) return;

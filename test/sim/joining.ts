@@ -33,7 +33,10 @@ export function founderIdentity(
   };
 }
 
-/** Asks a manager to take a node in, as `docker swarm join` does. Nothing proves anything here: certificates are tested elsewhere. */
+/**
+ * Joins a node through a manager, as `docker swarm join` does, but without authentication:
+ * certificates are tested elsewhere.
+ */
 export async function joinCluster(
   channel: RpcChannel,
   node: { readonly address: string; readonly keyNumber: number; readonly token: string },

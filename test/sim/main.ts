@@ -26,7 +26,7 @@ const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTI
 Without any it runs fresh seeds for one minute. Ends with 1 when a seed failed.
 `;
 
-/** Worlds that are tried to make one that fails smaller. */
+/** Maximum number of runs for shrinking a failing seed. */
 const shrinkTries = 400;
 
 const flags = {

@@ -101,13 +101,18 @@ export class SimManagerRole implements LocalManager {
     return this.server.channel({ nodeId, clusterId, role: 'manager', raftId });
   }
 
-  /** The process has ended; `isHeard`: its machine goes on, and tells the other members. */
+  /**
+   * Handles the end of the process. With `isHeard` the machine stays up and resets the connections
+   * to the other members.
+   */
   killed(isHeard: boolean): void {
     this.isServing = false;
     this.#parts.peers.leave(this.#member, isHeard);
   }
 
-  /** Ends in order: another member leads first, if there is one. Twice is harmless. */
+  /**
+   * Shuts down cleanly, after transferring the leadership if there is another member. Idempotent.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     const { clock, peers, ending } = this.#parts;
     ending();

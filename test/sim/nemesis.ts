@@ -16,7 +16,7 @@ import type { World } from './world.ts';
 /** Mean delay of a message while nothing is wrong, at most, virtual milliseconds. */
 const calmLinkMs = 5;
 
-/** Brings the faults of a plan into a world, one after the other and over each other, and takes all of them back in the end. */
+/** Injects the plan's faults, which may overlap, and heals all of them at the end. */
 export class Nemesis {
   readonly #world: World;
   readonly #faults: readonly Fault[];
@@ -45,7 +45,7 @@ export class Nemesis {
     };
   }
 
-  /** How long nothing was wrong, virtual milliseconds. */
+  /** Virtual milliseconds since the last fault ended. */
   get calmMs(): number {
     return this.#calmSinceMs === undefined ? 0 : this.#world.clock.nowMs() - this.#calmSinceMs;
   }
@@ -110,7 +110,7 @@ export class Nemesis {
     return number % 3 === 0 ? one : (world.leader ?? one);
   }
 
-  /** Some node must be left to run things on in the end: the first one. */
+  /** Drains a node, but never the first one, so that tasks can always be placed in the end. */
   #drain(node: SimNode, random: Random): End {
     const availability = oneOf(random, ['drain', 'drain', 'pause'] as const);
     this.#world.spawn('drain', async () => {

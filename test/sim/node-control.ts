@@ -9,7 +9,9 @@ interface Membership {
   readonly api: ClusterApi | undefined;
 }
 
-/** A node that is in its swarm for good, as far as its API can tell. */
+/**
+ * The `NodeControl` behind a simulated node's API. It always reports that the node is in a swarm.
+ */
 export class SimNodeControl implements NodeControl {
   readonly #membership: () => Membership;
 
@@ -38,7 +40,7 @@ export class SimNodeControl implements NodeControl {
     });
   }
 
-  /** Nobody listens in the simulation. */
+  /** The simulation has no consumer of events. */
   async *events(): AsyncGenerator<never> {}
 
   init(): Promise<string> {

@@ -1,6 +1,6 @@
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 
-/** What befalls who is in the cluster; drawn apart from the rest. */
+/** Faults that change the cluster's membership. They are drawn separately from the others. */
 export const membershipFaults = [
   'workerLeaves',
   'workerRemoved',
@@ -8,7 +8,7 @@ export const membershipFaults = [
   'managerReplaced',
 ] as const;
 
-/** What befalls the thread of consensus alone; drawn apart as well. */
+/** Faults of the consensus thread alone, also drawn separately. */
 export const threadFaults = ['consensusStall', 'consensusLate'] as const;
 
 const otherFaults = [
@@ -103,7 +103,7 @@ export interface SimOptions {
   /** Rows of the budget of every decision. */
   readonly budgetRows: number;
   readonly thinkMs: number;
-  /** 1: in the end most managers are lost for good, and one goes on alone. */
+  /** If 1, a majority of the managers is lost at the end and a survivor recovers the cluster. */
   readonly disasters: number;
   /** 1: the cluster has autolock, and its unlock key is rotated now and then. */
   readonly autolock: number;
@@ -168,7 +168,7 @@ export function drawOptions(seed: number): SimOptions {
   };
 }
 
-/** A world without any fault, for what must hold at the least. */
+/** Options without any fault, as a baseline. */
 export function calmOptions(seed: number): SimOptions {
   const noise = { linkBreaks: 0, peerLost: 0, peerTwice: 0, peerOvertaken: 0 };
   const engine = { refusedCalls: 0, lostAnswers: 0 };

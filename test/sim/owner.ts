@@ -10,7 +10,10 @@ import type { World } from './world.ts';
 /** Between two tries, virtual milliseconds. */
 const retryMs = 500;
 
-/** Somebody at the machines, who takes them out of the cluster and lets them join it anew; again until it is done, whatever happens meanwhile. */
+/**
+ * A simulated machine owner who makes nodes leave, recover and join again, and retries until each
+ * step succeeds.
+ */
 export class Owner {
   readonly #world: World;
   readonly #random: Random;
@@ -22,7 +25,7 @@ export class Owner {
 
   /** As `docker swarm leave --force`. */
   async leave(node: SimNode): Promise<void> {
-    // What it stops from now on is its own affair.
+    // From here on the node may stop its containers without breaking an invariant.
     node.nodeId = asId('');
     await this.#insist(node, (daemon) => daemon.leave());
     this.#world.trace.add(node.name, 'has left');
@@ -37,21 +40,22 @@ export class Owner {
     await this.#insist(node, async (daemon) => {
       const { identity } = daemon;
       const hasBegun = identity?.recoversAs !== undefined || identity?.incarnation !== before;
-      // An end within the last try: the next daemon goes on with it, and people see it serve. It says who it is once it has looked.
+      // If the daemon died during the last attempt, the next one completes the recovery. It has an
+      // identity once it has read its disk.
       if (identity !== undefined && hasBegun && daemon !== asked) return;
-      // One that is asked again has failed, whatever it had begun.
+      // A repeated request means that the earlier one failed, however far it got.
       if (identity !== undefined) asked = daemon;
       await daemon.recover();
     });
     this.#world.trace.add(node.name, 'goes on alone');
   }
 
-  /** As `docker swarm join`, as another node than it ever was. */
+  /** Runs `docker swarm join` with a new node identity. */
   async join(node: SimNode, role: 'manager' | 'worker'): Promise<void> {
     const world = this.#world;
     const keyNumber = world.newKey();
     await this.#insist(node, async (daemon) => {
-      // An end within the last try may have come after it was taken in.
+      // The daemon may have died after the last attempt had already succeeded.
       if (daemon.identity !== undefined) return;
       if (world.serving.length === 0) throw new ShoalError('unavailable', 'no manager serves');
       const { nodeId, address } = oneOf(this.#random, world.serving);

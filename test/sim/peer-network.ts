@@ -16,10 +16,10 @@ import type { Ways } from './ways.ts';
 const stillMsMax = 3000;
 /** How much later than others a message may come that others overtake, milliseconds. */
 const overtakenMs = 300;
-/** One in so many broken connections is not there again in time. */
+/** One in this many broken connections reconnects too late. */
 const resetsAlarm = 10;
 
-/** What befalls messages between members besides delay. Probabilities in [0, 1). */
+/** Faults of Raft messages other than delay. Probabilities are in [0, 1). */
 export interface PeerNoise {
   readonly lost: number;
   readonly twice: number;
@@ -40,11 +40,14 @@ interface Place extends PeerMember {
   /** Raft ids of those that it knows where to find. */
   readonly known: Set<number>;
   readonly admission: PeerAdmission;
-  /** Raft ids of those that a recovery left behind: they are told. */
+  /** Raft ids of members that a recovery excluded. This member notifies them. */
   former: readonly number[];
 }
 
-/** The way between the consensus of managers: messages are lost, late, twice and out of order; snapshots go apart from them. */
+/**
+ * The network between the Raft members. It loses, delays, duplicates and reorders messages.
+ * Snapshots travel separately.
+ */
 export class PeerNetwork {
   noise: PeerNoise;
   readonly #clock: SimClock;
@@ -124,7 +127,10 @@ export class PeerNetwork {
     this.#places.set(member.raftId, { ...member, known: new Set(), admission, former: [] });
   }
 
-  /** The consensus of the member has ended, and with `isHeard` its machine says so. */
+  /**
+   * Removes a member whose consensus has ended. With `isHeard` its peers see their connections
+   * close.
+   */
   leave({ raftId, consensus, node }: PeerMember, isHeard: boolean): void {
     if (this.#places.get(raftId)?.consensus !== consensus) return;
     this.#places.delete(raftId);
@@ -143,7 +149,7 @@ export class PeerNetwork {
     to.consensus.gone(raftId);
   }
 
-  /** Whoever is no member any more has its stream ended, and hears why. */
+  /** Ends the stream of a removed member and sends it the reason. */
   async #endStream(from: Place, to: Place): Promise<void> {
     await this.#ways.pass(from.node, to.node);
     await to.thread.pass();
@@ -172,7 +178,7 @@ export class PeerNetwork {
     }
   }
 
-  /** The connection broke; where a new one does not come soon, the other member is taken for gone though it is not. */
+  /** Breaks a connection. If the reconnect is slow, the live peer is wrongly reported as gone. */
   #reset(from: Place, raftId: number): void {
     from.consensus.unreachable(raftId);
     if (this.#resets.below(resetsAlarm) === 0) void this.#tellGone(from, raftId);
@@ -204,7 +210,7 @@ export class PeerNetwork {
     to.consensus.deliver(message);
   }
 
-  /** True when `to` listens to `from`; if not, `from` hears why. */
+  /** True if `to` accepts messages from `from`. Otherwise `from` receives the refusal. */
   #isHeard(from: Place, to: Place): boolean {
     const { incarnation } = from.admission;
     const reason = to.admission.judge({ raftId: from.raftId, incarnation });
@@ -216,7 +222,7 @@ export class PeerNetwork {
     return false;
   }
 
-  /** Says hello to members of before a recovery, again and again while there are some. */
+  /** Repeatedly sends a hello to the members from before a recovery, while any remain. */
   #planHellos(from: Place): void {
     this.#clock.schedule(limits.peerFormerMs, () => {
       if (!this.#isThere(from) || from.former.length === 0) return;
@@ -233,7 +239,9 @@ export class PeerNetwork {
     return this.#places.get(raftId)?.consensus === consensus && !thread.isDead;
   }
 
-  /** Where either process ends on the way, or nothing comes for too long, the other side hears that there is no more. */
+  /**
+   * Transfers a snapshot. The transfer ends early if either process ends or it stalls for too long.
+   */
   async #sendSnapshot(
     from: Place,
     to: Place,

@@ -118,7 +118,10 @@ function describeAction(service: string, action: UserAction): string {
   return `${action.kind} ${service}`;
 }
 
-/** What the client believes to be there while it plans, as if all went well. */
+/**
+ * The services that the client expects to exist while planning, assuming that every operation
+ * succeeds.
+ */
 interface Belief {
   readonly services: Map<string, ServiceShape>;
   created: number;
@@ -176,14 +179,17 @@ function actionOn(
   return { kind: choice < 19 ? 'list' : 'inspect' };
 }
 
-/** A kind that has its times for itself would come as often as all others together. */
+/**
+ * Lowers the rate for a separately drawn group of faults, which would otherwise be as frequent as
+ * all others together.
+ */
 function seldom(options: SimOptions): SimOptions {
   return { ...options, faultEveryMs: options.faultEveryMs * 4 };
 }
 
 type Letter = 'f' | 'm' | 't';
 
-/** @param letter as in the ids of `Fault`: those of one letter do not move the others. */
+/** @param letter the prefix of the fault ids. Each group is drawn independently of the others. */
 function faultsOf(random: Random, options: SimOptions, letter: Letter): Fault[] {
   const kinds = options.faults.filter((kind) => letterOf(kind) === letter);
   const faults: Fault[] = [];

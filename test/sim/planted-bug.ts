@@ -1,7 +1,7 @@
 import type { FaultKind, SimOptions } from './options.ts';
 import type { PlantedParts } from './planted-parts.ts';
 
-/** A wrong part, and the invariants by which the simulator may notice it. */
+/** A deliberately buggy component, and the invariants that may detect it. */
 export interface PlantedBug {
   readonly name: string;
   readonly invariants: readonly string[];

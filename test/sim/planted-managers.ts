@@ -88,7 +88,7 @@ export const plantedManagers: readonly PlantedBug[] = [
   },
 ];
 
-/** `port`, with what it says changed; undefined is not said. */
+/** Wraps `port` and rewrites its messages. Returning undefined drops a message. */
 function saying(
   port: ConsensusPort,
   change: (message: FromConsensus) => FromConsensus | undefined,
@@ -117,7 +117,10 @@ function neverRemoved(port: ConsensusPort): ConsensusPort {
   return saying(port, (message) => (message.kind === 'removed' ? undefined : message));
 }
 
-/** Its node turns to others, and would hear of it from them, or see it in its own row. */
+/**
+ * Also hides the recovery from the node, which would otherwise learn of it from other managers or
+ * from its own row.
+ */
 function neverRecovered(channel: RpcChannel): RpcChannel {
   return override(channel, {
     async *serverStream(method, request, options) {
@@ -177,7 +180,7 @@ function allDown(view: StoreView): readonly Draft[] {
   return [{ reason: 'a new leader doubts', reads: [], claims: [], ops }];
 }
 
-/** In good order, so that the cluster converges all the same. */
+/** Replaces one task cleanly, so that the cluster still converges. */
 function oneReplaced(view: StoreView): readonly Draft[] {
   const task = [...view.tasks()].find(
     ({ desiredState, reportedState, revision, serviceId }) =>
@@ -197,7 +200,7 @@ function oneReplaced(view: StoreView): readonly Draft[] {
   return [{ reason: 'a new leader begins anew', reads: [], claims: [], ops }];
 }
 
-/** Main hears at once that what it has is new enough. */
+/** Bug: read barriers are answered at once, without consulting the leader. */
 function answersBarriers(port: ConsensusPort): ConsensusPort {
   let index = 0;
   let hear: ((message: FromConsensus) => void) | undefined;
@@ -221,7 +224,7 @@ function answersBarriers(port: ConsensusPort): ConsensusPort {
   });
 }
 
-/** The last of two who write at the same time wins, and both are told that they did. */
+/** Bug: concurrent writes ignore the version. The last one wins and both succeed. */
 function takesAnyVersion(api: ClusterApi): ClusterApi {
   return override(api, {
     updateService: async (context, ref, _, spec, ...rest) => {

@@ -10,10 +10,13 @@ export interface PlantedParts {
   readonly engine: (engine: EngineApi) => EngineApi;
   readonly channel: (channel: RpcChannel) => RpcChannel;
   readonly publishedPorts: (ports: PublishedPorts) => PublishedPorts;
-  /** What users of a manager come to. */
+  /** Wraps the API that a manager's users call. */
   readonly api: (api: ClusterApi) => ClusterApi;
   readonly managerParts: Partial<ManagerParts>;
-  /** What a manager hears from its consensus, and tells it. @param index number of its machine */
+  /**
+   * Wraps the port between a manager and its consensus.
+   * @param index the number of its machine
+   */
   readonly consensus: (port: ConsensusPort, index: number) => ConsensusPort;
 }
 

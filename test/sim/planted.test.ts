@@ -1,6 +1,6 @@
 /**
- * The simulator is worth something only if it finds bugs: each wrong part that is planted into production code must be noticed within a few
- * seeds, by an invariant that speaks of it.
+ * Shows that the simulator finds bugs: each bug planted in production code must break a matching
+ * invariant within a few seeds.
  */
 import { expect, test } from 'vitest';
 
@@ -13,7 +13,7 @@ const seeds = Array.from({ length: 12 }, (_, index) => index + 1);
 /** Long enough for what is short and calm. */
 const convergenceMs = 90_000;
 const chaosMs = 20_000;
-/** Without anything wrong these are looked at. */
+/** These seeds are also run without a planted bug. */
 const calmSeeds = seeds.slice(0, 4);
 
 test.each(plantedBugs)('it finds $name', async (bug) => {

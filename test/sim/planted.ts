@@ -26,7 +26,10 @@ import type { PublishedPorts } from '../../worker/proxy/port.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { noPlantedParts, type PlantedParts } from './planted-parts.ts';
 
-/** Bugs that the simulator must find. Each is a wrong part given to production code, none an edit of it. */
+/**
+ * Bugs that the simulator must find. Each is a buggy component injected into unmodified production
+ * code.
+ */
 export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'an engine call that loses every stop and says that the container is gone',
@@ -274,7 +277,10 @@ function completed(op: Op): Op {
   };
 }
 
-/** What ended shows as running in lists and inspections, and events come only of what is heard at once. */
+/**
+ * Bug: exited containers are listed and inspected as running, and only immediate events are
+ * delivered.
+ */
 function hidesEnds(engine: EngineApi): EngineApi {
   return override(engine, {
     inspectContainer: async (container, signal) => {
@@ -290,7 +296,7 @@ function hidesEnds(engine: EngineApi): EngineApi {
   });
 }
 
-/** Applies what it was told before, until it is told something new. */
+/** Bug: always applies the previous endpoints instead of the new ones. */
 function followsLate(ports: PublishedPorts): PublishedPorts {
   let before: Parameters<PublishedPorts['apply']>[1] = [];
   return override(ports, {

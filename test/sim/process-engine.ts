@@ -27,12 +27,15 @@ import type { Incarnation } from './incarnation.ts';
 export interface EngineHooks {
   /** Before the call reaches the engine. */
   readonly before: (call: string, container: string) => void;
-  /** After it took effect or failed, before the process hears of it. */
+  /** Called after the engine call has succeeded or failed, before the process gets the result. */
   readonly after: (call: string) => void;
   readonly pulls: (image: string, registryAuth: string) => void;
 }
 
-/** The engine as one process reaches it: calls of a process that is gone take effect, and nobody hears the answer. */
+/**
+ * Wraps the engine for one process. Calls of a dead process still take effect, but their responses
+ * are dropped.
+ */
 export class ProcessEngine implements EngineApi {
   readonly #engine: EngineApi;
   readonly #life: Incarnation;

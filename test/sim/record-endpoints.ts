@@ -1,6 +1,9 @@
 import type { PublishedPorts } from '../../worker/proxy/port.ts';
 
-/** `ports`, with `applied` told of the tasks to which new connections go, whenever that is certain. */
+/**
+ * Wraps `ports` and calls `applied` with the tasks that receive new connections, whenever that set
+ * is known.
+ */
 export function recordEndpoints(
   ports: PublishedPorts,
   applied: (taskIds: ReadonlySet<string>) => void,

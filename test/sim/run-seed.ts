@@ -17,9 +17,9 @@ import { World, type Violation } from './world.ts';
 
 /** Steps after which the whole store is looked at, and the event loop gets a turn. */
 const sweepSteps = 1000;
-/** A run that is longer does not come to an end. */
+/** A run with more steps is treated as non-terminating. */
 const stepsMax = 3_000_000;
-/** Steps without any time going by after which something goes in a circle. */
+/** This many steps without virtual time advancing count as a livelock. */
 const stillStepsMax = 50_000;
 
 export interface RunRequest {
@@ -45,7 +45,7 @@ export interface RunResult {
   /** Of the whole trace: two runs of one seed have the same. */
   readonly digest: string;
   readonly tail: readonly string[];
-  /** Rare things that happened, by name. */
+  /** Names of the rare events that the run reached. */
   readonly seen: ReadonlySet<string>;
   /** How often operations and faults were done, by name. */
   readonly counts: ReadonlyMap<string, number>;
@@ -53,7 +53,7 @@ export interface RunResult {
   readonly plan: Plan;
 }
 
-/** Runs the world of one seed to its end, or to the first thing that must not be. */
+/** Runs one seed to its end or to the first violation. */
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
   const { faults, stackClients, maintenance } = options;

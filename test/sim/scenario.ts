@@ -17,16 +17,21 @@ import { StackClient } from './stack-client.ts';
 import { Visitor } from './visitor.ts';
 import type { World } from './world.ts';
 
-/** How long a cluster in which nothing goes wrong any more may take to converge, virtual milliseconds. */
+/**
+ * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.
+ */
 export const convergenceMsDefault = 600_000;
-/** How long it has to stay so. */
+/** How long the cluster must stay converged. */
 const stableMs = 5000;
-/** How long a task that must not get connections any more may still get some while nothing is wrong, virtual milliseconds. */
+/**
+ * How long a removed endpoint may still get connections while there are no faults, in virtual
+ * milliseconds.
+ */
 const staleMs = 15_000;
 /** Connections to each published port of each node in the end. */
 const finalVisits = 3;
 
-/** Traffic and faults, then quiet: the life of one world. */
+/** One simulation run: traffic and faults, then healing and the final checks. */
 export class Scenario {
   readonly nemesis: Nemesis;
   isOver = false;
@@ -130,7 +135,7 @@ export class Scenario {
     }
   }
 
-  /** What must hold in a cluster at rest beyond what its store says: answers of the API, and where connections end. */
+  /** Final checks beyond the store: API responses, and which tasks connections reach. */
   async #lastLook(): Promise<void> {
     const world = this.#world;
     for (const client of this.#clients) {
@@ -142,11 +147,12 @@ export class Scenario {
     }
     await this.#visitFreePort();
     this.#compareManagers();
-    // What waited for room may have got it meanwhile, from a service whose tasks come and go; then it comes to rest after all.
+    // A pending task may have taken capacity that a crash-looping service freed. The cluster then
+    // has to converge again.
     if (findUnsettled(world).length > 0) await this.#converge();
   }
 
-  /** R10: managers that are equally far have the same, to the last row. */
+  /** R10: managers at the same revision have identical stores. */
   #compareManagers(): void {
     const known = new Map<number, number>();
     for (const { name, daemon } of this.#world.serving) {
@@ -185,7 +191,10 @@ export class Scenario {
     world.fail('N2', `port ${port} on ${node.name} is ${visit.kind}, with ${able.length} tasks`);
   }
 
-  /** @param port only those whose spec published it: others need not be reachable, as before an update that publishes a first one has come to them. */
+  /**
+   * @param port selects only tasks whose spec publishes it. Others need not be reachable, for
+   *   example before an update that adds the port reaches them.
+   */
   #servingTasks(service: ServiceRow, port?: number): readonly string[] {
     const tasks = this.#world.manager?.view.tasksOfService(service.id) ?? [];
     return tasks
@@ -193,7 +202,7 @@ export class Scenario {
       .map(({ id }) => id);
   }
 
-  /** A port that nobody publishes refuses. */
+  /** Checks that an unpublished port refuses connections. */
   async #visitFreePort(): Promise<void> {
     const world = this.#world;
     const taken = new Set(world.manager?.view.services().flatMap(portsOf) ?? []);

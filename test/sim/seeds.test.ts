@@ -9,7 +9,7 @@ const seeds = [
   102, 103, 105, 798_250_478, 798_250_479,
 ];
 
-/** What the fixed seeds must come across between them, or they no longer test it. */
+/** Rare events that the fixed seeds must reach between them, or the test has lost coverage. */
 const rareThings = [
   'managers at first: 3',
   'managers at first: 5',

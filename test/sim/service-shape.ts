@@ -41,7 +41,7 @@ export interface ServiceShape {
 
 const firstPort = 8000;
 const ports = 6;
-/** Between two tasks that cannot last, at the least. */
+/** Minimum restart delay of a crash-looping task. */
 const failingDelayMs = 1000;
 
 export function drawShape(random: Random, replicasMax: number): ServiceShape {
@@ -60,14 +60,16 @@ export function drawShape(random: Random, replicasMax: number): ServiceShape {
   });
 }
 
-/** What fails again and again takes its time: a world of restarts without a pause takes hours for one minute. */
+/**
+ * Gives crash-looping services a restart delay. Without one, a simulated minute takes hours to run.
+ */
 function unhurried(shape: ServiceShape): ServiceShape {
   if (!badImages.includes(shape.image)) return shape;
   const delayMs = Math.max(failingDelayMs, shape.restart.delayMs);
   return { ...shape, restart: { ...shape.restart, delayMs } };
 }
 
-/** A change as users make them: another version of the program mostly, at times settings with it or alone. */
+/** Draws a typical user change: usually a new image version, sometimes new settings, or both. */
 export function drawChange(
   random: Random,
   before: ServiceShape,

@@ -11,7 +11,10 @@ import type { Rollout, ServiceShape } from './service-shape.ts';
 import { sharedNames, type SharedOperation } from './shared-plan.ts';
 import type { World } from './world.ts';
 
-/** Writes of one service whose outcome is open at the same time, at most: each doubles the orders to look at. */
+/**
+ * Maximum number of writes to one service with an unknown outcome. Each one doubles the
+ * linearizability search.
+ */
 const openMax = 5;
 const replicasEnd = 3;
 
@@ -39,7 +42,10 @@ const firstShape: ServiceShape = {
 
 type Pending = PendingOperation<ServiceOutput>;
 
-/** Several users with the docker CLI who write the same services, each through whichever manager answers, and what they were told. */
+/**
+ * Several docker CLI users who write the same services through any manager, and the history of
+ * their operations.
+ */
 export class SharedClients {
   readonly #world: World;
   readonly #operations: readonly SharedOperation[];
@@ -69,7 +75,7 @@ export class SharedClients {
     );
   }
 
-  /** S6: looks once more, and then for an order in which all answers make sense. */
+  /** S6: reads the services once more, then checks that the history is linearizable. */
   async judge(): Promise<void> {
     if (this.#operations.length === 0) return;
     await this.#list(this.#client(0));
@@ -174,7 +180,10 @@ export class SharedClients {
     return seen;
   }
 
-  /** What is not known to be without effect is left open. */
+  /**
+   * Records a failed operation. Its outcome stays unknown unless the error guarantees that it had
+   * no effect.
+   */
   #refused(operation: Pending, answer: Answer | undefined): void {
     if (answer === undefined) return;
     const { status, text } = answer;
@@ -206,7 +215,7 @@ interface Client {
   readonly seen: Map<string, SeenService>;
 }
 
-/** Parts of the answers to a write that certainly came to nothing. */
+/** Error texts that guarantee that a write had no effect. */
 const withoutEffect: readonly string[] = [
   'does not have a leader',
   'not a swarm manager',

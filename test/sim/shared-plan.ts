@@ -13,7 +13,7 @@ export interface SharedOperation {
 
 export const sharedNames: readonly string[] = ['shared-a', 'shared-b', 'shared-c'];
 
-/** So many that each service has less than two hundred: an order that explains more is long to find. */
+/** Keeps each service under 200 operations, beyond which the linearizability check is slow. */
 const operationsMax = 180;
 /** Operations that come close to each other, and within what time, virtual milliseconds. */
 const roundSize = 9;

@@ -1,6 +1,6 @@
 /**
- * What is done to a world is data: any part of it can be left out without changing the rest, named on a command line, and a world that fails
- * can be made smaller until only what matters is left.
+ * Shows that a plan is data: any item can be left out without changing the others, or selected on
+ * the command line, and a failing plan can be shrunk to the items that matter.
  */
 import { expect, test } from 'vitest';
 
@@ -50,7 +50,10 @@ test('a world that fails is made smaller, and still fails by the same invariant'
 /** Worlds of one are quick. */
 const oneManager = { set: 'managers=1' };
 
-/** What a seed draws changes with the simulator, so none is known to fail for ever. */
+/**
+ * Finds a failing seed. No fixed seed is used, because what a seed draws changes with the
+ * simulator.
+ */
 async function firstThatFails(
   parts: () => PlantedParts,
 ): Promise<{ readonly seed: number; readonly result: RunResult }> {

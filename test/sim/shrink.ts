@@ -4,7 +4,9 @@ import { optionsOf, type Replay } from './replay.ts';
 import { runSeed, type RunResult } from './run-seed.ts';
 import type { SimOptions } from './options.ts';
 
-/** What a world is made simpler by, each tried alone and kept when the same thing still goes wrong. */
+/**
+ * Option overrides that simplify a run. Each is tried alone and kept if the same failure remains.
+ */
 const simpler: readonly Partial<SimOptions>[] = [
   { linkBreaks: 0 },
   { refusedCalls: 0 },
@@ -140,7 +142,9 @@ class Shrinker {
   }
 }
 
-/** What tells a failure from others: its invariant, of a world that does not converge also the first thing that is missing. */
+/**
+ * Identifies a failure by its invariant and, for a convergence failure, the first unsettled item.
+ */
 function failureOf({ violation }: RunResult): string {
   const { invariant = '', detail = '' } = violation ?? {};
   return invariant === 'liveness' ? `${invariant} ${detail.split(':')[0]}` : invariant;

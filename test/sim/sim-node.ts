@@ -25,7 +25,10 @@ export interface SimNodeParts {
   readonly written: (place: string, bytes: Uint8Array) => void;
 }
 
-/** One machine: what lasts beyond its daemon. Engine, disks, proxy process, its place in the network, its clock's error. */
+/**
+ * One simulated machine, with the state that outlives its daemon: engine, disks, proxy process,
+ * network link and clock skew.
+ */
 export class SimNode implements Machine {
   readonly index: number;
   readonly name: string;
@@ -41,7 +44,10 @@ export class SimNode implements Machine {
   readonly files: MemoryFiles = new MemoryFiles();
   /** The role that it was seen with last. */
   isManager: boolean;
-  /** The cluster was recovered without this manager: what it has is that of another one. */
+  /**
+   * True if the cluster was recovered without this manager, so its state belongs to the old
+   * incarnation.
+   */
   isLeftBehind = false;
   daemon: Daemon | undefined;
   /** Daemons so far. */
@@ -101,7 +107,10 @@ export class SimNode implements Machine {
     this.skewMs = (this.random.fork('skew').unit() - 0.5) * options.skewMs;
   }
 
-  /** Ends the daemon alone, as kill -9 does: what it wrote stays, containers and proxy go on. */
+  /**
+   * Kills only the daemon, like `kill -9`. Its writes survive, and the containers and the proxy
+   * keep running.
+   */
   killDaemon(): void {
     this.daemon?.kill(true);
     this.daemon = undefined;
@@ -122,7 +131,7 @@ export class SimNode implements Machine {
     this.kernel.reboot();
   }
 
-  /** Without power, and without anything that it ever had. */
+  /** Powers the machine off and erases all its state. */
   destroy(): void {
     this.losePower();
     this.nodeId = asId('');

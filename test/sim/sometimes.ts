@@ -1,6 +1,6 @@
 import { faultKinds } from './options.ts';
 
-/** What the users of secrets, configs and networks come across. */
+/** Rare events that the users of secrets, configs and networks must reach. */
 export const ofStacks: readonly string[] = [
   'a container started with its files',
   'an image was pulled with credentials',
@@ -14,7 +14,7 @@ export const ofStacks: readonly string[] = [
   'everything was removed',
 ];
 
-/** Rare things that a long run must come across, or it does not test them. */
+/** Rare events that a long run must reach, as a coverage check. */
 export const sometimes: readonly string[] = [
   ...faultKinds.map((kind) => `fault ${kind}`),
   ...[1, 3, 5, 7].map((count) => `managers at first: ${count}`),

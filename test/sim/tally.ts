@@ -7,7 +7,7 @@ export interface Finding {
   readonly detail: string;
 }
 
-/** What many runs came to; plain data, for one process to tell another. */
+/** The totals of many runs, as plain data that a child process can send to its parent. */
 export interface Tally {
   readonly seeds: number;
   readonly steps: number;

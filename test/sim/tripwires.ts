@@ -1,4 +1,4 @@
-/** Thrown by what simulated code must not touch, because two runs would differ by it. */
+/** Thrown when simulated code uses a non-deterministic API. */
 export class TripwireError extends Error {
   constructor(name: string) {
     super(`simulated code used ${name}`);
@@ -9,9 +9,10 @@ export class TripwireError extends Error {
 const bannedFunctions = ['setTimeout', 'setInterval', 'setImmediate', 'fetch'] as const;
 
 /**
- * Arms the process's own clock, chance and network while simulated code runs: whoever touches them hears of it, and so does `touched`.
+ * Traps the real clock, randomness and network: any use throws and calls `touched`.
  *
- * The result disarms. Between the two nothing but simulated code may run, so arm for a stretch without turns of the event loop.
+ * Returns a function that removes the traps. Only simulated code may run until then, so do not
+ * yield to the event loop in between.
  */
 export function armTripwires(touched: (name: string) => void): () => void {
   const ban = (name: string): (() => never) => {
@@ -33,7 +34,7 @@ export function armTripwires(touched: (name: string) => void): () => void {
   };
 }
 
-/** Dates of given times are arithmetic; the present is not. */
+/** A `Date` that accepts explicit times but traps reads of the current time. */
 function tripwireDate(present: () => never): unknown {
   return new Proxy(Date, {
     construct: (target, values: unknown[]): object =>

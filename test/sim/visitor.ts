@@ -6,13 +6,15 @@ import type { World } from './world.ts';
 /** How long a visitor waits for an answer, virtual milliseconds. */
 const visitMs = 10_000;
 
-/** What a connection to a published port came to: the id of the task that answered, or that nobody did. */
+/**
+ * The result of connecting to a published port: the id of the task that responded, or a failure.
+ */
 export type Visit =
   | { readonly kind: 'answered'; readonly taskId: string }
   | { readonly kind: 'refused' }
   | { readonly kind: 'broken' };
 
-/** Somebody outside of the cluster who connects to published ports. */
+/** An external client that connects to published ports. */
 export class Visitor {
   readonly #world: World;
   readonly #net: Net;

@@ -1,7 +1,10 @@
 import type { Machine } from './machine.ts';
 import type { SimClock } from './sim-clock.ts';
 
-/** The network between machines: which of them reach which, and how long that takes. A machine always reaches itself, at once. */
+/**
+ * The network between machines: reachability and latency. A machine always reaches itself without
+ * delay.
+ */
 export class Ways {
   readonly #clock: SimClock;
   /** Pairs of names between which nothing goes, in that direction, and by how many faults. */
@@ -23,7 +26,10 @@ export class Ways {
     return !this.#blocked.has(pairOf(from, to));
   }
 
-  /** Stops what goes from each of `from` to each of `to`. The result takes that back, once. */
+  /**
+   * Blocks traffic from each of `from` to each of `to`. Returns a function, to be called once, that
+   * unblocks it.
+   */
   block(from: readonly Machine[], to: readonly Machine[]): () => void {
     const pairs = from.flatMap((one) => to.map((other) => pairOf(one, other)));
     for (const pair of pairs) this.#blocked.set(pair, (this.#blocked.get(pair) ?? 0) + 1);
@@ -37,7 +43,7 @@ export class Ways {
     };
   }
 
-  /** Something that was stopped may go on. */
+  /** Wakes the messages that wait for a blocked link. */
   freed(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers<void>();

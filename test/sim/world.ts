@@ -27,7 +27,7 @@ import { SimNode } from './sim-node.ts';
 import { Trace } from './trace.ts';
 import { Ways } from './ways.ts';
 
-/** Something that must never be. */
+/** A broken invariant. */
 export interface Violation {
   readonly invariant: string;
   readonly detail: string;
@@ -37,9 +37,11 @@ export interface WorldParts {
   readonly options: SimOptions;
   readonly traceSink: ((line: string) => void) | undefined;
   readonly planted: PlantedParts | undefined;
-  /** Sees each manager before it applies anything. */
+  /** Called with each new manager before it applies any entry. */
   readonly managerCreated: (node: SimNode, manager: Manager) => void;
-  /** Hears of each manager that belongs to the cluster no more: what it applies is its own affair. */
+  /**
+   * Called for each manager that is no longer part of the cluster, so that the checks ignore it.
+   */
   readonly leftBehind: (node: SimNode) => void;
   /** Sees each call that changes a container before its engine does. */
   readonly callAsked: (node: SimNode, call: string, container: string) => void;
@@ -48,7 +50,10 @@ export interface WorldParts {
   readonly containerStarted: (node: SimNode, container: Readonly<FakeContainer>) => void;
 }
 
-/** A whole cluster of production code on virtual time: machines, the network between them, and what makes their daemons. */
+/**
+ * A whole simulated cluster of production code on virtual time: the machines, their network and
+ * their daemons.
+ */
 export class World {
   readonly options: SimOptions;
   readonly clock = new SimClock();
@@ -56,7 +61,7 @@ export class World {
   readonly network: MemoryNetwork;
   readonly nodes: readonly SimNode[];
   readonly random: Random;
-  /** Rare things that happened, by name. */
+  /** Names of the rare events that the run has reached. */
   readonly seen = new Set<string>();
   /** Nodes whose role people are changing, and will change back. */
   readonly changingRole = new Set<SimNode>();
@@ -72,7 +77,7 @@ export class World {
   readonly #connections: Connections;
   readonly #raftWatches = new Map<number, RaftWatch>();
   #keys = 0;
-  /** Raft id of who led, by term. */
+  /** The leader's Raft id, by term. */
   readonly #leaders = new Map<number, number>();
 
   constructor(parts: WorldParts) {
@@ -93,7 +98,7 @@ export class World {
       latencyMs: (from, to) => (from === to ? 0 : latency.unit() * options.linkMs),
     });
     const hosts = new ContainerHosts(this.network, (address) => {
-      // Who was removed while it ran keeps its containers until its owner has it leave.
+      // A node that was removed while running keeps its containers until its owner makes it leave.
       const isBorne = this.nodes.some((node) => this.#isOut(node));
       if (!isBorne) this.fail('N1', `two running containers have address ${address}`);
       return isBorne;
@@ -153,7 +158,7 @@ export class World {
     return node.isManager;
   }
 
-  /** Number of a key that no node ever had: who comes with a known one is the node that it belongs to. */
+  /** Returns an unused key number. Managers identify a joining node by its key. */
   newKey(): number {
     this.#keys += 1;
     return this.#keys;
@@ -163,7 +168,7 @@ export class World {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
   }
 
-  /** Notes the first thing that must not be; the run ends after this step. */
+  /** Records the first violation. The run ends after this step. */
   fail(invariant: string, detail: string): void {
     this.violation ??= { invariant, detail };
   }
@@ -251,7 +256,7 @@ export class World {
     node.losePower();
   }
 
-  /** The cluster goes on without this manager, whatever it knows of that. */
+  /** Marks a manager as excluded by a recovery, whether or not it knows. */
   leaveBehind(node: SimNode): void {
     node.isLeftBehind = true;
     this.#parts.leftBehind(node);
@@ -362,7 +367,9 @@ export class World {
     this.#leaders.set(term, raftId);
   }
 
-  /** Ends the daemon between what the engine did and the news of it, when that is due. */
+  /**
+   * If `killAt` is due, kills the daemon after the engine call took effect and before its response.
+   */
   #killAt(node: SimNode, call: string): void {
     const { killAt } = node;
     if (killAt?.call !== call) return;
@@ -374,7 +381,10 @@ export class World {
     this.kill(node);
   }
 
-  /** The process ends itself: what a failed disk is meant to lead to. Anything else is a bug. */
+  /**
+   * Handles a daemon that exits by itself. That is expected after a disk failure, and a bug
+   * otherwise.
+   */
   #daemonFailed(node: SimNode, daemon: Daemon, error: unknown): void {
     if (!this.#isExpected(error)) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);

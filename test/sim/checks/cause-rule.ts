@@ -13,10 +13,10 @@ import {
 import type { Complain } from './task-rules.ts';
 
 /**
- * T11: a task that runs is given up only for a cause that the store showed before. Who leads is none, so no change of leader restarts a task
- * whose node is not marked down.
+ * T11: a running task is shut down only for a cause that was already in the store. A leader change
+ * is not a cause, so it never restarts a task whose node is not marked down.
  *
- * It asks nothing of the network or of time, so it holds in every world.
+ * The rule assumes nothing about the network or timing, so it holds for every seed.
  */
 export class CauseRule {
   readonly #complain: Complain;
@@ -28,7 +28,10 @@ export class CauseRule {
     this.#complain = complain;
   }
 
-  /** Takes all events of one set: nothing that it does is a cause for the rest of it. */
+  /**
+   * Checks all events of one change set. A change in the set does not count as a cause for the rest
+   * of it.
+   */
   note(events: readonly StoreEvent[]): void {
     for (const { table, before, after } of events) {
       if (table === Table.tasks && before !== undefined && after !== undefined)
@@ -74,7 +77,7 @@ function mayStay({ revision }: TaskRow, node: NodeRow | undefined): boolean {
   return node.spec.availability !== NodeAvailability.drain && isFit(node);
 }
 
-/** A slot whose task has ended for good is a replica too. */
+/** A slot whose task has ended permanently still counts as a replica. */
 function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean {
   const mode = current.spec.mode?.mode;
   const kept = tasks.filter(({ desiredState }) => desiredState < TaskState.remove);
@@ -82,7 +85,7 @@ function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean
   return mode?.kind === 'replicated' && slots.size > mode.value.replicas;
 }
 
-/** Scale, labels and the settings of updates are nothing to a task. */
+/** True if two specs run the same task. Replicas, labels and update settings do not matter. */
 export function isSameWork(one: ServiceSpec, other: ServiceSpec): boolean {
   return equalBytes(workBytes(one), workBytes(other));
 }
@@ -91,7 +94,7 @@ function workBytes({ task, endpoint }: ServiceSpec): Uint8Array {
   return encodeServiceSpec(newServiceSpec({ task, endpoint }));
 }
 
-/** An update that stands still leaves one task in a slot, which may be the old one. */
+/** A paused update leaves one task in a slot, which may be the old one. */
 function sharesSlot(task: TaskRow, tasks: readonly TaskRow[]): boolean {
   const isBeside = ({ id, slot, nodeId }: TaskRow): boolean =>
     id !== task.id && slot === task.slot && (slot > 0 || nodeId === task.nodeId);

@@ -8,14 +8,15 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 import { withoutPrefix } from './holders.ts';
 
-/** How long nothing may have gone wrong for the rule to hold without exception, virtual milliseconds. */
+/** The rule is checked only after this long without a fault, in virtual milliseconds. */
 const calmMs = 15_000;
-/** Messages and writes that take longer may make a node too slow for the barrier, which then does not wait for it. */
+/** With higher message or disk latency a node may miss the drain barrier's timeout. */
 const quickMs = 5;
 
 /**
- * The drain barrier: no container is asked to stop while the proxy or a VIP of any node still sends new connections to it. A node that is down, cut off
- * or slow is not waited for, so this is looked at only when nothing was wrong for long.
+ * Checks the drain barrier: no container is stopped while any node's proxy or VIP still sends it
+ * new connections. The barrier does not wait for a node that is down, partitioned or slow, so the
+ * check runs only after a long period without faults.
  */
 export function checkStop(world: World, node: SimNode, container: string, calmForMs: number): void {
   const { options, manager } = world;

@@ -42,7 +42,10 @@ export class FileWatch {
     }
   }
 
-  /** A message may be delayed, so a need counts if it lasted beyond the revision that the message was cut at. */
+  /**
+   * A message may be delayed, so a file counts as needed if it was needed after the revision that
+   * the message was built at.
+   */
   received(nodeId: string, { files, version }: AssignmentsMessage): void {
     for (const { id } of files) {
       const ends = this.#neededUntil.get(`${nodeId} ${id}`)?.values() ?? [];

@@ -11,7 +11,7 @@ import { aliasOf } from '../stack-json.ts';
 import { stackServiceNames } from '../stack-plan.ts';
 import { withoutPrefix } from './holders.ts';
 
-/** @param changing ids of the networks on which tasks come and go for ever; they are not compared */
+/** @param changing ids of the networks with crash-looping tasks, which are not compared */
 export function unsettledNetworks(
   node: SimNode,
   view: StoreView,

@@ -29,10 +29,13 @@ import { heldAddresses } from './holders.ts';
 import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
 
-/** Changes that a manager may lack while there are always new ones. */
+/** Number of changes by which a manager may lag while writes never stop. */
 const lagMax = 50;
 
-/** Everything that is not as it has to be once nothing goes wrong any more; empty when the cluster has converged. */
+/**
+ * Lists everything that has not converged after the faults are healed. Empty once the cluster has
+ * converged.
+ */
 export function findUnsettled(world: World): readonly string[] {
   const { manager } = world;
   if (manager === undefined) {
@@ -59,7 +62,10 @@ export function findUnsettled(world: World): readonly string[] {
   ];
 }
 
-/** L1: every manager serves, all know who leads, all have the same, and the members are those that the cluster wants. */
+/**
+ * L1: all managers serve, agree on the leader and have the same state, and the Raft members match
+ * the desired managers.
+ */
 function unsettledGroup(world: World, view: StoreView): string[] {
   const rows = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
   const changing = view.nodes().filter(({ spec, lifecycle }) => spec.role !== lifecycle.role);
@@ -71,7 +77,7 @@ function unsettledGroup(world: World, view: StoreView): string[] {
   if (!areMembers || learners.length > 0) {
     problems.push(`L1: members are ${voters.join()} and ${learners.join()}, not ${ids.join()}`);
   }
-  // Where tasks come and go for ever there is always something under way.
+  // With crash-looping tasks some change is always in flight.
   const most = view.services().some((service) => hasBadTask(view, service)) ? lagMax : 0;
   for (const row of rows) {
     const node = world.nodes.find(({ nodeId }) => nodeId === row.id);
@@ -99,7 +105,7 @@ function unsettledNodes(world: World, view: StoreView): string[] {
   });
 }
 
-/** L2 and L3: the service has what it asks for, or says why not; its update is over. */
+/** L2 and L3: the service has its desired tasks or reports why not, and its update has ended. */
 function unsettledService(view: StoreView, service: ServiceRow): string[] {
   const tasks = view.tasksOfService(service.id);
   return [
@@ -119,7 +125,7 @@ function unsettledSlots(view: StoreView, service: ServiceRow): string[] {
     task.slot === 0 ? `on ${task.nodeId}` : String(task.slot),
   );
   const held = [...slots].filter(([, tasks]) => isHeld(tasks));
-  // An update that starts the new task first keeps the old one while the new one cannot be had.
+  // A start-first update keeps the old task while the new one cannot run.
   const isBlocked = isUpdateBlocked(view, service);
   const twice = held.find(([, tasks]) => tasks.filter(isWanted).length > 1 && !isBlocked);
   if (twice !== undefined) return [`L2: slot ${twice[0]} of ${name} has several tasks`];
@@ -134,7 +140,10 @@ function unsettledSlots(view: StoreView, service: ServiceRow): string[] {
   return [`L2: ${name} has ${held.length} of ${replicas} slots`];
 }
 
-/** A global service has a task on every node that may run it, unless it ended there for good, and none on those that may not. */
+/**
+ * A global service has a task on every eligible node, unless it ended there permanently, and none
+ * on other nodes.
+ */
 function unsettledNodesOf(
   view: StoreView,
   service: ServiceRow,
@@ -159,7 +168,7 @@ function isWanted(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
 }
 
-/** A task is wanted, or the last one has ended for good. */
+/** True if a task is desired, or the last one has ended permanently. */
 function isHeld(tasks: readonly TaskRow[]): boolean {
   return tasks.some(isWanted) || newestOf(tasks)?.desiredState === TaskState.shutdown;
 }
@@ -168,12 +177,15 @@ function newestOf(tasks: readonly TaskRow[]): TaskRow | undefined {
   return tasks.toSorted((left, right) => left.createdAtMs - right.createdAtMs).at(-1);
 }
 
-/** The last task is one that a paused update gave up: the one that went on beside it may have ended for good, and its row be gone. */
+/**
+ * True if a paused update shut down the last task. The slot's other task may have ended permanently
+ * and been deleted.
+ */
 function isLeftOver({ lifecycle }: ServiceRow, tasks: readonly TaskRow[]): boolean {
   return isPaused(lifecycle) && newestOf(tasks)?.byUpdate === true;
 }
 
-/** Whether the policy of the last task lets the slot end. */
+/** True if the restart policy of the last task allows the slot to stay empty. */
 function mayEnd(tasks: readonly TaskRow[]): boolean {
   const newest = newestOf(tasks);
   const policy = newest?.revision.spec.task?.restart;
@@ -185,7 +197,10 @@ function mayEnd(tasks: readonly TaskRow[]): boolean {
   );
 }
 
-/** A new task cannot be placed, or new tasks fail again and again and that is to be borne: the old ones go on meanwhile. */
+/**
+ * True if a new task cannot be placed, or new tasks keep failing within the tolerated ratio. The
+ * old tasks keep running meanwhile.
+ */
 function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   const { current, lifecycle } = service;
   if (!isInProgress(lifecycle)) return false;
@@ -193,7 +208,7 @@ function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   if (heldMessage(lifecycle) !== undefined) return true;
   const { update, rollback } = current.spec;
   const config = lifecycle?.updateState === UpdateState.updating ? update : rollback;
-  // Of a smaller ratio there are soon too many.
+  // A smaller failure ratio is soon exceeded.
   const isBorne =
     config?.failureAction === UpdateFailureAction.updateContinue ||
     (config?.maxFailureRatio ?? 0) >= 1;
@@ -202,7 +217,7 @@ function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   return isFailing || view.tasksOfService(service.id).some(isWaiting);
 }
 
-/** L3: an update ends, or waits for a task that says why it does not come. */
+/** L3: an update ends, or waits for a task that reports why it is pending. */
 function unsettledUpdate(view: StoreView, service: ServiceRow): string[] {
   if (!isInProgress(service.lifecycle)) return [];
   return isUpdateBlocked(view, service)
@@ -210,7 +225,7 @@ function unsettledUpdate(view: StoreView, service: ServiceRow): string[] {
     : [`L3: ${service.current.spec.name}: ${service.lifecycle?.message}`];
 }
 
-/** Whether tasks of the service come and go for ever: those of its spec, or those that a paused update left. */
+/** True if tasks of the service crash-loop: those of its spec, or those left by a paused update. */
 export function hasBadTask(view: StoreView | undefined, service: ServiceRow): boolean {
   const tasks = view?.tasksOfService(service.id) ?? [];
   const cannotStart = (task: TaskRow): boolean =>
@@ -229,7 +244,7 @@ function isBadTask(task: TaskRow): boolean {
   return isBad(task.revision.spec);
 }
 
-/** Tasks that cannot last say why: those of now, or those before them. */
+/** Failing tasks must have an error message, on the current task or on an earlier one. */
 function unexplained(view: StoreView, service: ServiceRow): string[] {
   const tasks = view.tasksOfService(service.id);
   const wanted = tasks.filter(isWanted);
@@ -259,14 +274,17 @@ function unsettledTask(service: ServiceRow, task: TaskRow, view: StoreView): str
   return mayRun ? [] : [`T6: ${name}.${task.slot} runs on a drained node`];
 }
 
-/** Tasks of services that are gone, and tasks to be removed, are gone too. */
+/**
+ * Lists tasks that should have been deleted: those of removed services and those marked for
+ * removal.
+ */
 function leftTasks(view: StoreView): string[] {
   return [...view.tasks()].flatMap((task) => {
     const service = view.service(task.serviceId);
     if (service !== undefined && hasBadTask(view, service)) return [];
     if (service === undefined) return [`L5: task ${task.id} has no service`];
     if (task.desiredState === TaskState.remove) return [`L5: task ${task.id} is to be removed`];
-    // One that no node was given has nothing to stop; its row goes with the slot's history.
+    // An unassigned task has nothing to stop; its row is deleted with the slot's history.
     if (task.desiredState > TaskState.running && isPlaced(task) && !isTerminal(task)) {
       return [`L2: task ${task.id} does not stop`];
     }
@@ -298,7 +316,7 @@ function unsettledContainers(world: World, view: StoreView): string[] {
     }
     for (const task of tasks.values()) {
       const service = view.service(task.serviceId);
-      // Where new tasks fail again and again one may run for a while, upon which the update gives the old one up.
+      // A crash-looping new task may run briefly, which makes the update shut down the old one.
       const isGivenUp = !isWanted(task) && service !== undefined && hasBadTask(view, service);
       if (isBadTask(task) || isGivenUp) continue;
       if (task.reportedState === TaskState.running && !running.has(task.id)) {
@@ -309,7 +327,7 @@ function unsettledContainers(world: World, view: StoreView): string[] {
   });
 }
 
-/** L5: addresses are held by what is there, and by nobody else. */
+/** L5: every claimed address belongs to an existing object. */
 function leftAddresses(view: StoreView): string[] {
   if (view.services().some((service) => hasBadTask(view, service))) return [];
   const held = heldAddresses(view);
@@ -321,7 +339,7 @@ function leftAddresses(view: StoreView): string[] {
   });
 }
 
-/** The networks of services whose tasks come and go for ever. */
+/** The networks of services with crash-looping tasks. */
 function changingNetworks(view: StoreView): Set<string> {
   const services = view.services().filter((service) => hasBadTask(view, service));
   const tasks = services.flatMap(({ id }) => view.tasksOfService(id));

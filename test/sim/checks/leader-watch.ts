@@ -1,14 +1,20 @@
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** How long a majority that runs may be without a leader, virtual milliseconds: some elections in which votes are split, lost or late. */
+/**
+ * How long a running majority may have no leader, in virtual milliseconds. It allows for several
+ * failed elections.
+ */
 const leaderlessMsMax = 10_000;
-/** Where more of the messages between members are lost, it is a matter of chance. */
+/** Above this loss rate of Raft messages, the election time is not checked. */
 const lostMax = 0.1;
-/** How often is looked, virtual milliseconds. */
+/** Interval between checks, in virtual milliseconds. */
 const lookMs = 200;
 
-/** L1: where most managers run and reach each other somebody leads soon, also while the thread of one of them is always late. */
+/**
+ * L1: a connected majority of managers elects a leader soon, even if one member's consensus thread
+ * is always late.
+ */
 export class LeaderWatch {
   readonly #world: World;
 
@@ -16,7 +22,7 @@ export class LeaderWatch {
     this.#world = world;
   }
 
-  /** Looks until the world ends. */
+  /** Checks periodically until the simulation ends. */
   async run(): Promise<void> {
     const { clock } = this.#world;
     let fineMs = clock.nowMs();
@@ -28,16 +34,16 @@ export class LeaderWatch {
     }
   }
 
-  /** True when nobody leads and nothing is in the way of an election. */
+  /** True if there is no leader although nothing prevents an election. */
   #lacksLeader(): boolean {
     const { nodes, options, peers, ways } = this.#world;
-    // A leadership needs room in the log.
+    // A new leader needs free disk space to append to the log.
     if (!ways.isWhole || options.faults.includes('fullDisk')) return false;
-    // An election takes four messages where only just enough members run.
+    // With a bare majority, an election needs four messages in a row to arrive.
     if (peers.noise.lost > lostMax) return false;
     const running = nodes.filter(runs);
     if (running.some(({ daemon }) => daemon?.consensus?.leadership.self === true)) return false;
-    // One whose disk is slow may lead, but others cannot count on its vote.
+    // A member with a slow disk may be leader, but its vote may come too late for others.
     const able = running.filter(({ diskSlowMs }) => diskSlowMs === 0);
     const configurations = able.flatMap(({ daemon }) => daemon?.consensus?.confState ?? []);
     return (

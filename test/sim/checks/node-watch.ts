@@ -4,27 +4,30 @@ import { NodeState, Table } from '../../../proto/gen/objects.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** How long a node must have been well, and the network too, for nobody to have a reason to take it for gone, virtual milliseconds. */
+/**
+ * How long a node and the network must have been healthy before marking the node down counts as a
+ * bug, in virtual milliseconds.
+ */
 const wellMs = 30_000;
-/** How often is looked, virtual milliseconds. */
+/** Interval between checks, in virtual milliseconds. */
 const lookMs = 200;
 /** Longest mean delay of messages with which heartbeats come in time. */
 const quickMs = 5;
 
 /**
- * D2: who leads is no news to a node. One that lives, and could be reached all the time, is not marked down, whatever managers died meanwhile; so
- * nothing that runs there is moved.
+ * D2: a live node that was always reachable is never marked down, whichever managers died
+ * meanwhile. Its tasks therefore never move because of a leader change.
  */
 export class NodeWatch {
   readonly #world: World;
-  /** Last time when the network, or some process, stood still. */
+  /** The last time that the network or a process was stalled. */
   #troubledMs = 0;
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** Looks until the world ends. */
+  /** Checks periodically until the simulation ends. */
   async run(): Promise<void> {
     for (;;) {
       if (this.#isTroubled()) this.#troubledMs = this.#world.clock.nowMs();

@@ -5,7 +5,7 @@ import type { ConfState } from '../../../manager/raft/snapshot.ts';
 import { RunWatch } from './run-watch.ts';
 import type { Complain } from './task-rules.ts';
 
-/** A term in which somebody has spoken as the leader. */
+/** A term in which a member has sent messages as the leader. */
 interface LedTerm {
   readonly leader: number;
   /** The first of its own entries that it has sent. */
@@ -24,17 +24,18 @@ const claimsToLead: ReadonlySet<MessageType> = new Set<MessageType>([
 ]);
 
 /**
- * The invariants of Raft for one incarnation of a cluster, by what its drivers send each other and hand to their mains.
+ * Checks Raft's invariants for one cluster incarnation, from the messages that drivers send to each
+ * other and to their main threads.
  *
- * That what a member acknowledges or grants is on its disk the driver asserts itself, each time.
+ * The driver itself asserts that acknowledged entries and granted votes are on disk.
  */
 export class RaftWatch {
   readonly #complain: Complain;
   readonly #seen: (name: string) => void;
-  /** What may be said in one way only, by subject. */
+  /** Facts that must never be reported with two different values, by subject. */
   readonly #facts = new Map<string, string>();
   readonly #terms = new Map<number, LedTerm>();
-  /** Who stood for election without all that was committed, as `member term`. */
+  /** Candidates whose log lacked committed entries, as `member term`. */
   readonly #unfit = new Set<string>();
   /** The last term in which each member has promised something. */
   readonly #promised = new Map<number, number>();
@@ -50,14 +51,17 @@ export class RaftWatch {
     this.#complain = complain;
   }
 
-  /** A member starts. Gives what follows this run of it: to be told what it sends, and what passes between it and its main. */
+  /**
+   * Registers the start of a member. Returns the checker for this run, which must see its outgoing
+   * messages and its exchange with the main thread.
+   */
   started(memberId: number): RunWatch {
     const run = new RunWatch(this.#complain);
     this.#runs.set(memberId, run);
     return run;
   }
 
-  /** A member sends this to another one. */
+  /** Checks a message that a member sends to a peer. */
   sent(message: Message): void {
     const { type, from, reject, index } = message;
     if (claimsToLead.has(type) && this.#knowsRemoved({ knower: from, id: from }))
@@ -68,13 +72,16 @@ export class RaftWatch {
     if (isPromise && !reject) this.#promises(message);
   }
 
-  /** A member tells this to its main. */
+  /** Checks a message that a member sends to its main thread. */
   told(message: FromConsensus): void {
     if (message.kind === 'members') this.#reconfigured(message.index, message.confState);
     if (message.kind === 'committed') for (const entry of message.entries) this.#commits(entry);
   }
 
-  /** R11 asks for this knowledge: until they have applied the change, members rightly count one that it removes, and may even elect it. */
+  /**
+   * True if `knower` has applied the removal of `id`. Until then R11 allows it to count, and even
+   * elect, the removed member.
+   */
   #knowsRemoved({ knower, id }: { readonly knower: number; readonly id: number }): boolean {
     return (this.#runs.get(knower)?.membersIndex ?? 0) >= (this.#removedAt.get(id) ?? Infinity);
   }
@@ -133,7 +140,7 @@ export class RaftWatch {
     this.#once('R4', `what is committed at ${index}`, `${crc32(data)} of term ${term}`);
     if (index <= this.#committed.index) return;
     this.#committed = { index, term };
-    // Who leads alone, or has recovered the cluster, asks nobody.
+    // A single-member leader, or one that has just recovered the cluster, sends no messages.
     if (!this.#terms.has(term)) return;
     this.#seen('acknowledgements of a commit counted');
     const since = [...this.#terms].filter(([number]) => number >= term);
@@ -147,7 +154,10 @@ export class RaftWatch {
     else this.#complain('R6', `${index} is committed without a quorum`);
   }
 
-  /** In the configuration of the last commit, or the one before it: a change counts once it is applied. */
+  /**
+   * Checks for a quorum in the last committed configuration or the one before: a change takes
+   * effect when it is applied.
+   */
   #hasQuorum({ leader, acknowledged }: LedTerm, index: number): boolean {
     const has = (id: number): boolean => id === leader || (acknowledged.get(id) ?? 0) >= index;
     return this.#configurations
@@ -192,7 +202,7 @@ function halvesOf({ voters, votersOutgoing }: ConfState): readonly (readonly num
   return [voters, votersOutgoing].filter((half) => half.length > 0);
 }
 
-/** Majorities of two sets meet where these differ in one member at most. */
+/** Majorities of two configurations intersect if they differ by at most one member. */
 function quorumsMeet(before: ConfState, after: ConfState): boolean {
   return halvesOf(before).some((one) =>
     halvesOf(after).some((other) => new Set(one).symmetricDifference(new Set(other)).size <= 1),

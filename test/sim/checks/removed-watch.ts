@@ -3,15 +3,15 @@ import type { TaskRow } from '../../../manager/store/rows.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Complain } from './task-rules.ts';
 
-/** How long what the node said before may be on its way, virtual milliseconds. */
+/** How long a removed node's earlier reports may be in flight, in virtual milliseconds. */
 const lateMs = 20_000;
 
 /**
- * T6: what was removed has no effect any more. No row comes back under its id, no task is placed on a node that is gone, and none of those that it had
- * is said to have come further.
+ * T6: removed objects have no further effect. No id is reused, no task is placed on a removed node,
+ * and no task of that node advances its state.
  */
 export class RemovedWatch {
-  /** When it went, by id. */
+  /** Time of removal, by id. */
   readonly #gone = new Map<string, number>();
   readonly #complain: Complain;
   readonly #nowMs: () => number;

@@ -4,12 +4,12 @@ import type { Store } from '../../../manager/store/store.ts';
 import type { Watcher } from '../../../manager/store/watch.ts';
 import type { Complain } from './task-rules.ts';
 
-/** It is away for up to so many takes of the other watcher. */
+/** The resumed watcher stays closed for up to this many reads of the reference watcher. */
 const awayTakesMax = 13;
 
 /**
- * S2: a watcher that is closed again and again, and resumes from the revision of its last event, gets the very events that one gets which
- * never left; or is told to list again where a snapshot came between.
+ * S2: a watcher that is repeatedly closed and resumed from its last revision gets the same events
+ * as an uninterrupted one. If a snapshot was installed meanwhile, it must be told to list again.
  */
 export class ResumedWatch {
   readonly #store: Pick<Store, 'watch'>;
@@ -27,7 +27,7 @@ export class ResumedWatch {
     this.#complain = complain;
   }
 
-  /** The watcher that never left has taken all that there is, which is `events`. */
+  /** Records `events`, which the uninterrupted watcher has just read. */
   took(events: readonly StoreEvent[]): void {
     this.#missed.push(...events);
     this.#awayTakes += 1;

@@ -22,7 +22,10 @@ import type { Complain } from './task-rules.ts';
 
 /** How long a new task waits for the old one, at most, cluster milliseconds. */
 const oldTaskStopMs = 60_000;
-/** What the time of a decision and that of its change may differ by, cluster milliseconds. */
+/**
+ * Allowed difference between the time of a decision and that of its commit, in cluster
+ * milliseconds.
+ */
 const slackMs = 2000;
 const nanosecondsPerMillisecond = 1_000_000;
 
@@ -36,14 +39,14 @@ interface ServiceChange {
   readonly after: ServiceRow | undefined;
 }
 
-/** Slots that the running update has taken, by its own hand. */
+/** The slots that the running update itself has started to replace. */
 interface Taken {
   readonly specVersion: number;
   readonly slots: Set<string>;
 }
 
 const legalSteps: Readonly<Record<UpdateState, readonly UpdateState[]>> = {
-  // One that has nothing left but to give up an old task begins and ends in one change.
+  // An update that only has to shut down an old task starts and ends in one change.
   [UpdateState.updateNone]: [
     UpdateState.updating,
     UpdateState.completed,
@@ -58,8 +61,8 @@ const legalSteps: Readonly<Record<UpdateState, readonly UpdateState[]>> = {
 };
 
 /**
- * T7 and the rules of restarts, looked at after every applied set on a model of its own: parallelism, delay and order of updates, where a
- * rollback leads, whether the status tells the truth, and what a restart policy allows.
+ * Checks T7 and the restart rules after every change set, on an independent model: update
+ * parallelism, delay and order, the rollback target, the update status, and the restart policy.
  */
 export class RolloutRules {
   readonly #complain: Complain;
@@ -77,17 +80,20 @@ export class RolloutRules {
   #tasks: TaskChange[] = [];
   #changes: ServiceChange[] = [];
 
-  /** @param isTimeTrue false when clocks jump: then nothing is said about how long something took. */
+  /** @param isTimeTrue false if clocks jump, which disables the checks of durations */
   constructor(complain: Complain, seen: (name: string) => void, isTimeTrue: boolean) {
     this.#complain = complain;
     this.#seen = seen;
     this.#isTimeTrue = isTimeTrue;
   }
 
-  /** Whether a slot of the service may have two wanted tasks: it may start the new one first, or did before its last spec. */
+  /**
+   * True if a slot of the service may have two desired tasks, because its current or previous spec
+   * is start-first.
+   */
   maySpareTwo(serviceId: string): boolean {
     const specs = this.#specs.get(serviceId);
-    // A service that was gone already when this began to look: nobody knows.
+    // The service was removed before the check began, so its order is unknown.
     if (specs === undefined) return true;
     return [...specs.values()].some(
       ({ update, rollback }) =>
@@ -154,7 +160,7 @@ export class RolloutRules {
     const { name } = after.current.spec;
     if (from !== to) {
       if (to !== UpdateState.updateNone) this.#seen(`update ${updateWords[to]}`);
-      // Only another spec ends what is said of an update.
+      // Only a new spec clears the update status.
       const isLegal =
         to === UpdateState.updateNone
           ? after.current.version !== before.current.version
@@ -166,10 +172,13 @@ export class RolloutRules {
     if (from !== to && isEnd) this.#checkEnd(after);
   }
 
-  /** A rollback leads to what the service was before: by hand to the spec before this one, after a failure to where the update began. */
+  /**
+   * A manual rollback restores the previous spec; an automatic one restores the spec from before
+   * the update.
+   */
   #checkRollback(before: ServiceRow, after: ServiceRow): void {
     const message = after.lifecycle?.message ?? '';
-    // What is left to do after a rollback goes on as one.
+    // Work that remains after a rollback continues as a rollback.
     if (message === 'rollback in progress') return;
     const isByHand = message.startsWith('manually');
     this.#seen(isByHand ? 'rollback by hand' : 'rollback after a failure');
@@ -185,7 +194,10 @@ export class RolloutRules {
     if (!isSame) this.#complain('T7', `rollback of ${name} does not lead to what it was before`);
   }
 
-  /** An update that says that it is over has left no task of another spec, and none that never ran unless it bears failures. */
+  /**
+   * A completed update leaves no task of another spec, and no task that never ran unless failures
+   * are tolerated.
+   */
   #checkEnd(service: ServiceRow): void {
     const { current, lifecycle } = service;
     const { name } = current.spec;
@@ -198,7 +210,7 @@ export class RolloutRules {
       const wanted = [...rows.values()].filter(isWanted);
       const node = this.#nodes.get(key.split('/')[1] ?? '');
       const newest = newestOf(rows.values());
-      // Where the new task failed for good the old one goes on.
+      // If the new task failed permanently, the old one keeps running.
       const hasFailed =
         newest !== undefined && isTerminal(newest) && !isStale(newest, current.spec);
       const isShut = key.split('/')[1] !== '' && node !== undefined && !isOpen(node);
@@ -232,7 +244,7 @@ export class RolloutRules {
     }
   }
 
-  /** Start-first: a running task is given up only for one that runs. */
+  /** Start-first: a running task is shut down only once its replacement runs. */
   #checkStop(service: ServiceRow, rows: readonly TaskRow[], { before, after }: TaskChange): void {
     if (before === undefined || after?.desiredState !== TaskState.shutdown) return;
     const wasServing = isWanted(before) && before.reportedState === TaskState.running;
@@ -247,7 +259,7 @@ export class RolloutRules {
     } else this.#seen('start-first: the new task ran before the old one was stopped');
   }
 
-  /** False when something else than an update may take the task away. */
+  /** False if something other than an update may shut the task down. */
   #mayStay(service: ServiceRow, task: TaskRow): boolean {
     const node = this.#nodes.get(task.nodeId);
     const isHere = node?.status.state !== NodeState.nodeDown && node !== undefined;
@@ -255,7 +267,10 @@ export class RolloutRules {
     return isHere && isFree && node.spec.availability !== NodeAvailability.drain;
   }
 
-  /** Else: a task is to run only when nothing of its slot may still run, or has had its time to stop. */
+  /**
+   * Stop-first: a task may start only when the slot's other tasks have stopped or their stop
+   * timeout has passed.
+   */
   #checkStart(service: ServiceRow, rows: readonly TaskRow[], { before, after }: TaskChange): void {
     if (after?.desiredState !== TaskState.running) return;
     if (before !== undefined && before.desiredState >= TaskState.running) return;
@@ -334,7 +349,10 @@ export class RolloutRules {
     if (isRefused) this.#complain('RP', `task ${ended.id} of ${name} was replaced`);
   }
 
-  /** The new task of a slot that the updater itself took, not one that brings the new spec because the old task was lost. */
+  /**
+   * Returns the slot's new task if the updater created it, not if a restart after a lost task
+   * brought the new spec.
+   */
   #takenBy(service: ServiceRow, changes: readonly TaskChange[]): TaskRow | undefined {
     const made = changes.find(
       ({ before, after }) => before === undefined && after?.byUpdate,
@@ -447,7 +465,10 @@ function isWanted(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
 }
 
-/** Not because its node was drained, or is down: then its replacement is what the slot waits for. */
+/**
+ * True if the task ended on its own, not because its node was drained or is down. In those cases
+ * the slot waits for the replacement.
+ */
 function endedByItself({ reportedState }: TaskRow): boolean {
   return (
     reportedState === TaskState.complete ||
@@ -466,7 +487,7 @@ function stateOf(lifecycle: ServiceLifecycle | undefined): UpdateState {
   return lifecycle?.updateState ?? UpdateState.updateNone;
 }
 
-/** The settings in force: those of the rollback while one runs, or stands still. */
+/** The update settings in force: the rollback's while a rollback is running or paused. */
 function configOf({ current, lifecycle }: ServiceRow): UpdateConfig | undefined {
   const state = stateOf(lifecycle);
   const isBack =

@@ -7,7 +7,7 @@ import type {
 import type { Message } from '../../../manager/raft/message.ts';
 import type { Complain } from './task-rules.ts';
 
-/** Messages with entries to one follower, each of which begins where the one before ended. */
+/** A sequence of contiguous append messages to one follower. */
 interface Stream {
   readonly term: number;
   /** Index of the last entry that was sent. */
@@ -17,8 +17,8 @@ interface Stream {
 }
 
 /**
- * R7 and R12 for one run of a member. The commit index is not always written, and main applies its log again, so both may begin lower in the
- * next run.
+ * Checks R7 and R12 for one run of a member. The commit index is not always persisted and the main
+ * thread replays its log, so both may start lower in the next run.
  */
 export class RunWatch {
   /** Index of the newest configuration that the member is known to go by. */
@@ -29,7 +29,7 @@ export class RunWatch {
   readonly #proposals = new Set<number>();
   /** By follower. */
   readonly #streams = new Map<number, Stream>();
-  /** By follower; the leader hears of it later, if at all. */
+  /** The index that each follower has acknowledged. The leader learns it later, or never. */
   readonly #acknowledged = new Map<number, number>();
   #commit = 0;
   #handed = 0;
@@ -39,7 +39,7 @@ export class RunWatch {
     this.#complain = complain;
   }
 
-  /** Main tells this to the member. */
+  /** Checks a message from the main thread to consensus. */
   posted(message: ToConsensus): void {
     if (message.kind === 'credit') this.#addCredit(message.entries, message.bytes);
     if (message.kind === 'propose') this.#proposes(message.requestId);
@@ -49,7 +49,7 @@ export class RunWatch {
     this.#applied = message.index;
   }
 
-  /** The member tells this to its main. */
+  /** Checks a message from consensus to the main thread. */
   told(message: FromConsensus): void {
     if (message.kind === 'members') this.membersIndex = message.index;
     if (message.kind === 'outcome') this.#proposals.delete(message.requestId);
@@ -60,7 +60,10 @@ export class RunWatch {
     this.#handed = message.index;
   }
 
-  /** The member sends this. A heartbeat says no more than its follower has, and an answer may have waited for the disk: neither tells. */
+  /**
+   * Checks an outgoing message. Heartbeats and responses do not reveal the commit index: the first
+   * are capped at the follower's log, and the second may have waited for the disk.
+   */
   sent(message: Message): void {
     const { type, commit, committed } = message;
     if (type === 'MsgVote' || type === 'MsgPreVote') this.#saysCommit(committed?.index);
@@ -102,7 +105,10 @@ export class RunWatch {
       this.#complain('R12', `${this.#proposals.size} proposals wait for their outcome`);
   }
 
-  /** A leader that goes back has given up what was under way; the one probe after a snapshot may look as if it went on. */
+  /**
+   * A leader that rewinds has dropped its in-flight messages. The single probe after a snapshot may
+   * look like a continuation.
+   */
   #streamsTo({ to, term, index, entries }: Message): void {
     const last = this.#streams.get(to);
     const stream = last?.term === term && last.end === index ? last : { term, end: 0, open: [] };

@@ -6,8 +6,9 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
 /**
- * T10: nobody stops what is to run. A container of a task that is wanted and runs, as the newest state that any manager ever applied has it, is
- * touched only where it is unwell: not because a node was told something old.
+ * T10: no node stops a container because of stale assignments. If the newest state that any manager
+ * has applied shows the task as desired and running, its container is stopped only when it is
+ * unhealthy.
  */
 export class StopWatch {
   readonly #world: World;

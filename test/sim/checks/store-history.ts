@@ -26,10 +26,10 @@ const versionField: Partial<Record<Facet, string>> = {
 
 export interface HistoryParts {
   readonly trace: Trace;
-  /** Told of rare things, by name. */
+  /** Reports a rare event by name, for coverage. */
   readonly seen: (name: string) => void;
   readonly complain: Complain;
-  /** False when clocks jump: then nothing is said about how long something took. */
+  /** False if clocks jump, which disables the checks of durations. */
   readonly isTimeTrue: boolean;
   /** There is never more than one manager. */
   readonly isAlone: boolean;
@@ -38,10 +38,10 @@ export interface HistoryParts {
 }
 
 /**
- * Follows the stores of all managers that the world has, each from the first event it applies, and holds them to what any of them said before: what
- * one has applied is what all apply, whether they died meanwhile or not.
+ * Follows the stores of all managers and checks that they apply the same events at the same
+ * revisions, across crashes.
  *
- * The rules look at each change once: as soon as the first manager has applied it.
+ * The rules check each change once, when the first manager applies it.
  */
 export class StoreHistory {
   readonly #parts: HistoryParts;
@@ -70,7 +70,10 @@ export class StoreHistory {
     this.#resources = new ResourceRules(complain);
   }
 
-  /** Begins with a manager that has applied nothing yet. What an earlier one of that name does from now on is its own affair. */
+  /**
+   * Starts following a manager that has applied nothing yet. An earlier manager of that name is
+   * ignored from now on.
+   */
   follow(name: string, manager: Manager): void {
     this.#followers.get(name)?.close();
     this.#clusterMs.delete(name);
@@ -87,13 +90,16 @@ export class StoreHistory {
     this.#followers.set(name, new Follower(manager, { complain, read, restarted }));
   }
 
-  /** What the manager applies from now on is that of another cluster. */
+  /** Stops following a manager, because it now belongs to another cluster. */
   forget(name: string): void {
     this.#followers.get(name)?.close();
     this.#followers.delete(name);
   }
 
-  /** R8: what a manager that serves had applied before stays; where there is no other it is everything that ever was. */
+  /**
+   * R8: a serving manager has not lost anything that it applied before. A single manager must have
+   * every change ever applied.
+   */
   checkServing(name: string, view: StoreView): void {
     if (this.#parts.isAlone && view.revision < this.#newest) {
       const { complain } = this.#parts;
@@ -169,7 +175,7 @@ class Follower {
     };
   }
 
-  /** What there is now is where the model begins. */
+  /** Restarts the model from the store's current state. */
   #restart(view: StoreView): void {
     this.#rows.clear();
     const add = (table: Table, rows: Iterable<{ readonly id: string }>): void => {
@@ -243,7 +249,7 @@ const tableNames = [
   'attachment',
 ];
 
-/** One change in few words; of a task also where it stands: wanted/reported@node. */
+/** Summarises one change. For a task it adds `desired/reported@node`. */
 function describe({ table, key, kind, facets, before, after }: StoreEvent): string {
   const what = `${kind} ${tableNames[table]} ${key.slice(0, 6)} [${facets.join()}]`;
   if (table === Table.services) {

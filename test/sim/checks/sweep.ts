@@ -6,7 +6,10 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import { heldAddresses, withoutPrefix } from './holders.ts';
 import type { Complain } from './task-rules.ts';
 
-/** S5 and N1 over the whole store: every index says what a walk over all tasks says, and claims match the rows that hold them. */
+/**
+ * S5 and N1 over the whole store: every index matches a full scan of the tasks, and claims match
+ * the rows that hold them.
+ */
 export function sweepStore(view: StoreView, complain: Complain): void {
   const tasks = [...view.tasks()];
   const expect = (what: string, found: Iterable<TaskRow>, wanted: readonly TaskRow[]): void => {
@@ -35,7 +38,10 @@ export function sweepStore(view: StoreView, complain: Complain): void {
   sweepNames(view, complain);
 }
 
-/** Every task that may run, every VIP and every attachment holds the claim of its address; nobody holds one that no row shows. */
+/**
+ * Every task that may run, every VIP and every attachment holds the claim of its address, and no
+ * claim is without such a row.
+ */
 function sweepClaims(view: StoreView, tasks: readonly TaskRow[], complain: Complain): void {
   const held = heldAddresses(view);
   for (const { owner, networkId, address } of held) {

@@ -4,14 +4,14 @@ import { isPlaced, isTerminal, taskState } from '../../../manager/store/task-sta
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, PublishMode } from '../../../proto/gen/specs.ts';
 
-/** What a report says that no node may make. */
+/** The message of forged status reports, which must never reach the store. */
 export const foreignMessage = 'said by who may not';
 
 export type Complain = (invariant: string, detail: string) => void;
 
 /**
- * What must hold at every change of a row, checked in the order of the changes on a model of its own: each event is looked at as the store
- * stood then, though several may come at once.
+ * Checks the invariants of every row change on an independent model. Each event is checked against
+ * the state at its own revision, even if several arrive together.
  */
 export class TaskRules {
   readonly #complain: Complain;
@@ -102,7 +102,7 @@ export class TaskRules {
     if (!isSame) this.#complain('T2', `task ${id} changed its identity`);
   }
 
-  /** T5: only what nobody wants and does not run goes. */
+  /** T5: a task is deleted only if it is neither desired nor running. */
   #checkDeletion(task: TaskRow): void {
     const isAtRest = isTerminal(task) || !isPlaced(task) || !this.#nodes.has(task.nodeId);
     const isWanted = task.desiredState <= TaskState.running;
@@ -112,7 +112,7 @@ export class TaskRules {
     }
   }
 
-  /** T6: nothing new goes where nothing may run. */
+  /** T6: no task is placed on an ineligible node. */
   #checkPlacement(before: TaskRow | undefined, after: TaskRow): void {
     if (!isPlaced(after) || (before !== undefined && isPlaced(before))) return;
     const node = this.#nodes.get(after.nodeId);
@@ -123,7 +123,7 @@ export class TaskRules {
     if (!isOpen) this.#complain('T6', `task ${after.id} was placed on a node that takes none`);
   }
 
-  /** T8: what the tasks of a node reserve is there. */
+  /** T8: the reservations of a node's tasks do not exceed its resources. */
   #checkRoom(task: TaskRow, node: NodeRow | undefined): void {
     const there = node?.status.description?.memoryBytes ?? 0;
     let bytes = reservedBytes(task);
@@ -157,7 +157,7 @@ export class TaskRules {
     if (tasks.size === 0) this.#wanted.delete(key);
   }
 
-  /** Called when all events of one set were noted: what it did to a slot it did at once. */
+  /** Called after the last event of a change set, because its changes to a slot are atomic. */
   endOfSet(): void {
     for (const key of this.#crowded) {
       const size = this.#wanted.get(key)?.size ?? 0;

@@ -4,9 +4,9 @@ import { oneOf } from '../options.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** Changes of the disk within which a process is ended in the middle of one. */
+/** The crash happens during one of this many next disk writes. */
 const crashWithin = 40;
-/** Room that a full disk still has, bytes. */
+/** Free bytes left on a full disk. */
 const leftBytesMax = 4096;
 
 type DiskFaultKind = 'diskFailure' | 'slowDisk' | 'fullDisk' | 'diskCrash' | 'diskPowerCut';

@@ -5,7 +5,7 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
 const hourMs = 3_600_000;
-/** From the end of a daemon to that of a container which it does not see. */
+/** Delay between a daemon's crash and the container exit that it misses. */
 const whileAwayMs = 100;
 
 type MachineFault =
@@ -21,7 +21,7 @@ type MachineFault =
   | 'killAtCall'
   | 'exitWhileAway';
 
-/** What goes wrong with processes, machines, clocks and the ways between them. */
+/** Faults of processes, machines, clocks and the network. */
 export function machineFaults(world: World): Readonly<Record<MachineFault, Begin>> {
   return {
     daemonKill: (node) => (world.isManager(node) ? undefined : kill(world, node)),
@@ -87,7 +87,7 @@ function pause(node: SimNode): End | undefined {
   };
 }
 
-/** The daemon ends when the engine has done something, before it hears of it. */
+/** Kills the daemon after an engine call has taken effect, before the response arrives. */
 function killAtCall(world: World, node: SimNode, random: Random): End | undefined {
   if (node.daemon === undefined) return undefined;
   const call = oneOf(random, ['create', 'create', 'start', 'start', 'stop', 'remove']);

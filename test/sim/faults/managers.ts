@@ -23,7 +23,7 @@ type ManagerFault =
   | 'demote'
   | 'promote';
 
-/** What goes wrong with managers and between them, and what people do to them. */
+/** Faults of managers and of the links between them, and operator actions on managers. */
 export function managerFaults(world: World, admin: Admin): Readonly<Record<ManagerFault, Begin>> {
   return {
     managerPause: pause,
@@ -49,7 +49,7 @@ function pause({ daemon }: SimNode): End | undefined {
   };
 }
 
-/** The main thread does nothing, the thread of consensus goes on. */
+/** Pauses the main thread while the consensus thread keeps running. */
 function stall({ daemon }: SimNode): End | undefined {
   if (daemon?.consensus === undefined || daemon.life.isPaused) return undefined;
   daemon.life.pause();
@@ -58,7 +58,7 @@ function stall({ daemon }: SimNode): End | undefined {
   };
 }
 
-/** The thread of consensus does nothing; main, the node's worker and the network go on. */
+/** Pauses the consensus thread. The main thread, the worker and the network keep running. */
 function stallConsensus({ daemon }: SimNode): End | undefined {
   if (daemon?.consensus === undefined || daemon.thread.isPaused) return undefined;
   daemon.thread.pause();
@@ -97,7 +97,10 @@ function stopGracefully(world: World, node: SimNode): End | undefined {
   };
 }
 
-/** Where the others are whole and hold everything: whoever loses a majority of the logs has lost the cluster. */
+/**
+ * Deletes a manager's Raft log, but only if the others are healthy and up to date: losing a
+ * majority of the logs loses the cluster.
+ */
 function loseLog(world: World, node: SimNode): End | undefined {
   if (node.daemon === undefined || !canSpare(world, node)) return undefined;
   // Just after a join, the founder's address book may not list the others yet. Without a log it then refuses to start, as it should.
@@ -118,7 +121,7 @@ function loseLog(world: World, node: SimNode): End | undefined {
   };
 }
 
-/** True when all managers but `node` serve and vote, and nobody else is a member, nor is to become one or to go. */
+/** True if all managers except `node` serve and vote, and no membership change is pending. */
 export function canSpare(world: World, node: SimNode): boolean {
   const managers = world.nodes.filter((one) => world.isManager(one));
   const others = managers.filter((one) => one !== node);
@@ -162,7 +165,9 @@ function part(world: World, random: Random, isBothWays: boolean): End | undefine
   };
 }
 
-/** Two managers do not hear each other, or only one the other; both reach everybody else. */
+/**
+ * Cuts the link between two managers, in one or both directions. Both still reach all other nodes.
+ */
 function cutPair(world: World, node: SimNode, random: Random): End | undefined {
   const others = world.nodes.filter((one) => one !== node && world.isManager(one));
   const other = others[random.below(Math.max(1, others.length))];
@@ -200,7 +205,7 @@ function promote(world: World, admin: Admin, node: SimNode): End | undefined {
   return changeBack(world, admin, { node, role: 'worker' });
 }
 
-/** Until then no manager may be taken out by force: there would be two fewer of them. */
+/** Reverts a role change. Until then no manager may be force-removed, or two would be missing. */
 function changeBack(
   world: World,
   admin: Admin,

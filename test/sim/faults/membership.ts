@@ -13,9 +13,9 @@ interface People {
   readonly owner: Owner;
 }
 
-/** Machines go out of the cluster, and come back as other nodes, while everything else goes on. */
+/** Faults in which machines leave the cluster and join again as new nodes. */
 export function membershipFaults(people: People): Readonly<Record<MembershipFault, Begin>> {
-  /** Machines of which somebody has not come back yet. */
+  /** Machines that have left and not yet joined again. */
   const moving = new Set<SimNode>();
   const once =
     (begin: (people: People, node: SimNode) => Steps | undefined): Begin =>
@@ -34,7 +34,7 @@ export function membershipFaults(people: People): Readonly<Record<MembershipFaul
   };
 }
 
-/** What people do at once, and when that is done and the fault is over. */
+/** The operator's steps of a fault: the immediate ones, and those that end the fault. */
 interface Steps {
   readonly first: () => Promise<void>;
   readonly later: () => Promise<void>;
@@ -52,7 +52,7 @@ function follow(world: World, { first, later }: Steps, done: () => void): End {
   };
 }
 
-/** As `docker swarm leave` on a worker, whose row somebody removes when it has joined anew. */
+/** Runs `docker swarm leave` on a worker. Its old node is removed after it has joined again. */
 function leaveWorker({ world, admin, owner }: People, node: SimNode): Steps | undefined {
   if (world.isManager(node)) return undefined;
   const { nodeId } = node;
@@ -66,7 +66,10 @@ function leaveWorker({ world, admin, owner }: People, node: SimNode): Steps | un
   };
 }
 
-/** As `docker node rm --force` of a worker that runs: it is told, and goes on with what it has until its owner sees to it. */
+/**
+ * Runs `docker node rm --force` on a live worker. The worker learns of it and keeps its containers
+ * until its owner makes it leave.
+ */
 function removeWorker({ world, admin, owner }: People, node: SimNode): Steps | undefined {
   if (world.isManager(node)) return undefined;
   const { nodeId } = node;
@@ -80,7 +83,10 @@ function removeWorker({ world, admin, owner }: People, node: SimNode): Steps | u
   };
 }
 
-/** As `docker swarm leave --force` on a manager: the others count it until somebody demotes and removes it. */
+/**
+ * Runs `docker swarm leave --force` on a manager. It counts towards the quorum until it is demoted
+ * and removed.
+ */
 function leaveManager({ world, admin, owner }: People, node: SimNode): Steps | undefined {
   if (!canSpare(world, node)) return undefined;
   const { nodeId } = node;

@@ -3,7 +3,9 @@ import type { MemberId } from '../../../manager/raft/member.ts';
 import type { RaftGroup } from '../../lib/raft/group.ts';
 import type { ScriptMember } from '../../lib/raft/script-member.ts';
 
-/** One thing that happens to a group. Each is a command of the scripts too, so that a run can be written as one. */
+/**
+ * One action on a Raft group. Each is also a script command, so a run can be written as a script.
+ */
 export type Action =
   | { readonly kind: 'add-nodes' }
   | { readonly kind: 'tick'; readonly id: MemberId }
@@ -49,7 +51,7 @@ type OfKind<Kind extends Action['kind']> = Extract<Action, { readonly kind: Kind
 type OnMessage = OfKind<'deliver-one' | 'duplicate-one' | 'drop-one'>;
 type OnMember = Exclude<Action, OnMessage | OfKind<'add-nodes'>>;
 
-/** What an action does to a member, and how the rest of its command reads. */
+/** How to perform an action on a member, and how to print its arguments. */
 interface Doing<Kind extends OnMember['kind']> {
   run(target: ActionTarget, member: ScriptMember, action: OfKind<Kind>): void;
   words(action: OfKind<Kind>): string;
@@ -108,7 +110,10 @@ const doings: Doings = {
   },
 };
 
-/** Whatever cannot happen (there is no such message any more) does nothing, so that any part of a run is a run. */
+/**
+ * Performs an action. An impossible action does nothing, so every subsequence of a run is a valid
+ * run.
+ */
 export function perform(target: ActionTarget, action: Action): void {
   if (action.kind === 'add-nodes') {
     target.addMember();
@@ -120,7 +125,7 @@ export function perform(target: ActionTarget, action: Action): void {
   }
 }
 
-/** The one doing that is for actions of this kind, as the table says. */
+/** Looks up the handler for this kind of action. */
 function doingOf(action: OnMember): Doing<OnMember['kind']> {
   return doings[action.kind] as Doing<OnMember['kind']>;
 }

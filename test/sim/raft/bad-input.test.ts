@@ -1,7 +1,7 @@
 /**
- * What should never have come, in the middle of the life of a group: of the past, for others, from oneself, from strangers,
- * with absurd numbers, from terms to come. All invariants hold, and the group comes to rest. And what only a liar says, which no
- * member can tell from the truth: then nothing but the named invariants is thrown.
+ * Feeds a running Raft group invalid messages: stale, misaddressed, from itself, from non-members,
+ * with absurd numbers or from future terms. All invariants must hold and the group must converge.
+ * Byzantine messages, which no member can detect, may throw only the listed invariant errors.
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -51,7 +51,7 @@ describe('a group that hears what should never have come', () => {
   });
 });
 
-/** State that an execution of Raft cannot reach, and a liar can: the member ends. */
+/** Invariant errors that only a Byzantine message can cause. They end the member. */
 const endings: readonly string[] = ['no leader contradicts a committed entry'].map(
   (what) => `raft invariant broken: ${what}`,
 );

@@ -5,7 +5,7 @@ import { refusals, type Outcome } from '../../../manager/raft/outcome.ts';
 import { isOwn, type RaftGroup } from '../../lib/raft/group.ts';
 import { absurdNumbers } from '../../lib/raft/any-message.ts';
 
-/** What a transport that is old, confused or attacked brings, and how often each was brought. */
+/** The kinds of invalid message that a stale, buggy or hostile transport can deliver. */
 export type NoiseKind = 'past' | 'misaddressed' | 'oneself' | 'stranger' | 'absurd' | 'future';
 
 const kinds: readonly NoiseKind[] = [
@@ -20,15 +20,18 @@ const kinds: readonly NoiseKind[] = [
 /** No group here ever has a member of this id. */
 const strangerId: MemberId = 99;
 
-/** Whoever says these claims to lead: from a stranger they would be lies, which no member can tell. */
+/**
+ * Message types that only a leader sends. From a non-member they would be undetectable Byzantine
+ * messages.
+ */
 const leadersWords: ReadonlySet<MessageType> = new Set(['MsgApp', 'MsgHeartbeat', 'MsgSnap']);
 
-/** Further than any group has come, or the last there is. */
+/** Terms beyond any that a group reaches, including the largest possible one. */
 const termsToCome: readonly number[] = [2 ** 33, 2 ** 48, 2 ** 52];
 
 const pastMax = 400;
 
-/** A message that should not have come, for a member; `refused`: it must say so. */
+/** An invalid message for a member. With `refused`, the member must reject it explicitly. */
 export interface Noise {
   readonly kind: NoiseKind;
   readonly to: MemberId;
@@ -36,7 +39,7 @@ export interface Noise {
   readonly refused: Outcome;
 }
 
-/** Makes, from what the members of a group really said, messages that must do no harm. */
+/** Derives invalid messages, which must be harmless, from a group's real messages. */
 export class NoiseSource {
   readonly #random: Random;
   readonly #group: RaftGroup;

@@ -1,6 +1,7 @@
 /**
- * Groups of the Raft library alone, on a network and disks that a seed disturbs: thousands of short runs, each of them
- * watched after every step, each of them healed at its end. A seed that fails prints the shortest script that fails too.
+ * Runs thousands of short simulations of the Raft library alone, with seeded network and disk
+ * faults. Invariants are checked after every step, and each run ends with healing. A failing seed
+ * prints a minimal failing script.
  */
 import { describe, expect, test } from 'vitest';
 import { renderDirectives } from '../../lib/raft/datadriven.ts';
@@ -14,7 +15,7 @@ import { Sometimes } from './sometimes.ts';
 const smokeSeeds = 1200;
 const freshSeeds = 400;
 
-/** Reaches what is too rare for so few: a snapshot that waits until its addressee is heard. */
+/** A seed for a branch that the others miss: a snapshot that waits until its recipient responds. */
 const rareSeed = 4116;
 
 function expectToHold(seed: number, result: RunResult): void {
@@ -49,7 +50,7 @@ describe('a simulated group', () => {
 describe('a run that fails', { tags: ['long'] }, () => {
   const planted: Failure = { invariant: 'R8', detail: 'planted' };
 
-  /** Breaks its promise if member 1 proposes after it was restarted. */
+  /** A planted bug: reports a violation if member 1 proposes after a restart. */
   function replayPlanted(_setup: Setup, actions: readonly Action[]): Failure | undefined {
     const isOfFirst = (action: Action): boolean => 'id' in action && action.id === 1;
     const own = actions.filter((action) => isOfFirst(action));

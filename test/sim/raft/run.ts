@@ -36,7 +36,7 @@ const emptyStart: Snapshot = {
 /** A log of hundreds of entries may be behind, and go over one entry a round trip. */
 const healingRounds = 3000;
 
-/** A group under watch. */
+/** A Raft group with its invariant checker. */
 export class World implements ActionTarget {
   readonly group = new RaftGroup();
   readonly watch: Watch;
@@ -62,7 +62,7 @@ export class World implements ActionTarget {
     );
   }
 
-  /** Does it, and looks at whom it concerned. */
+  /** Performs the action and checks the affected member. */
   do(action: Action): void {
     const concerned = 'at' in action ? this.group.messages[action.at]?.to : undefined;
     if (action.kind === 'read-index') this.watch.readAsked(action.context);
@@ -71,7 +71,7 @@ export class World implements ActionTarget {
     if (id !== 0) this.watch.check(id);
   }
 
-  /** All faults have ended: the group must decide again, and all must learn of it. */
+  /** Ends all faults. The group must then commit again, and every member must apply the entry. */
   heal(): void {
     for (const { id, node } of this.group.members) {
       for (const peer of this.group.members) node.reportSnapshot(peer.id, false);
@@ -96,7 +96,7 @@ export class World implements ActionTarget {
     }
   }
 
-  /** Does what a member wants done, and what follows from it, but not for ever. */
+  /** Runs a member's pending work and its follow-up work, up to a bound. */
   #work(id: MemberId): void {
     const { node, appendWork, applyWork } = this.group.member(id);
     for (let turn = 0; turn < 10; turn += 1) {
@@ -120,7 +120,7 @@ export class World implements ActionTarget {
       hardState.commit === lastIndex && leader.node.termAt(lastIndex) === hardState.term;
     const isEverywhere = [...progress.keys()].every((id) => {
       const member = this.group.members[id - 1];
-      // Somebody was made a member who does not exist, or does not yet.
+      // The configuration names a member that does not exist yet.
       if (member === undefined) return !isVoter(config.voters, id);
       return member.state.index === lastIndex && member.node.status().applied === lastIndex;
     });
@@ -130,7 +130,7 @@ export class World implements ActionTarget {
   }
 }
 
-/** Plays what the seed decides. The same seed is the same run, for ever. */
+/** Runs the actions that the seed determines. A seed always gives the same run. */
 export function runSeed(seed: number, trace: Trace = silentTrace): RunResult {
   const random = seededRandom(seed);
   const setup = drawSetup(random.fork('setup'), trace);

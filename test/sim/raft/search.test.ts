@@ -1,6 +1,7 @@
 /**
- * Small groups of the Raft library, searched to the end: whatever order messages, work, crashes and changes come in, no
- * promise is broken. And proof that the search finds what is broken, and that what it takes for one state is one.
+ * Searches small Raft groups exhaustively: no order of messages, work, crashes and membership
+ * changes breaks an invariant. Also shows that the search finds planted bugs and merges only
+ * equivalent states.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -86,7 +86,8 @@ export function drawSetup(random: Random, trace: Trace = silentTrace): Setup {
     options: {
       electionTicks,
       heartbeatTicks: 1,
-      // Members tick at different times, which is chance enough; and scripts have none.
+      // Elections need no randomness here: members already tick at different times, and scripts
+      // must be deterministic.
       randomness: { below: () => 0 },
       trace,
       messageBytesMax: [0, 40, Infinity][random.below(3)] ?? Infinity,

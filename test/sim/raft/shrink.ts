@@ -2,7 +2,7 @@ import { describeAction, type Action } from './actions.ts';
 import { replayActions, type Failure, type RunResult } from './run.ts';
 import type { Setup } from './setup.ts';
 
-/** The fewest actions found that still break the same promise. */
+/** The shortest sequence of actions found that breaks the same invariant. */
 export interface Shrunk {
   readonly setup: Setup;
   readonly actions: readonly Action[];
@@ -15,8 +15,8 @@ export interface Told extends Pick<Shrunk, 'actions' | 'failure'> {
 }
 
 /**
- * Leaves out spans of actions, ever shorter ones, as long as the same promise is broken (delta debugging). `replay` says
- * what a run of these actions breaks.
+ * Shrinks a run by delta debugging: removes ever shorter spans of actions while the same invariant
+ * still breaks. `replay` returns the violation of a run.
  */
 export function shrink(
   result: Pick<RunResult, 'setup' | 'actions'> & { readonly failure: Failure },

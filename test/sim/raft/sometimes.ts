@@ -1,8 +1,8 @@
 import type { Line, Trace } from '../../../manager/raft/trace.ts';
 
 /**
- * What a batch of runs must have seen at least once: each is a line that the library logs in a branch of its own, by
- * which a run shows that it really got there.
+ * Rare branches that a batch of runs must reach at least once, each identified by the line that the
+ * library logs there.
  */
 export const rareBranches: Readonly<Record<string, RegExp>> = {
   'an election is won': /became leader/,

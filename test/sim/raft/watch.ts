@@ -7,7 +7,7 @@ import type { HardState, Snapshot } from '../../../manager/raft/snapshot.ts';
 import type { RaftGroup } from '../../lib/raft/group.ts';
 import type { Fold, MemberObserver, ScriptMember } from '../../lib/raft/script-member.ts';
 
-/** A broken promise: which one, and how. */
+/** A broken invariant: its name and the details. */
 export class Violation extends Error {
   readonly invariant: string;
 
@@ -26,7 +26,7 @@ interface Chosen {
   readonly state: Uint8Array;
 }
 
-/** A command's mark on the state: short, and different for each history. */
+/** Hashes a command into the state, so that each history gives a different short state. */
 export const foldHash: Fold = (state, command) => {
   let hash = 0x811c9dc5;
   for (const byte of state) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
@@ -39,10 +39,7 @@ export interface WatchLimits {
   readonly inflightMessagesMax: number;
 }
 
-/**
- * Sees all that becomes durable and all that is applied, and knows from that what may never happen: the names are those
- * of the invariants (R1 to R12).
- */
+/** Checks the Raft invariants R1 to R12 against everything that members persist and apply. */
 export class Watch implements MemberObserver {
   readonly #group: RaftGroup;
   readonly #limits: WatchLimits;
