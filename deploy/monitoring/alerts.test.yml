@@ -204,6 +204,22 @@ tests:
             exp_annotations:
               summary: No manager is the leader, so the cluster accepts no changes.
 
+  - name: every manager is down
+    interval: 1m
+    input_series:
+      - series: shoal_raft_leader{host="m1"}
+        values: 1x3 stale
+      - series: shoal_node_manager{host="w1"}
+        values: 0x10
+    alert_rule_test:
+      - { alertname: ShoalNoLeader, eval_time: 3m, exp_alerts: [] }
+      - alertname: ShoalNoLeader
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: No manager is the leader, so the cluster accepts no changes.
+
   - name: an unstable and slow Raft group
     interval: 1m
     input_series:

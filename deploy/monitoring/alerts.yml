@@ -86,7 +86,8 @@ groups:
           summary: The root CA expires within 90 days. Rotate it.
 
       - alert: ShoalNoLeader
-        expr: max without (instance, host) (shoal_raft_leader) == 0
+        # Workers export shoal_node_manager too, so this also fires when every manager is down.
+        expr: max without (instance, host) (shoal_raft_leader or 0 * shoal_node_manager) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
