@@ -1,4 +1,4 @@
-// What a process costs, as the kernel counts it, and how benches say it.
+// Reads a process's CPU time and memory from the kernel, and formats them for benchmarks.
 import { readdir, readFile } from 'node:fs/promises';
 
 /** CPU of all threads of a process so far, in microseconds. Threads that have ended are not in it. */

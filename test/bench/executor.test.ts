@@ -110,7 +110,7 @@ async function launch(executor: DockerExecutor, task: Assignment): Promise<void>
   if (view?.state !== 'running') throw new Error('the container does not run');
 }
 
-/** The same container, by the two calls that nobody can do without. */
+/** The baseline: launches the same container with only the create and start calls. */
 async function launchStraight(engine: EngineClient, task: Assignment): Promise<void> {
   const node = { nodeId: 'node', hostname: 'bench', platform: undefined };
   const address = task.addresses[0]?.address.split('/')[0] ?? '';

@@ -1,8 +1,8 @@
 /**
- * The least that Node can do for a byte on its way from one socket to another, without a look at it: what it costs is the floor of everything
- * that passes HTTP on. Down goes one buffer that is read into again and again; up goes as Node's streams go, as after its HTTP parser.
+ * The baseline for the pass-through benchmark: a Node proxy that copies bytes between two sockets
+ * without parsing them. Downloads reuse one read buffer; uploads use Node's streams.
  *
- * Arguments: the socket of the engine, then its own. Says a line on its standard output when it listens.
+ * Arguments: the engine's socket, then its own. Prints a line when it listens.
  */
 import { connect, createServer } from 'node:net';
 

@@ -1,6 +1,9 @@
 import { inFile, type Mutant } from './mutant.ts';
 
-/** The contract of the driver: what is written, told, handed over and forgotten, and in which order. */
+/**
+ * Mutants of the consensus driver: what it persists, sends, delivers and compacts, and in which
+ * order.
+ */
 export const driverMutants: readonly Mutant[] = [
   ...inFile('manager/consensus/raft-member.ts', [
     {

@@ -9,10 +9,12 @@ import { suitesOf, type Suite } from './suites.ts';
 import { root, Tree } from './tree.ts';
 
 /**
- * Plants each bug of the catalogue in a copy of the tree and runs all that should find it: `--only NAME,NAME` some of
- * them, and what was said of it; `--group core`, `log` or `driver`; `--jobs N` so many copies at the same time; `--write` puts the
- * result into docs/mutants.md. Prints who found what. Ends with 1 when less than 95 % are found, or when the tree without
- * a bug does not pass.
+ * Applies each mutant of the catalogue to a copy of the tree and runs the suites that should kill
+ * it.
+ *
+ * `--only NAME,NAME` selects mutants and prints the suites' output; `--group` is `core`, `log` or
+ * `driver`; `--jobs N` runs N copies at once; `--write` updates docs/mutants.md. Exits with 1 if
+ * fewer than 95 % are killed, or if the unmodified tree fails.
  */
 
 const page = join(root, 'docs/mutants.md');

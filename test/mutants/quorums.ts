@@ -1,6 +1,6 @@
 import { inFile, type Mutant } from './mutant.ts';
 
-/** Who counts, how that changes, and hand-over. */
+/** Mutants of quorums, membership changes and leadership transfer. */
 export const quorumMutants: readonly Mutant[] = [
   ...inFile('manager/raft/quorum/majority.ts', [
     {

@@ -12,7 +12,7 @@ export interface Outcome {
   readonly output: string;
 }
 
-/** Memory for one suite: a bug may want all there is. */
+/** Heap limit for one suite, because a mutant may allocate without bound. */
 const heapMegabytesMax = 1024;
 const outputCharsMax = 20_000;
 

@@ -12,18 +12,18 @@ export interface Suite {
   readonly commands: readonly (readonly string[])[];
 }
 
-/** Fixed seeds of the simulation for each bug: the same ones each time, so that a verdict is one. */
+/** Number of simulation seeds per mutant. They are fixed, so that results are reproducible. */
 const simulatedSeeds = 300;
 
 /** Of each scope, the shortest executions first: the whole search would take as long as all else together. */
 const searchedStates = 10_000;
 
-/** Of one test: a busy machine finds no bugs. */
+/** Timeout of one test. It is generous, so that a busy machine does not count as a kill. */
 const testMsMax = 120_000;
 
 const search = 'test/search/raft/main.ts';
 
-/** Every byte, every length, every call: seconds of CPU each. */
+/** Exhaustive tests over every byte, length and call, which take seconds of CPU each. */
 const longTests = ['wal/damage', 'storage', 'driver'].map((name) => `consensus/${name}.test.ts`);
 
 /** All others of the log. */

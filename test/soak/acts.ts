@@ -18,7 +18,7 @@ const passing = ['web', 'back', 'flaky', 'once', 'every'];
 /** Changes of a label that `changeOften` makes. */
 export const smallChanges = 300;
 
-/** What stays for the whole run. */
+/** Creates the services that stay for the whole run. */
 export async function createLasting(rig: Rig): Promise<void> {
   const flags = `--name lasting --replicas 2 -p 8100:80 --env GRACEFUL=1`;
   await rig.docker(`service create --detach ${flags} ${testImage}`);
@@ -131,7 +131,7 @@ export async function killContainers(rig: Rig): Promise<void> {
   await rig.untilRunning('back', back.replicas, [third]);
 }
 
-/** Past Shoal, as people do. */
+/** Runs a docker command directly on the engine, bypassing Shoal. */
 async function onEngine(rig: Rig, ...args: readonly string[]): Promise<void> {
   outputOf(await runCommand(['docker', '-H', `unix://${rig.engine.socketPath}`, ...args], {}));
 }

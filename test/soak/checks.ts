@@ -162,8 +162,8 @@ async function complaintsOfPorts(rig: Rig, expected: readonly Expected[]): Promi
 }
 
 /**
- * Reads what is on the disk, with a daemon that is stopped, into a store of its own, and holds it to what a store must be: every address and
- * name that is taken belongs to something.
+ * Loads a stopped daemon's data root into a fresh store, and checks that every claimed address and
+ * name has an owner.
  */
 export async function complaintsOfDataRoot(rig: Rig): Promise<string[]> {
   const { dataRoot, directory } = rig.node;

@@ -2,14 +2,17 @@ import type { ProcessSample, Sample } from './samples.ts';
 import { floorGrowth, trendOf } from './trend.ts';
 
 const megabyte = 1024 * 1024;
-/** What the line through the second half may grow by over that half; of descriptors and threads, which come and go with calls, the least. */
+/**
+ * Allowed growth of the trend line over the second half of the run. For descriptors and threads,
+ * which fluctuate, it applies to the minimum.
+ */
 const growthMax = { pssMegabytes: 12, descriptors: 3, threads: 2 } as const;
-/** The same for the daemon's heap without its garbage, which says more: chance has no part in it. */
+/** Allowed growth of the daemon's heap after garbage collection, which has no noise. */
 const heapGrowthMax = 3;
 /** The log holds two segments of 16 MB and a spare one, and what a snapshot takes; the journal is rewritten at a MB more than its content. */
 const bytesMax = { dataRoot: 120 * megabyte, journal: 8 * megabyte } as const;
 
-/** What one process may not do in the second half, in words. */
+/** Lists the growth limits that one process exceeded in the second half of the run. */
 export function judge(samples: readonly Sample[]): string[] {
   const late = secondHalf(samples);
   return [
@@ -33,7 +36,7 @@ export function judge(samples: readonly Sample[]): string[] {
   ];
 }
 
-/** Nobody restarts daemon or proxy in it. */
+/** The samples of the second half, in which neither daemon nor proxy is restarted. */
 function secondHalf(samples: readonly Sample[]): readonly Sample[] {
   const middle = (samples.at(-1)?.atMinutes ?? 0) / 2;
   return samples.filter(({ atMinutes }) => atMinutes > middle);

@@ -91,7 +91,10 @@ class Day {
     await removePassing(rig);
   }
 
-  /** What the store keeps for watchers that come back grows for hours of such use, to its limit; memory is judged from there on. */
+  /**
+   * Fills the store's watch history, which otherwise grows for hours before it reaches its limit.
+   * Memory is judged from then on.
+   */
   async #fillHistory(round: number): Promise<void> {
     if (this.#isHistoryFull) return;
     this.#isHistoryFull = true;
@@ -111,7 +114,7 @@ class Day {
       });
   }
 
-  /** While `act` goes on, requests may fail. */
+  /** Runs `act` as an outage, during which requests may fail. */
   async #without(act: () => Promise<void>): Promise<void> {
     const fromMs = Date.now();
     await act();
@@ -130,7 +133,7 @@ class Day {
     }
   }
 
-  /** What stays wrong is wrong. */
+  /** Waits for the checks to pass, and reports the problems that persist. */
   async #settle(): Promise<void> {
     const deadlineMs = performance.now() + settleLimitMs;
     for (;;) {

@@ -9,7 +9,10 @@ export class EventStreams implements Disposable {
     this.#socketPath = socketPath;
   }
 
-  /** Opens `count` streams; failures of theirs are nobody's business, for daemons end. */
+  /**
+   * Opens `count` event streams. Their errors are ignored, because the daemon is restarted on
+   * purpose.
+   */
   open(count: number): void {
     for (let number = 0; number < count; number += 1) {
       const call = request({ socketPath: this.#socketPath, path: '/v1.41/events' }, (response) => {

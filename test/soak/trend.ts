@@ -21,7 +21,10 @@ export function trendOf(values: readonly number[]): Trend {
   return { slope, first: meanY - slope * meanX, last: meanY + slope * meanX };
 }
 
-/** How far the least of the last third is above the least of the first: what comes and goes has no part in it, and what is never given back has. */
+/**
+ * The minimum of the last third less the minimum of the first. This ignores fluctuation and shows
+ * leaks.
+ */
 export function floorGrowth(values: readonly number[]): number {
   const third = Math.ceil(values.length / 3);
   if (third === 0) return 0;

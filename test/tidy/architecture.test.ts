@@ -1,4 +1,4 @@
-// Shows that no file breaks the table of who may import whom, and that the test which says so bites.
+// Shows that every import obeys the layout table, and that the check detects violations.
 import { describe, expect, test } from 'vitest';
 import { findViolations } from './architecture.ts';
 import { parseImports, unreadable } from './imports.ts';

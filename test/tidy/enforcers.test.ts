@@ -1,4 +1,5 @@
-// Shows that each enforcer of the house rules bites: the real configurations over a tree of small breaches.
+// Shows that the compiler and the linter enforce the project's rules, by running their real
+// configurations on a tree of small violations.
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -26,7 +26,7 @@ function folder(
   return { path, codeClass, mayImport, mayImportPortOf: [], packages: [], flat: false, ...options };
 }
 
-/** Each of a row may know the ports that stand beside the others, and nothing else of them. */
+/** Declares sibling folders that may import only each other's `port.ts`. */
 function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
   return paths.map((path) =>
     folder('shell', path, mayImport, { mayImportPortOf: paths.filter((other) => other !== path) }),
@@ -161,7 +161,10 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'worker/proxy/process': ['dns-packet'],
 };
 
-/** Edge code knows its parent, what its parent knows, and the real ports. */
+/**
+ * Declares an edge folder. It may import its parent, whatever the parent may import, and the
+ * platform code.
+ */
 function edgeOf(path: string, parentMayImport: readonly string[]): Folder {
   const parent = path.slice(0, path.lastIndexOf('/'));
   return folder('edge', path, [...parentMayImport, 'common/platform', parent], {

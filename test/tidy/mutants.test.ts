@@ -1,4 +1,5 @@
-// Shows that the catalogue of planted bugs follows the code: each of its places is there, once, and each has a name and a reason.
+// Shows that each mutant's source text occurs exactly once in the code, and that each mutant has a
+// name and a reason.
 import { describe, expect, test } from 'vitest';
 import { catalogue } from '../mutants/catalogue.ts';
 import { groupOf, planted } from '../mutants/mutant.ts';
@@ -18,7 +19,7 @@ describe('the catalogue of planted bugs', () => {
     expect(catalogue.filter(({ reason }) => reason.length < 10)).toEqual([]);
   });
 
-  // Whoever changes such a place writes the bug anew for what stands there now: `npm run mutants -- --only NAME`.
+  // If you change a mutated line, rewrite its mutant and run `npm run mutants -- --only NAME`.
   test.each(catalogue.map((mutant) => [mutant.name, mutant] as const))(
     '%s has its place in the code',
     (_name, mutant) => {

@@ -1,4 +1,5 @@
-// Shows that the generated code is what the generator makes of the .proto files today, byte for byte, and that the check bites.
+// Shows that the generated code matches the .proto files byte for byte, and that the check detects
+// a difference.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * What a manager does for `POST /services/create` between the socket and the log, beside a server of `node:http` that does nothing but answer:
- * processor time of each, which is a floor and what stands on it. `SHOAL_BENCH=full` measures; results are in
+ * Measures a manager's CPU time for `POST /services/create`, from the socket to the Raft log,
+ * against a bare `node:http` server. `SHOAL_BENCH=full` measures; results are in
  * docs/benchmarks.md.
  */
 import { type ChildProcess, spawn } from 'node:child_process';

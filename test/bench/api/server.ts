@@ -1,8 +1,8 @@
 /**
- * Answers `POST /services/create` on a unix socket: as a manager does whose cluster takes every change at once, or with the least that `node:http`
- * can do for it.
+ * Serves `POST /services/create` on a unix socket, either as a manager whose proposals commit at
+ * once or as a bare `node:http` server.
  *
- * Arguments: `manager` or `bare`, then the socket. Says a line on its standard output when it listens.
+ * Arguments: `manager` or `bare`, then the socket path. Prints a line when it listens.
  */
 import { createServer } from 'node:http';
 
@@ -23,7 +23,10 @@ import { noLogs } from '../../lib/control-rig.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 import { noCa } from '../../lib/no-signer.ts';
 
-/** Encodes each set into the outbox, and finds it done at the end of the turn. */
+/**
+ * A proposer that encodes each change set and reports it as committed at the end of the event-loop
+ * iteration.
+ */
 class YesProposer implements ProposerPort {
   readonly view = new Store().view;
   readonly #outbox = new Outbox();

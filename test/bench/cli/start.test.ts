@@ -50,7 +50,7 @@ async function timeRun(file: string, args: readonly string[], host: string): Pro
   return performance.now() - start;
 }
 
-/** The shortest: whatever else the machine does only makes a run longer. */
+/** The minimum time, because other load on the machine can only make a run longer. */
 function shortest(times: readonly number[]): number {
   return Math.min(...times);
 }
@@ -67,7 +67,7 @@ test('a verb takes at most twice the time of node -e 0, and that of its request'
     verb: [shoal, ['service', 'ls']],
   } as const;
   const times = { nothing: [] as number[], request: [] as number[], verb: [] as number[] };
-  // By turns: whatever else the machine does falls on all of them.
+  // Alternate the commands, so that other load affects all of them equally.
   for (let round = 0; round < rounds; round += 1) {
     for (const name of ['nothing', 'request', 'verb'] as const) {
       const [file, args] = programs[name];

@@ -1,4 +1,5 @@
-// Shows, with work of a known processor time, that the probe takes for one slice what gives nobody a turn, and only that.
+// Shows, with work of known CPU time, that the probe counts exactly the work that does not yield as
+// one slice.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 

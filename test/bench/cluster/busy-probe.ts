@@ -1,6 +1,6 @@
 /**
- * Loaded into every daemon that the bench starts (`NODE_OPTIONS`), on its main thread and on that of consensus: notes in a file of each thread
- * when its event loop was held up, and how much of that was the product's own work.
+ * Preloaded (`NODE_OPTIONS`) into the main and consensus threads of every benchmarked daemon. Logs
+ * each thread's event-loop stalls, and how much of each was Shoal's own work.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { appendFileSync, readlinkSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ export interface Stall {
 /** Names the folder for the files; without it nothing is noted. */
 export const probeVariable = 'SHOAL_BENCH_BUSY';
 
-/** Makes a daemon write down what its collector has done so far. */
+/** The signal that makes a daemon flush its garbage collection trace. */
 export const flushSignal = 'SIGUSR2';
 
 const tickMs = 2;
@@ -51,7 +51,7 @@ function probe(directory: string, name: string): void {
 
 function watchTurns(note: Note): void {
   const lap = stopwatch();
-  // At first a thread loads what it runs, and nobody needs it yet.
+  // Stalls while a thread loads its modules do not count.
   let isLoading = true;
   setInterval(() => {
     const { tookMs, cpuMs } = lap();
@@ -60,7 +60,10 @@ function watchTurns(note: Note): void {
   }, tickMs).unref();
 }
 
-/** Tells of each long slice of this thread, until the result is called. All between the beginnings of two counts for the first, so that none is taken for shorter than it is. */
+/**
+ * Reports each long slice of this thread until the returned function is called. A slice lasts until
+ * the next one begins, so it is never underestimated.
+ */
 export function watchSlices(note: Note): () => void {
   const lap = stopwatch();
   const before = (): void => {
@@ -90,7 +93,7 @@ export function threadCpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** Has the collector of every thread tell all that it does, its small steps between the pauses too. */
+/** Enables garbage collection tracing on all threads, including incremental steps. */
 async function traceCollector(): Promise<void> {
   // There is none for other threads, and importing it fails there.
   const { createTracing } = await import('node:trace_events');

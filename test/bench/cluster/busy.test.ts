@@ -1,4 +1,4 @@
-// Shows, with traces of known content, what of a stall is taken for the product's own work.
+// Shows, with known traces, which part of a stall is attributed to Shoal's own work.
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -10,7 +10,10 @@ import { flushSignal, probeVariable, type Stall } from './busy-probe.ts';
 import { readCollectorTrace, type CollectorWork } from './collector-trace.ts';
 import type { Standstill } from './machine-probe.ts';
 
-/** What kept one thread busy at a time, at most, milliseconds. Times at which the machine stood still do not count. */
+/**
+ * The longest stalls of one thread, in milliseconds, excluding times when the whole machine was
+ * paused.
+ */
 interface BusyThread {
   /** How late its event loop was: what it did itself, the collector, and what the machine did meanwhile. */
   readonly lateMs: number;
@@ -74,7 +77,7 @@ export class BusyWatch implements AsyncDisposable {
 
   /** The figures of both threads of some daemons since `sinceMs` of the epoch; 0 for one that was never late by 5 ms. */
   async measure(hosts: readonly Host[], sinceMs: number): Promise<readonly BusyDaemon[]> {
-    // What comes of asking them is not theirs.
+    // Exclude the work that this measurement itself causes in the daemons.
     const untilMs = Date.now();
     const cpus = this.#machineProbes.map((_, cpu) => standstillsPath(this.#directory, cpu));
     const standstills = await Promise.all(
@@ -139,7 +142,10 @@ async function readLines<Value>(path: string): Promise<readonly Value[]> {
   return lines.map((line) => JSON.parse(line) as Value);
 }
 
-/** Takes off a stall what the collector did, and the time for which the processor stood still that did so longest: it may have been the thread's. */
+/**
+ * Subtracts from a stall the garbage collection time and the longest pause of any CPU, which may
+ * have been the thread's.
+ */
 export function taken(stall: Stall, { works, standstills }: Circumstances): BusyThread {
   const within = works.filter((work) => commonUs(work, stall) > 0);
   const collectorMs = within.reduce((sum, work) => sum + commonUs(work, stall), 0) / 1000;

@@ -1,6 +1,9 @@
 import type { Host } from '../../integration/testbed/host.ts';
 
-/** Metrics of a host's daemon, by name with labels: `shoal_store_rows{table="tasks"}`. Each reading begins their maxima anew. */
+/**
+ * The metrics of a host's daemon, keyed like `shoal_store_rows{table="tasks"}`. Each scrape resets
+ * the maximum gauges.
+ */
 export async function metricsOf(host: Host): Promise<ReadonlyMap<string, number>> {
   const sockets = await host.engine.exec('ss', ['-Hltnp']);
   const own = sockets.stdout

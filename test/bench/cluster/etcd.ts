@@ -16,8 +16,8 @@ interface Member {
 }
 
 /**
- * A member of etcd on each of these hosts, beside their managers and reached as these are: over the hosts' network by each other, over a unix socket by
- * clients. What durable writes are compared with.
+ * The baseline for durable writes: one etcd member on each manager host. Like the managers, the
+ * members use the hosts' network and serve clients on a unix socket.
  */
 export class EtcdCluster implements AsyncDisposable {
   readonly targets: readonly { readonly socketPath: string }[];

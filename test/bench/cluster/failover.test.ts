@@ -16,7 +16,7 @@ const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 10 : 1;
 const swarmModeRounds = isFull ? 3 : 0;
 const limitMs = 1_800_000;
-/** What the design aims at; a single round on a busy machine shows no more than that nothing is wrong by a multiple. */
+/** The targets. A single round on a busy machine only catches gross regressions. */
 const aimsMs: Readonly<Record<Loss, number>> = { killed: 500, 'cut off': 1000 };
 const slack = isFull ? 1 : 10;
 

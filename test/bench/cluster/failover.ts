@@ -8,7 +8,7 @@ export type Loss = 'killed' | 'cut off';
 
 const roundLimitMs = 120_000;
 const pauseMs = 5;
-/** An answer that does not come for so long comes from nobody. */
+/** A request without a response for this long counts as failed. */
 const answerLimitMs = 5_000;
 
 /**
@@ -23,7 +23,8 @@ export async function measureFailover(swarm: Swarm, loss: Loss, round: string): 
   // Each client has written once before: what is measured is not the first call of a cold process.
   for (const host of others) await mustCreate(swarm, host, `${round}-before-${host.name}`);
   const over = new AbortController();
-  // A signal is there at once, though not the end of the process; pulling the cable takes a command, during which the leader still takes writes.
+  // A signal takes effect at once. Pulling the cable takes a command, during which the leader still
+  // accepts writes.
   if (loss === 'cut off') await leader.cutOff();
   const startMs = performance.now();
   const ended = loss === 'killed' ? swarm.kind.kill(leader) : undefined;

@@ -77,7 +77,10 @@ function listed(values: readonly number[]): string {
   return values.map((value) => value.toFixed(0)).join(' ');
 }
 
-/** Else a turn would measure what the one before has left to do: a snapshot, a collection, the start of a manager. */
+/**
+ * Waits for idle daemons, so that a round does not measure the previous round's snapshot, garbage
+ * collection or restart.
+ */
 async function untilAllIdle(): Promise<void> {
   await Promise.all([...swarm.managers, ...control.managers].map(untilIdle));
 }
@@ -165,7 +168,7 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     managesMs = Date.now();
   };
   const catchUp = async (): Promise<number> => {
-    // The command waits for 20 s at most; the node goes on by itself.
+    // The command waits for at most 20 s; the join continues in the background.
     const joined = await swarm.docker(
       host,
       'swarm',
@@ -177,7 +180,7 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     );
     if (joined.code !== 0) expect(joined.stderr).toContain('continue in the background');
     await untilHolds(host, tasks);
-    // A read is answered only by who has applied all that was written before it.
+    // A manager serves a read only after it has applied all earlier writes.
     await swarm.agreedLeader([host]);
     return performance.now() - startMs;
   };

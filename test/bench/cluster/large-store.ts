@@ -8,7 +8,7 @@ import { measureWrites, type LoadResult } from './writes.ts';
 
 const fillLimitMs = 1_800_000;
 const connections = 64;
-/** Of a core's time: a daemon that takes no more has nothing to do. */
+/** A daemon that uses at most this share of a core is idle. */
 const idleShare = 0.15;
 /** Of one service. */
 const replicasMax = 1000;
@@ -25,7 +25,10 @@ function pendingService(name: string, replicas: number): unknown {
   };
 }
 
-/** Adds tasks until every manager's store holds `tasks` and all is said about them. @returns milliseconds that it took */
+/**
+ * Adds tasks until every manager's store holds `tasks` and their statuses are written.
+ * @returns the duration in milliseconds
+ */
 export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
   const [via] = swarm.managers;
   if (via === undefined) throw new Error('a swarm has managers');
@@ -43,7 +46,10 @@ export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
   return tookMs;
 }
 
-/** Waits until the daemon of `host` has nothing to do: after a fill or a start the controllers go on, and so does a snapshot. */
+/**
+ * Waits until the daemon of `host` is idle. Controllers and snapshots keep it busy after a fill or
+ * a start.
+ */
 export async function untilIdle(host: Host): Promise<void> {
   const cpuSeconds = async (): Promise<number> =>
     (await metricsOf(host)).get('process_cpu_seconds_total') ?? Number.NaN;
@@ -54,14 +60,19 @@ export async function untilIdle(host: Host): Promise<void> {
   }
 }
 
-/** Waits until the daemon of `host` is a manager: until then its threads load what they run, and nobody needs them. */
+/**
+ * Waits until the daemon of `host` is a manager. Before that its threads are only loading modules.
+ */
 export async function untilManages(host: Host): Promise<void> {
   const manages = async (): Promise<boolean> =>
     (await metricsOf(host)).has('shoal_store_rows{table="tasks"}');
   while (!(await manages().catch(() => false))) await sleep(50);
 }
 
-/** When the manager of `host` first heard of a leader, since the epoch: before that it is sent nothing, and nobody waits for it. */
+/**
+ * When the manager of `host` first saw a leader, in milliseconds since the epoch. Earlier stalls
+ * affect no other manager.
+ */
 export async function firstLedMs(host: Host): Promise<number> {
   const log = await readFile(host.node.logPath, 'utf8');
   const time = /"time":"([^"]+)".*leadership changed/.exec(log)?.[1];

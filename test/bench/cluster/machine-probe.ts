@@ -1,6 +1,6 @@
 /**
- * Run on one processor before everything else there: notes in the file that it is given when even so it did not get its turn, for then the machine
- * itself stood still, as a virtual one does now and then. What the threads on it took for their own time is not theirs.
+ * Runs at top priority on one CPU and logs when it still was not scheduled. At those times the
+ * whole (virtual) machine was paused, so the time is not charged to the daemons' threads.
  */
 import { appendFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
@@ -16,7 +16,7 @@ const notedMs = 4;
 
 const [, , path] = process.argv;
 if (path !== undefined && process.argv[1] === import.meta.filename) {
-  // Whoever started it holds the other end, and may be killed.
+  // Exit when standard input closes, because the parent may be killed.
   process.stdin.resume().on('end', () => process.exit());
   let dueMs = performance.now() + tickMs;
   setInterval(() => {

@@ -12,7 +12,7 @@ import { EtcdCluster } from './etcd.ts';
 import { measureWrites, middle, type Load, type LoadResult } from './writes.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
-/** What a compiler makes of a program that runs for days is there after half a minute. */
+/** Warm-up time: after half a minute the JIT has reached its steady state. */
 const warmMs = isFull ? 30_000 : 1000;
 const turnMs = isFull ? 3000 : 500;
 const turns = isFull ? 7 : 1;
@@ -73,7 +73,10 @@ async function load(party: Party, connections: number, durationMs: number): Prom
   return await measureWrites({ targets, connections, durationMs, next });
 }
 
-/** Prints and gives the middle of the turns, with each of them beside it: the middle hides one with a long pause. */
+/**
+ * Prints and returns the median of the rounds. Each round is printed too, because the median hides
+ * a long pause.
+ */
 function show(what: string, results: readonly LoadResult[]): LoadResult {
   const result = middle(results);
   const { perSecond, p50Ms, p99Ms } = result;

@@ -62,7 +62,7 @@ export async function measureWrites({
   };
 }
 
-/** The middle of each figure over several turns. */
+/** The median of each figure over several rounds. */
 export function middle(results: readonly LoadResult[]): LoadResult {
   const of = (figure: (result: LoadResult) => number): number => {
     const sorted = results.map(figure).toSorted((one, other) => one - other);

@@ -10,8 +10,8 @@ const workLimitMs = 600_000;
 const stopGraceSeconds = 10;
 
 /**
- * The floor: the calls that no orchestrator can do without, straight to the engine, as many at a time as the product makes, on a bridge of
- * the same kind. Nothing is stored, decided, watched, drained or balanced.
+ * The baseline: only the engine calls that every orchestrator needs, with Shoal's concurrency and
+ * the same kind of bridge. It does no storing, scheduling, watching, draining or balancing.
  */
 export class BareEngine implements Side {
   readonly name = 'engine alone';

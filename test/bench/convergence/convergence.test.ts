@@ -20,7 +20,7 @@ import type { Side } from './side.ts';
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const count = Number(process.env['SHOAL_BENCH_REPLICAS'] ?? (isFull ? 60 : 10));
 const rounds = isFull ? 3 : 2;
-/** What the design aims at; a short run on a busy machine shows no more than that nothing is wrong by a multiple. */
+/** The target. A short run on a busy machine only catches gross regressions. */
 const ratioMax = isFull ? 1.1 : 3;
 const limitMs = 3_600_000;
 
@@ -49,7 +49,7 @@ afterAll(async () => {
 test(
   `${String(count)} replicas come, are renewed and go in little more time than the engine itself takes`,
   async () => {
-    // The first of each makes what the others find: the network's bridge, the caches.
+    // A first, unmeasured run creates the network's bridge and fills the caches.
     for (const side of sides) await timesOf(side, 3);
     const times = new Map<string, Times[]>(sides.map(({ name }) => [name, []]));
     const startMicros = await cpuMicros(node.pid);
@@ -123,7 +123,7 @@ async function timed(work: () => Promise<void>): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** What slows the machine for a while slows all of a round. */
+/** Ratios are taken within a round, because other load slows a whole round. */
 function ratio(phase: keyof Times, times: readonly Times[], floor: readonly Times[]): number {
   return median(times.map((one, round) => one[phase] / (floor[round]?.[phase] ?? Number.NaN)));
 }

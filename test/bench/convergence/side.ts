@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineClient } from '../../../common/platform/engine/client.ts';
 
-/** One of those that are compared: it brings `count` containers up, renews them, and takes them away. */
+/** One contender of the benchmark: it starts `count` containers, replaces them and removes them. */
 export interface Side {
   readonly name: string;
   /** Resolves when all run. */
@@ -32,7 +32,10 @@ export async function inTurns<T>(
 
 const lookMs = 50;
 
-/** Resolves when the engine has no container with `label` any more. All sides are looked at in this way: a look costs the engine something. */
+/**
+ * Resolves when the engine has no container with `label`. Every contender is polled in this way,
+ * because polling loads the engine.
+ */
 export async function untilGone(
   engine: EngineClient,
   label: string,

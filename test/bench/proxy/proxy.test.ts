@@ -23,7 +23,7 @@ const bulkBytes = (isFull ? 256 : 64) * 1024 * 1024;
 const idleConnections = isFull ? 5_000 : 500;
 const concurrency = 32;
 const limitMs = 1_200_000;
-/** The aim of the design; a short run before the code is hot shows no more than that nothing is wrong by a multiple. */
+/** The target. A short run, before the JIT has warmed up, only catches gross regressions. */
 const ratioMin = isFull ? 0.6 : 0.15;
 const request = Buffer.alloc(1024, 'q');
 const hasHaproxy = spawnSync(rival, ['-v']).status === 0;
@@ -86,7 +86,7 @@ function told({ name }: Subject, costs: readonly number[], rivals: readonly numb
   return `${name} ${median(costs).toFixed(1)} us (ratio ${ratio(costs, rivals).toFixed(2)})`;
 }
 
-/** What slows the machine for a while slows all of a round. */
+/** Ratios are taken within a round, because other load slows a whole round. */
 function ratio(costs: readonly number[], rivals: readonly number[]): number {
   return median(costs.map((cost, round) => (rivals[round] ?? Number.NaN) / cost));
 }
@@ -210,7 +210,7 @@ async function idleKb({ pid, port }: Subject): Promise<number> {
     );
     sockets.push(...batch);
   }
-  // Time for the proxies to give back what only the opening took.
+  // Give the proxies time to free the memory used for opening the connections.
   await sleep(isFull ? 6_000 : 500);
   const after = await pssKb(pid);
   for (const socket of sockets) socket.destroy();

@@ -1,5 +1,6 @@
-// What any log on several members must do: entries go into arrays, a message with them to each follower, acknowledgements into a map,
-// and what more than half have is applied. No terms, no checks, no windows, no storage beside it: nobody may fail.
+// The baseline for the Raft benchmark: a replicated log without fault tolerance. It appends to
+// arrays, sends entries to each follower and applies what a majority has acknowledged. It has no
+// terms, checks, flow control or storage.
 import type { Entry } from '../../../manager/raft/entry.ts';
 
 interface Append {

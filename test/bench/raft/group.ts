@@ -105,7 +105,7 @@ export class BenchGroup {
     }
   }
 
-  /** Lets all hear again; they do with the next heartbeat. */
+  /** Reconnects all members. They catch up after the next heartbeat. */
   join(): void {
     this.#cut.clear();
     this.#leader.node.tick();

@@ -66,7 +66,7 @@ export const fullSize: RaftBenchSize = {
   catchUpEntries: 100_000,
 };
 
-/** One command, of which all entries have the same bytes: nobody looks into it. */
+/** The payload of every entry. Its content is never read. */
 const command = new Uint8Array(128);
 
 /** Moves proposals through a group. */
@@ -100,7 +100,7 @@ async function measureProposals(
   const bare: Run = { group: new BareGroup(members), index: 0 };
   const costs = { raft: new Costs(), bare: new Costs() };
   const counted = { raft: 0, bare: 0 };
-  // The first round teaches the compiler.
+  // The first round warms up the JIT.
   for (let round = 0; round <= rounds; round += 1) {
     for (const name of ['raft', 'bare'] as const) {
       const before = await pauses.count();
@@ -150,7 +150,7 @@ function measureGrowth({ logs }: RaftBenchSize): GrowthFigures[] {
     for (const one of runs) {
       const startMs = performance.now();
       const cost = proposeMany(one.run, each, 1);
-      // The first rounds teach the compiler.
+      // The first rounds warm up the JIT.
       if (round < 10) continue;
       one.costs.add(cost);
       one.leastMs = Math.min(one.leastMs, performance.now() - startMs);
@@ -224,7 +224,10 @@ class Costs {
   }
 }
 
-/** What was allocated, as the median of spans: in some of them the collector ran, and they say nothing. */
+/**
+ * Measures allocation as the median over short spans, which discards the spans with a garbage
+ * collection.
+ */
 class HeapSpans {
   readonly #bytes: number[] = [];
   #before = usedHeap();

@@ -30,10 +30,11 @@ interface Slice extends Span {
 const tickMs = 2;
 
 /**
- * Runs slices one a turn, as the product does, so that the collector works between them as it does there.
+ * Runs one slice per event-loop iteration, as Shoal does, so that garbage collection runs between
+ * slices.
  *
- * A slice took what it did on the wall clock without the collector's pauses, or on the thread's processor where other work held it up, whichever
- * is less. What the collector took is known only later, so slices are remembered.
+ * A slice's time is the smaller of its wall time without collection pauses and its thread's CPU
+ * time. Pauses are reported late, so all slices are kept.
  */
 export class Slices implements Disposable {
   readonly #pauses: (Span & { readonly isForced: boolean })[] = [];
@@ -41,7 +42,8 @@ export class Slices implements Disposable {
   readonly #observer: PerformanceObserver;
 
   constructor() {
-    // Marking a little after each allocation is the collector's work too, but nothing tells what it took; in a pause it is told.
+    // Incremental marking cannot be timed. Without it, all collection work appears as reported
+    // pauses.
     setFlagsFromString('--no-incremental-marking');
     this.#observer = new PerformanceObserver((list) => {
       for (const pause of list.getEntries()) {

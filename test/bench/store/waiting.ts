@@ -1,4 +1,5 @@
-// What tasks that wait for a node cost a leader: to make them, and to hear of one node more. `node test/bench/store/waiting.ts [tasks]` prints it.
+// Measures what pending tasks cost a leader: creating them, and handling one more node. `node
+// test/bench/store/waiting.ts [tasks]` prints it.
 import { setImmediate as turn } from 'node:timers/promises';
 
 import { NodeClock } from '../../../common/platform/clock.ts';

@@ -18,7 +18,10 @@ interface Away {
   readonly durationMs: number;
 }
 
-/** A swarm with a service, and a client outside that writes and keeps its own record: what both must look like whatever is done to managers. */
+/**
+ * A fault-injection fixture: a swarm with a service, and an external client that writes and records
+ * its acknowledged writes. It checks that both survive manager failures.
+ */
 export class Endurance {
   readonly swarm: Swarm;
   readonly writer: Writer;
@@ -50,8 +53,9 @@ export class Endurance {
   }
 
   /**
-   * Waits until every slot has a task that is wanted and runs. (`replicas` counts what nobody heard of again too, as swarm mode does.)
-   * @throws with what `service ps` says when that takes too long
+   * Waits until every slot has a desired, running task. `replicas` is not enough: as in swarm mode,
+   * it also counts tasks on lost nodes.
+   * @throws with the output of `service ps` on timeout
    */
   async untilAllRun(via: Host): Promise<void> {
     const show = async (...more: readonly string[]): Promise<string> => {
@@ -94,7 +98,10 @@ export class Endurance {
     }
   }
 
-  /** Fails unless, once all see all again, nothing that was acknowledged is missing on any manager, and no container was touched. */
+  /**
+   * Asserts, once the cluster has healed, that every manager has all acknowledged writes and that
+   * no container was restarted.
+   */
   async expectWhole(before: readonly string[]): Promise<void> {
     await this.swarm.settled();
     await this.expectAcknowledged();
@@ -103,8 +110,8 @@ export class Endurance {
   }
 
   /**
-   * Fails unless nothing that was acknowledged is missing, all replicas run, and no container was touched but on hosts whose daemon was `away`
-   * for longer than a node is waited for: what ran there may run elsewhere.
+   * Like `expectWhole`, but tasks may have moved from hosts whose daemon was down (`away`) for
+   * longer than the node grace period.
    */
   async expectWholeBut(away: Away, before: ReadonlyMap<Host, readonly string[]>): Promise<void> {
     await this.swarm.settled();
@@ -130,7 +137,10 @@ export class Endurance {
     return new Map(await Promise.all(entries));
   }
 
-  /** Kills the daemons of `hosts` while the client writes, waits until writes come through, starts them again after `harm`, and looks whether all is there. */
+  /**
+   * Kills the daemons of `hosts` under write load and waits until writes succeed. Then runs `harm`,
+   * restarts the daemons and checks that nothing was lost.
+   */
   async endureDeath(hosts: readonly Host[], harm?: () => Promise<void>): Promise<void> {
     const before = await this.runningByHost();
     const startMs = performance.now();
@@ -141,7 +151,10 @@ export class Endurance {
     await this.expectWholeBut({ hosts, durationMs: performance.now() - startMs }, before);
   }
 
-  /** Does `fault` while the client writes, waits until writes come through, heals, and looks whether all is there. */
+  /**
+   * Injects `fault` under write load, waits until writes succeed, heals, and checks that nothing
+   * was lost.
+   */
   async endure(fault: () => void | Promise<void>, heal: () => void | Promise<void>): Promise<void> {
     const before = await this.running();
     try {

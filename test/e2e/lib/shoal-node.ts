@@ -61,7 +61,10 @@ export class ShoalNode implements AsyncDisposable {
     return Number(await readFile(join(this.dataRoot, 'proxy', 'pid'), 'utf8'));
   }
 
-  /** Starts the daemon anew on the same data root, and waits until it answers. @param options further ones of the daemon */
+  /**
+   * Restarts the daemon on the same data root and waits until it responds.
+   * @param options extra daemon flags
+   */
   async start(options: Readonly<Record<string, string>> = {}): Promise<void> {
     const daemon = this.spawnDaemon(options);
     this.#daemon = daemon;
@@ -73,7 +76,7 @@ export class ShoalNode implements AsyncDisposable {
     }
   }
 
-  /** A further daemon process of this node, for tests of what must not be. */
+  /** Spawns a second daemon process for this node, for tests that expect it to be refused. */
   spawnDaemon(overrides: Readonly<Record<string, string>> = {}): ChildProcess {
     const [program = '', ...prefix] = this.engine.inside;
     const flags = {
@@ -174,7 +177,7 @@ export class ShoalNode implements AsyncDisposable {
     if (environment.includes(this.dataRoot)) process.kill(pid, 'SIGKILL');
   }
 
-  /** A test that fails shows then what the daemon had to say. */
+  /** Prints the daemon's problems from its log, so that a failing test shows them. */
   async #tellTroubles(): Promise<void> {
     const lines = (await readFile(this.logPath, 'utf8')).split('\n');
     const troubles = lines.filter((line) => !/^$|"level":"(?:info|debug)"/.test(line));

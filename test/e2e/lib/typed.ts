@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 
-/** A program under a test's hands: what it is told, what it says, how it ends. */
+/** An interactive child process: a test writes its input and reads its output and exit status. */
 export class Typed implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #ended = Promise.withResolvers<number | string>();

@@ -4,7 +4,7 @@ import type { Host } from '../../integration/testbed/host.ts';
 import type { Swarm } from '../../integration/testbed/swarm.ts';
 
 const untilLimitMs = 90_000;
-/** An answer that does not come for so long comes from nobody. */
+/** A request without a response for this long counts as failed. */
 const answerLimitMs = 2_500;
 const pauseMs = 50;
 
@@ -65,7 +65,8 @@ export class Writer {
     const { attempts = Number.POSITIVE_INFINITY } = this.#options;
     let complaint = '';
     for (let attempt = 0; attempt < attempts && (this.#isOn || attempt === 0); attempt += 1) {
-      // To wait for frozen ones in turn would take as long as their nodes are waited for.
+      // Skip paused managers: timing out on each in turn would last as long as the node grace
+      // period.
       const managers = this.#swarm.managers.filter(({ isPaused }) => !isPaused);
       const host = managers[(number + attempt) % managers.length];
       if (host === undefined) return;

@@ -37,7 +37,7 @@ export interface Dockerd extends AsyncDisposable {
   start(): Promise<void>;
   /** Kills the containers that a killed engine left running, and their shims. */
   endContainers(): Promise<void>;
-  /** Ends everything and removes every trace. Twice is harmless. */
+  /** Stops everything and removes all files. Idempotent. */
   stop(): Promise<void>;
 }
 

@@ -21,8 +21,8 @@ interface HolderScript {
 }
 
 /**
- * A network, a host name and mounts apart from the machine's. They belong to a small process that ends with this one, however it went,
- * and everything in them goes with it: interfaces, addresses, firewall rules, mounts.
+ * Private network, UTS and mount namespaces. A small holder process owns them and exits with this
+ * process, which removes their interfaces, addresses, firewall rules and mounts.
  */
 export class Namespaces {
   readonly #holder: ChildProcess;
@@ -75,7 +75,7 @@ export class Namespaces {
     });
   }
 
-  /** Lets them go, once nothing else runs inside. Twice is harmless. */
+  /** Releases the namespaces; nothing else may still run inside. Idempotent. */
   async end(): Promise<void> {
     if (hasEnded(this.#holder)) return;
     this.#holder.stdin?.end();

@@ -1,4 +1,4 @@
-// What tests know of processes, and how they end those that are theirs.
+// Helpers to find and stop the processes that a test started.
 import type { ChildProcess } from 'node:child_process';
 import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -21,7 +21,7 @@ export interface RegistryOptions {
   readonly address: string;
   /** Asks for `registryLogin`. */
   readonly isClosed?: boolean;
-  /** Speaks TLS with a certificate that nobody trusts. */
+  /** Serves TLS with an untrusted certificate. */
   readonly isTls?: boolean;
   /** A folder that is made for what it keeps, and removed with it; one below the temporary folder unless given. */
   readonly directory?: string;
@@ -57,7 +57,7 @@ export class Registry implements AsyncDisposable {
     return registry;
   }
 
-  /** Starts it anew with what it kept. */
+  /** Starts the registry with its existing storage. */
   async start(): Promise<void> {
     const [program = '', ...prefix] = this.#place.inside;
     const log = openSync(join(this.#directory, 'log'), 'a');

@@ -37,7 +37,7 @@ export interface HostContainer {
   readonly name: string;
   readonly isRunning: boolean;
   readonly startedAt: string;
-  /** Times that the engine itself started it anew. */
+  /** How often the engine itself restarted the container. */
   readonly restarts: number;
 }
 
@@ -121,7 +121,7 @@ export class Host {
     await this.#network.setPlugged(this.number, true);
   }
 
-  /** Gives the host another address in place of its own, as a lease that is not renewed does. Nobody is told. */
+  /** Changes the host's address without notice, like an expired DHCP lease. */
   async readdress(address: string): Promise<void> {
     const script = `
       ip addr flush dev eth0 scope global
@@ -131,7 +131,10 @@ export class Host {
     this.address = address;
   }
 
-  /** As when the power fails: daemon, proxy, engine and every container end at once. `powerOn` starts engine and daemon anew. */
+  /**
+   * Simulates a power failure: daemon, proxy, engine and all containers end at once. `powerOn`
+   * restarts the engine and the daemon.
+   */
   async powerOff(): Promise<void> {
     await this.node.abandon();
     this.#isPaused = false;
@@ -149,7 +152,7 @@ export class Host {
     await this.startDaemon();
   }
 
-  /** Leaves no trace of the Shoal daemon: a machine that was set up anew. Its containers go too. */
+  /** Removes all Shoal state and containers, as if the machine had been reinstalled. */
   async wipe(): Promise<void> {
     await this.node.abandon();
     this.#isPaused = false;
@@ -223,7 +226,7 @@ export class Host {
       [...this.engine.inside, 'timeout', '1', 'bash', '-c', probe],
       {},
     );
-    // A port where nobody listens is refused by a host that is reached; a host that is not says nothing.
+    // A reachable host refuses a connection to a closed port; an unreachable one does not respond.
     return result.stderr.includes('refused');
   }
 
@@ -292,7 +295,7 @@ export class Host {
   }
 }
 
-/** Of engines that share this machine's /etc/docker, each would take the key of the first for its own, and so its id. */
+/** Hides /etc/docker. Engines that shared it would use the same key, and so have the same id. */
 async function hideSettings(namespaces: Namespaces, directory: string): Promise<void> {
   const script = 'mkdir -p "$1" /etc/docker; mount --bind "$1" /etc/docker';
   await namespaces.exec('sh', ['-ec', script, 'hide', directory]);

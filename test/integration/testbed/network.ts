@@ -8,7 +8,10 @@ export function addressOf(number: number): string {
   return `10.99.0.${String(number)}`;
 }
 
-/** Which packets are lost, by the numbers of the hosts that send and should receive them; whoever is not given is everyone, those outside too. */
+/**
+ * A packet loss rule, by sending and receiving host number. An omitted side matches all hosts and
+ * the outside.
+ */
 export interface Loss {
   readonly from?: number;
   readonly to?: number;
@@ -56,8 +59,8 @@ nft 'add chain bridge ${table} lossOut { type filter hook output priority 0; }'`
   }
 
   /**
-   * Loses every packet that `losses` name from now on, and no other: an empty list heals all. Only IP is lost, so that hosts go on to find each
-   * other's hardware addresses, and a loss one way does not become one both ways.
+   * Replaces the packet loss rules; an empty list heals the network. Only IP is dropped, so that
+   * ARP keeps working and a one-way loss stays one-way.
    */
   async lose(losses: readonly Loss[]): Promise<void> {
     const flush = ['loss', 'lossIn', 'lossOut'].map(

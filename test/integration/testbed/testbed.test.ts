@@ -1,6 +1,7 @@
 /**
- * Shows that the testbed is what tests of several hosts take it for: each host has an engine and a Shoal daemon of its own, they reach each
- * other by address, and a network that is torn, both ways or one way, is torn just there and heals. And that nothing is left of it.
+ * Tests the testbed itself: each host has its own engine and daemon, hosts reach each other,
+ * two-way and one-way partitions affect only their hosts and heal, and cleanup leaves nothing
+ * behind.
  */
 import { readdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -89,7 +90,8 @@ test('a network that is parted is torn between the parts alone', async () => {
 });
 
 test('a loss one way loses what goes that way and nothing else', async () => {
-  // Of a question and its answer each goes one way, so both directions of asking fail, and only packets tell the ways apart.
+  // A one-way loss breaks requests in both directions, so only single packets show which direction
+  // is cut.
   await bed.lose([{ from: 1, to: 2 }]);
   expect(await arrives(bed.host(1), bed.host(2))).toBe(false);
   expect(await arrives(bed.host(2), bed.host(1))).toBe(true);

@@ -72,7 +72,7 @@ export class Testbed implements AsyncDisposable {
     await this.#network.lose(losses);
   }
 
-  /** Tears the network between two groups of hosts, both ways. What is outside reaches all. */
+  /** Partitions two groups of hosts in both directions. Outside clients still reach all hosts. */
   async part(some: readonly Host[], others: readonly Host[]): Promise<void> {
     await this.lose(
       some.flatMap(({ number: one }) =>

@@ -2,8 +2,8 @@ import type { MemberId } from '../../../manager/raft/member.ts';
 import type { JointVoters } from '../../../manager/raft/quorum/joint.ts';
 
 /**
- * Those for whom `isAmong` holds are a quorum, of both halves of a joint configuration. Written again here, so that what
- * is checked does not check itself.
+ * True if the members matching `isAmong` are a quorum in both halves of a joint configuration. It
+ * does not use the library's code, which is what is being checked.
  */
 export function decide(voters: JointVoters, isAmong: (id: MemberId) => boolean): boolean {
   return [voters.incoming, voters.outgoing].every((half) => {

@@ -11,9 +11,9 @@ export interface Event {
   readonly actions: readonly Action[];
   /** What it costs; undefined: storage and state machine work as often as there is work. */
   readonly budget: BudgetKind | undefined;
-  /** Commands and reads differ from one another: the how manieth of its kind it is. 0: any. */
+  /** The ordinal of a command or read, which makes each one distinct. 0 for other events. */
   readonly ordinal: number;
-  /** The process ends: what the member had for itself is gone. */
+  /** True if the process ends, which drops the member's local messages. */
   readonly isEnd: boolean;
 }
 

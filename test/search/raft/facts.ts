@@ -17,7 +17,7 @@ interface Chosen {
   readonly state: Uint8Array;
 }
 
-/** What became true once and must stay so, whatever happens to those who knew it. */
+/** History variables: facts that must stay true even after the members that knew them crash. */
 interface Facts {
   /** Who led, by term. */
   readonly leaders: readonly MemberId[];
@@ -30,7 +30,7 @@ interface Facts {
 type Elected = Extract<Seen, { readonly kind: 'elected' }>;
 type Committed = Extract<Seen, { readonly kind: 'committed' }>;
 
-/** Numbers all that was ever true of a group, and holds what happens against it. */
+/** Interns the history variables of a group and checks each step against them. */
 export class FactBook {
   readonly marks: Marks;
   readonly #members: Members;
@@ -98,7 +98,7 @@ export class FactBook {
     checkMember(this.#of(number), this.#members.state(state));
   }
 
-  /** R1: a quorum cannot vote for anybody else in this term any more, whatever becomes of its processes. */
+  /** R1: no quorum can elect another leader in this term, even after crashes. */
   #checkVotes(id: MemberId, { term, voters }: Elected, states: readonly number[]): void {
     const isElected = decide(voters, (voter) => {
       const state = states[voter - 1];
@@ -178,7 +178,7 @@ function elected(facts: Facts, id: MemberId, term: number, log: LogView): Facts 
     throw new Violation('R1', `members ${other} and ${id} lead in term ${term}`);
   }
   for (const { entry, by } of facts.chosen) {
-    // Who is elected in a term that the others have left already has no say.
+    // A leader elected in a term that the others have already left cannot commit anything.
     if (by < term && entry.index > log.first && log.terms[entry.index - log.first] !== entry.term) {
       throw new Violation('R3', `leader ${id} lacks ${entry.index}, which is committed`);
     }

@@ -4,8 +4,9 @@ import { Search, type SearchResult } from './search.ts';
 import { scriptOfFound } from './way.ts';
 
 /**
- * Searches all that can happen to small groups of the Raft library: `--scope NAME` (ci: those that the tests search; all),
- * each up to `--states N`. Prints what there was, and for what breaks a promise a shortest script that breaks it.
+ * Searches all executions of small Raft groups. `--scope` takes a name, `ci` (the scopes of the
+ * tests) or `all`; `--states N` bounds each. Prints statistics, and a shortest script for each
+ * violation.
  */
 
 const { values } = parseArgs({

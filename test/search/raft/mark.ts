@@ -1,7 +1,7 @@
 /*
- * A mark of 64 bits, in two halves, stands for a text. Marks of the parts of a state are added up, each half for itself,
- * so that the order of the parts says nothing. Among ten million states two have the same mark with a likelihood of three
- * in a million.
+ * A mark is a 64-bit fingerprint of a text, in two halves. The marks of a state's parts are added
+ * per half, so their order does not matter. Among ten million states the probability of a collision
+ * is three in a million.
  */
 
 /** Marks of what has been numbered: `width` of them for each number. */

@@ -41,7 +41,7 @@ export interface Known {
   readonly steps: Map<number, Step>;
 }
 
-/** What comes of something that happens to a member: always the same, so it is found out once. */
+/** The result of an event on a member. It is deterministic, so it is computed once. */
 export interface Step {
   readonly next: number;
   /** Numbers of messages. */
@@ -51,8 +51,8 @@ export interface Step {
 }
 
 /**
- * Numbers all states of members, all messages, and all else that can happen, and knows what comes of what: a group's
- * state is then a few numbers, and the library runs once for each thing that can happen to a member in a state.
+ * Interns member states, messages and events, and memoizes the transitions. A group's state is then
+ * a few numbers, and the library runs once per state and event.
  */
 export class Members {
   readonly names: readonly Names[];
@@ -144,8 +144,8 @@ export class Members {
   }
 
   /**
-   * A message has no effect now, and never will: it is of a term that the addressee has left for good, or an answer to
-   * what the addressee is not any more in that term.
+   * True if a message can never have an effect: its term is obsolete for the recipient, or it
+   * responds to a role that the recipient has left in that term.
    */
   isVoid(state: number, message: number): boolean {
     const { durableTerm, role } = this.state(state);

@@ -71,8 +71,9 @@ interface Place {
 }
 
 /**
- * Breadth-first search through all that can happen to a group. Members are alike, so states that differ only in who is
- * who are one. A message that is never delivered is lost, so losing needs no step of its own.
+ * Breadth-first search over all executions of a group. States that differ only by a permutation of
+ * the members are merged. Message loss needs no step: a lost message is one that is never
+ * delivered.
  */
 export class Search {
   readonly members: Members;
@@ -368,7 +369,7 @@ export class Search {
     return this.#seen.add(high, low);
   }
 
-  /** An odd number for each message, that says how manieth on its way it is. */
+  /** An odd factor for each message, derived from its position on its link. */
   #factorsOf(bag: readonly number[]): number[] {
     return bag.map((message, at) => {
       const link = this.members.link(message);

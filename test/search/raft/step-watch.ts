@@ -24,7 +24,10 @@ export type Seen =
     }
   | ({ readonly kind: 'read' } & ReadState);
 
-/** Looks at one member while one thing happens to it: what may never happen there, and what others must know. */
+/**
+ * Checks the invariants of one step of one member, and collects the facts needed for checks across
+ * members.
+ */
 export class StepWatch implements MemberObserver {
   #member: ScriptMember | undefined;
   #config: Config | undefined;
@@ -103,7 +106,7 @@ function checkDisk(id: MemberId, before: HardState, after: HardState): void {
   }
 }
 
-/** Whoever decides before, and whoever decides after, have somebody in common. */
+/** True if every quorum of the old configuration intersects every quorum of the new one. */
 function alwaysMeet(before: JointVoters, after: JointVoters): boolean {
   const halves = [before.incoming, before.outgoing, after.incoming, after.outgoing];
   const ids = [...new Set(halves.flatMap((half) => [...half]))];

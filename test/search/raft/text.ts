@@ -12,8 +12,9 @@ import type { ScriptMember } from '../../lib/raft/script-member.ts';
 import { nameOf, type Names } from './names.ts';
 
 /*
- * All that a member, or a message, consists of, as one text in which the members go under other names. Equal texts mean
- * equal futures; so every field is here, and what has no order is put into one that does not depend on names.
+ * Serialises a member or a message canonically, with the members renamed. Equal texts must imply
+ * equal behaviour, so every field is included and unordered collections are sorted independently of
+ * the names.
  */
 
 export function memberText(member: ScriptMember, names: Names): string {

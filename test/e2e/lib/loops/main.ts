@@ -83,5 +83,5 @@ process.stdin.once('end', () => {
 });
 await Promise.all(loops);
 clearInterval(progress);
-// A pipe takes a long report piece by piece: whoever ends before it is through cuts it off.
+// Exit only after the write completes, or the pipe would truncate a long report.
 process.stdout.write(`${JSON.stringify({ counts, failures })}\n`, () => process.exit(0));

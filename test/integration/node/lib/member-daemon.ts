@@ -47,8 +47,8 @@ export interface NodeRow {
 }
 
 /**
- * A real `shoal daemon` with a data root and an address on the loopback of its own, over an engine in memory: what several nodes of one cluster are, on one machine
- * and without root.
+ * A real `shoal daemon` over an in-memory engine, with its own data root and loopback address.
+ * Several of them form a cluster on one machine, without root.
  */
 export class MemberDaemon implements AsyncDisposable {
   readonly name: string;

@@ -8,7 +8,10 @@ import { Storage } from '../../../../manager/consensus/storage.ts';
 import { NodeLogCipher } from '../../../../manager/consensus/thread/node-cipher.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 
-/** Gives a manager whose daemon has ended a log that is whole, and says `to` where that of the others says `from`. Both have one length. */
+/**
+ * Replaces `from` with `to` in a stopped manager's Raft log and keeps the log valid. Both texts
+ * must have the same length.
+ */
 export async function rewriteLog(
   dataRoot: string,
   { from, to }: { readonly from: string; readonly to: string },
