@@ -12,6 +12,7 @@ import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
 import type { CommandInfo } from './render/command-info.ts';
+import { addRouteVerbs } from './route-verbs.ts';
 import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
@@ -86,6 +87,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addExplainVerbs(program, run);
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
+  addRouteVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
   addAccessVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);

@@ -13,6 +13,7 @@ import type { Random } from '../common/pure/random.ts';
 import type { SessionMessage } from '../proto/gen/dispatcher.ts';
 import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
+import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import { Agent } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
@@ -28,6 +29,7 @@ import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, ServiceNames } from './proxy/port.ts';
+import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
@@ -132,7 +134,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    calls: parts.callHandlers && new CallServer({ handlers: parts.callHandlers, clock, log }),
+    calls: newCallServer(parts, ports),
     connect: parts.connect,
     describe: (description) => {
       const described = parts.describe(description);
@@ -144,6 +146,13 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   });
   agent.start();
   return agent;
+}
+
+function newCallServer(parts: WorkerParts, ports: IngressPorts): CallServer | undefined {
+  const { callHandlers, publishedPorts, clock, log } = parts;
+  if (callHandlers === undefined) return undefined;
+  const reports = routeReportsHandlers(routeReports(publishedPorts, () => ports.failures));
+  return new CallServer({ handlers: [...callHandlers, ...reports], clock, log });
 }
 
 function newDataPlane(

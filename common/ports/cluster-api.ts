@@ -21,6 +21,7 @@ import type {
 import type { ServiceExplanation } from '../../proto/http/explanation.ts';
 import type { TimelineReport } from '../../proto/http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { TokenApi } from './token-api.ts';
@@ -214,6 +215,7 @@ export interface ClusterApi {
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
   readonly moves: MoveApi;
+  readonly routes: RouteApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

@@ -15,7 +15,7 @@ export interface HistogramSpec extends MetricSpec {
 export interface CollectedSpec {
   readonly name: string;
   readonly help: string;
-  readonly type: 'gauge' | 'counter';
+  readonly type: 'gauge' | 'counter' | 'histogram';
   /** The names of its labels: at least one. */
   readonly labels: readonly string[];
 }
@@ -23,6 +23,8 @@ export interface CollectedSpec {
 /** The current value of one series. */
 export interface Sample {
   readonly spec: CollectedSpec;
+  /** Which of a histogram's series this is. Buckets are cumulative and have the extra label `le`. */
+  readonly part?: 'bucket' | 'sum' | 'count';
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
 }

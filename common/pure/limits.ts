@@ -85,6 +85,10 @@ export const limits = {
   routeHosts: 100,
   /** Length of an HTTP route's path prefix. */
   routePathChars: 256,
+  /** Addresses and ranges in the list of trusted proxies. */
+  trustedProxies: 256,
+  /** Time that `shoal route inspect` waits for each node's report. */
+  routeReportMs: 2_000,
   /** Networks of one service. */
   serviceNetworks: 100,
   /**

@@ -25,6 +25,11 @@ export class Refresher {
     if (!this.#isBusy) void this.#run(gatherMs);
   }
 
+  /** Loads once more, unless a load is running. */
+  poll(): void {
+    if (!this.#isBusy) void this.#run(0);
+  }
+
   stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#followUp);

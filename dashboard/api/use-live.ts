@@ -14,8 +14,9 @@ export interface Live<Body> {
 /**
  * Loads a path of the API, and loads it again after events.
  * @param subject the id of a service or node: events about others are then ignored
+ * @param pollMs also loads at this interval while the tab is visible, for data that changes without events
  */
-export function useLive<Body>(path: string, subject?: string): Live<Body> {
+export function useLive<Body>(path: string, subject?: string, pollMs?: number): Live<Body> {
   const { client, feed } = useSession();
   const [state, setState] = useState<Live<Body> & { readonly path?: string }>({});
   useEffect(() => {
@@ -34,12 +35,17 @@ export function useLive<Body>(path: string, subject?: string): Live<Body> {
       if (event === undefined || subject === undefined || concerns(event, subject))
         refresher.request();
     });
+    const poll = (): void => {
+      if (!document.hidden) refresher.poll();
+    };
+    const timer = pollMs === undefined ? undefined : setInterval(poll, pollMs);
     return () => {
+      clearInterval(timer);
       unsubscribe();
       refresher.stop();
       unmounted.abort();
     };
-  }, [client, feed, path, subject]);
+  }, [client, feed, path, subject, pollMs]);
   return state.path === path ? state : {};
 }
 

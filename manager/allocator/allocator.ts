@@ -162,7 +162,9 @@ interface ServiceScope {
 function decideService(scope: ServiceScope, now: DecideTime, budget: Budget): Decision {
   const { view, index, service } = scope;
   const waiting = index.waitingOf(service.id);
-  if (waiting.length === 0 && needsNothing(service)) return noDecision;
+  // After an automatic rollback, the service may still hold the hosts of the failed spec's route.
+  const hadRoute = service.previous?.spec.route !== undefined;
+  if (waiting.length === 0 && needsNothing(service) && !hadRoute) return noDecision;
   const pool = new AddressPool(view, (networkId) => index.lastGiven(networkId));
   const plan = planEndpoint({ view, service, pool, hostPorts: index.hostPorts });
   const endpointSets = plan.isChanged ? [endpointDraft(service, plan)] : [];
@@ -170,8 +172,8 @@ function decideService(scope: ServiceScope, now: DecideTime, budget: Budget): De
   return { sets: [...endpointSets, ...tasks.sets], wakeAtMs: undefined, more: tasks.more };
 }
 
-/** True when the service has no endpoint and requests no port or network. */
+/** True when the service has no endpoint and requests no port, network or route. */
 function needsNothing({ endpoint, current: { spec } }: ServiceRow): boolean {
   const asked = (spec.endpoint?.ports.length ?? 0) + (spec.task?.networks.length ?? 0);
-  return endpoint === undefined && asked === 0;
+  return endpoint === undefined && asked === 0 && spec.route === undefined;
 }

@@ -17,14 +17,19 @@ export function publishesIngress(spec: ServiceSpec): boolean {
   return spec.endpoint?.ports.some((port) => port.publishMode === PublishMode.ingress) ?? false;
 }
 
+/** True when the service's tasks need an address on the ingress network. */
+export function needsIngress(spec: ServiceSpec): boolean {
+  return spec.route !== undefined || publishesIngress(spec);
+}
+
 export function ingressNetwork(view: StoreView): NetworkRow | undefined {
   return view.networks().find((network) => network.spec.ingress);
 }
 
-/** Networks in which each task needs an address: the overlays that the spec names, and `ingress` for published ports. */
+/** Networks in which each task needs an address: the overlays that the spec names, and `ingress` for published ports and routes. */
 export function attachmentsOf(view: StoreView, spec: ServiceSpec): Attachments {
   const networks = new Map<string, NetworkRow>();
-  if (publishesIngress(spec)) {
+  if (needsIngress(spec)) {
     const ingress = ingressNetwork(view);
     if (ingress === undefined) return { kind: 'missing', error: noIngress };
     networks.set(ingress.id, ingress);

@@ -2,6 +2,7 @@ import { newServiceEndpoint, type ServiceEndpoint } from '../../proto/gen/object
 import { EndpointMode, type PortConfig } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { giveBack, take, withUnknown } from '../store/ops.ts';
+import { routeClaims } from '../store/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressKey, type AddressPool, type NetworkAddress } from './address-pool.ts';
@@ -41,7 +42,11 @@ export function planEndpoint({ view, service, pool, hostPorts }: EndpointInput):
   if (grant.kind === 'refused') return failed(service, mode, grant.error);
   const virtualIps = grant.addresses;
   const endpoint = make(service, { mode, ports: ports.ports, virtualIps });
-  const claims = changesOf(view, service, keysOf(ports.ports, virtualIps));
+  const claims = [
+    ...changesOf(view, service, keysOf(ports.ports, virtualIps)),
+    // The control API claims a route's hosts with the spec, but an automatic rollback does not.
+    ...routeClaims(view, service.id, spec.route),
+  ];
   const isSettled = isSame(endpoint, service.endpoint) || isNothing(endpoint, service);
   return { endpoint, claims, isChanged: claims.length > 0 || !isSettled };
 }

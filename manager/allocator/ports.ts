@@ -6,7 +6,7 @@ import type { HostPorts } from './host-ports.ts';
 import { portName, portSpace, protocolName } from './spaces.ts';
 
 /** Inclusive range from which published ports are assigned dynamically. */
-const dynamicPorts = { first: 30_000, last: 32_767 } as const;
+export const dynamicPorts = { first: 30_000, last: 32_767 } as const;
 
 /** A service's ports with their published port numbers, or the allocation error. */
 export type PortAllocation =

@@ -3,6 +3,7 @@ import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { ClusterSpec } from '../../proto/gen/specs.ts';
 import { putOp, readOf } from '../store/ops.ts';
 import type { ClusterRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
 import type { Change } from './submit.ts';
 import { checkClusterSpec } from './validate/cluster-spec.ts';
 
@@ -30,4 +31,11 @@ export function updateClusterChange(
     ops: [putOp(facet, { kind: 'clusterSpec', value })],
     result: undefined,
   };
+}
+
+export function requireCluster(view: StoreView): ClusterRow {
+  const row = view.cluster();
+  if (row === undefined)
+    throw new ShoalError('notFound', 'cluster not found', { fields: { kind: 'cluster', ref: '' } });
+  return row;
 }

@@ -40,11 +40,10 @@ import type { CallBroker } from '../calls/call-broker.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import type { ClusterRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitDemotion, type StoreChanges } from './await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './ca-update.ts';
-import { updateClusterChange } from './cluster.ts';
+import { requireCluster, updateClusterChange } from './cluster.ts';
 import { allNetworks, createNetworkChange, findNetwork, removeNetworkChange } from './network.ts';
 import {
   filterNodes,
@@ -61,6 +60,7 @@ import {
   removeServiceChange,
 } from './service.ts';
 import { MoveControl } from './move-control.ts';
+import { RouteControl } from './route-control.ts';
 import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
@@ -114,6 +114,7 @@ export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
   readonly moves: MoveControl;
+  readonly routes: RouteControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -126,6 +127,7 @@ export class ControlApi implements ClusterApi {
       config: new SecretControl('config', parts, parts.newServiceId),
     };
     this.moves = new MoveControl(parts);
+    this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.tokens = new TokenControl(parts, parts.newServiceId);
   }
 
@@ -359,11 +361,4 @@ export class ControlApi implements ClusterApi {
 function logTarget(view: StoreView, { kind, ref }: LogSelector): LogTarget {
   if (kind === 'service') return { kind, id: findService(view, ref).id };
   return { kind, id: findTask(view, ref).id };
-}
-
-function requireCluster(view: StoreView): ClusterRow {
-  const row = view.cluster();
-  if (row === undefined)
-    throw new ShoalError('notFound', 'cluster not found', { fields: { kind: 'cluster', ref: '' } });
-  return row;
 }

@@ -131,7 +131,8 @@ interface NetworkUser {
 
 function userOf(view: StoreView, { id, spec }: NetworkRow): NetworkUser | undefined {
   const service = spec.ingress
-    ? view.servicesWithPorts().find(({ current }) => publishesIngress(current.spec))
+    ? (view.servicesWithPorts().find(({ current }) => publishesIngress(current.spec)) ??
+      view.servicesWithRoutes()[0])
     : view.servicesUsing(networkBucket(id))[0];
   if (service !== undefined) return { userKind: 'service', userId: service.id };
   const [attachment] = view.attachmentsOfNetwork(id);

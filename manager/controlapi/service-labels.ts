@@ -1,6 +1,7 @@
 import { hostOptionLabels, isOptionOff, parseHostOptions } from '../../common/pure/host-options.ts';
 import { labelWarnings } from '../../common/pure/known-labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { RouteLabel } from '../store/route-labels.ts';
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.
@@ -23,12 +24,14 @@ export function withHostOptions(spec: ServiceSpec, current?: ServiceSpec): Servi
 
 /** Warnings about the labels of a spec that have no effect. */
 export function serviceLabelWarnings(spec: ServiceSpec): string[] {
-  return labelWarnings(spec.labels.keys(), spec.task?.container?.labels.keys() ?? []);
+  const containerLabels = spec.task?.container?.labels.keys() ?? [];
+  return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
 }
 
-/** Warnings about the labels that `withHostOptions` left without effect. */
+/** Warnings about the labels that `withHostOptions` or `withRoute` left without effect. */
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
-  return [...dormantOptions(spec).keys()].map(
+  const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
+  return [...dormantOptions(spec).keys(), ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     (name) =>
       `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
   );
@@ -44,6 +47,13 @@ function askedOptions({ labels, task }: ServiceSpec): Map<string, string> {
     return [name, value.trim()] as const;
   });
   return new Map(values.filter(([name, value]) => !isOptionOff(name, value)));
+}
+
+function hostlessRouteWarnings({ labels }: ServiceSpec): string[] {
+  if (labels.has(RouteLabel.host)) return [];
+  return Object.values(RouteLabel)
+    .filter((name) => labels.has(name))
+    .map((name) => `label ${name} has no effect without ${RouteLabel.host}`);
 }
 
 function dormantOptions(spec: ServiceSpec): Map<string, string> {

@@ -3,8 +3,14 @@ import { isPredefinedNetwork, predefinedNetworkIds } from '../../common/pure/net
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { ingressNetwork, noIngress, publishesIngress } from '../allocator/attachments.ts';
+import {
+  ingressNetwork,
+  needsIngress,
+  noIngress,
+  publishesIngress,
+} from '../allocator/attachments.ts';
 import { putOp, readOf } from '../store/ops.ts';
+import { RouteLabel } from '../store/route-labels.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { findNetwork } from './network.ts';
@@ -36,12 +42,12 @@ export function resolveNetworks(
   const rows = found.map(({ row }) => row);
   checkTogether(rows, spec);
   const networks = found.map(({ config, row }) => ({ ...config, target: row.id }));
-  const ingress = publishesIngress(spec) ? [requireIngress(view)] : [];
-  const isJoiningIngress = before !== undefined && !publishesIngress(before);
+  const ingress = needsIngress(spec) ? [requireIngress(view)] : [];
+  const isJoiningIngress = before !== undefined && !needsIngress(before);
   return {
     spec: spec.task === undefined ? spec : { ...spec, task: { ...spec.task, networks } },
     reads: [...rows, ...ingress].filter(({ id }) => !isPredefinedNetwork(id)).map(readRow),
-    ops: isJoiningIngress ? ingress.flatMap(touch) : [],
+    ops: isJoiningIngress ? ingress.flatMap(touchNetwork) : [],
   };
 }
 
@@ -58,6 +64,8 @@ function checkTogether(rows: readonly NetworkRow[], spec: ServiceSpec): void {
   if (seen.size > 1) refuse('a service on the host network cannot be attached to other networks');
   if (publishesIngress(spec))
     refuse('a service on the host network cannot publish ports in ingress mode');
+  if (spec.route !== undefined)
+    refuse(`a service on the host network cannot have the label ${RouteLabel.host}`);
 }
 
 function requireIngress(view: StoreView): NetworkRow {
@@ -71,7 +79,7 @@ function readRow({ id, rowVersion }: NetworkRow): Read {
 }
 
 /** Rewrites the allocation unchanged, which fails a concurrent removal of the network. An allocation never changes once it has a subnet. */
-function touch({ id, allocation }: NetworkRow): readonly Op[] {
+export function touchNetwork({ id, allocation }: NetworkRow): readonly Op[] {
   if (allocation === undefined || allocation.subnet === '') return [];
   const facet = { table: Table.networks, key: id, facet: Facet.network };
   return [putOp(facet, { kind: 'networkAllocation', value: allocation })];

@@ -25,7 +25,7 @@ export function publishesPorts(spec: ServiceSpec): boolean {
 }
 
 /** A service's spec before and after a change. */
-interface PortChange {
+export interface SpecChange {
   readonly id: ServiceId;
   readonly before: ServiceSpec | undefined;
   readonly after: ServiceSpec;
@@ -35,7 +35,7 @@ interface PortChange {
  * Returns the claims that take the new spec's explicit ingress ports and release those it no longer
  * uses.
  */
-export function portClaims(view: StoreView, { id, before, after }: PortChange): readonly Claim[] {
+export function portClaims(view: StoreView, { id, before, after }: SpecChange): readonly Claim[] {
   const wanted = namedPorts(after, PublishMode.ingress);
   const dropped = before === undefined ? [] : namedPorts(before, PublishMode.ingress);
   return [

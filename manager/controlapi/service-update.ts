@@ -2,7 +2,7 @@ import { equalBytes } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
-import { encodeServiceSpec, newServiceSpec } from '../../proto/gen/specs.ts';
+import { encodeServiceSpec, newHttpRoute, newServiceSpec } from '../../proto/gen/specs.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../orchestrator/update/update-status.ts';
@@ -14,6 +14,7 @@ import { findService } from './service.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './service-labels.ts';
 import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
+import { guardRoute, withRoute } from './service-route.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
@@ -51,6 +52,8 @@ export function updateServiceChange(
   const networks = resolveNetworks(view, given, row.current.spec);
   const wanted = networks.spec;
   checkPortsFree(view, wanted, row.id);
+  const change = { id: row.id, before: row.current.spec, after: wanted };
+  const route = guardRoute(view, change);
   const facet = { table: Table.services, key: row.id, facet: Facet.spec };
   return {
     reason: update.kind === 'rollback' ? 'service rollback' : 'service update',
@@ -60,17 +63,19 @@ export function updateServiceChange(
       ...readJob(row),
       ...networks.reads,
       ...secretReads(view, wanted),
+      ...route.reads,
     ],
-    claims: portClaims(view, { id: row.id, before: row.current.spec, after: wanted }),
+    claims: [...portClaims(view, change), ...route.claims],
     ops: [
       putOp(facet, { kind: 'serviceSpec', value: wanted }),
       ...(update.kind === 'rollback' && row.job === undefined
         ? [rollbackOp(row)]
         : statusOps(row, wanted)),
       ...networks.ops,
+      ...route.ops,
     ],
     result: [...serviceLabelWarnings(wanted), ...dormantLabelWarnings(wanted)],
-    needsFreshView: publishesPorts(wanted) || hasDependencies(wanted),
+    needsFreshView: publishesPorts(wanted) || wanted.route !== undefined || hasDependencies(wanted),
   };
 }
 
@@ -101,7 +106,7 @@ function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSp
   checkMoveLabels(spec, { level: view.level, current: row.current.spec });
   checkServiceUpdate(row.current.spec, spec);
   checkRunnable(view, spec, row.current.spec);
-  return withHostOptions(spec, row.current.spec);
+  return withRoute(view, withHostOptions(spec, row.current.spec), row.current.spec);
 }
 
 function lifecycleOf(row: ServiceRow): {
@@ -131,6 +136,7 @@ export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
 }
 
 /** Encodes the parts of a service spec that affect its tasks. */
-function workOf({ task, endpoint }: ServiceSpec): Uint8Array {
-  return encodeServiceSpec(newServiceSpec({ task, endpoint }));
+function workOf({ task, endpoint, route }: ServiceSpec): Uint8Array {
+  const routePort = route && newHttpRoute({ port: route.port });
+  return encodeServiceSpec(newServiceSpec({ task, endpoint, route: routePort }));
 }

@@ -15,6 +15,7 @@ import { withHostOptions } from './service-labels.ts';
 import { resolveNetworks } from './service-networks.ts';
 import { secretReads } from './secret.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
+import { guardRoute, withRoute } from './service-route.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
@@ -61,7 +62,10 @@ export function createServiceChange(
   checkDependencies(view, given);
   checkBalancing(given, { level: view.level });
   checkMoveLabels(given, { level: view.level });
-  const { spec, reads: networkReads } = resolveNetworks(view, withHostOptions(given));
+  const { spec, reads: networkReads } = resolveNetworks(
+    view,
+    withRoute(view, withHostOptions(given)),
+  );
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {
     throw new ShoalError('nameConflict', 'service name is taken', {
@@ -69,18 +73,22 @@ export function createServiceChange(
     });
   }
   checkPortsFree(view, spec, id);
+  const change = { id, before: undefined, after: spec };
+  const route = guardRoute(view, change);
   return {
     reason: 'service create',
-    reads: [...networkReads, ...secretReads(view, spec)],
+    reads: [...networkReads, ...secretReads(view, spec), ...route.reads],
     claims: [
       take(nameSpace, spec.name.toLowerCase(), id),
-      ...portClaims(view, { id, before: undefined, after: spec }),
+      ...portClaims(view, change),
+      ...route.claims,
     ],
     ops: [
       createOp({ kind: 'service', value: newService({ id, spec, job: jobAfterDeploy(spec) }) }),
+      ...route.ops,
     ],
     result: id,
-    needsFreshView: publishesPorts(spec) || hasDependencies(spec),
+    needsFreshView: publishesPorts(spec) || spec.route !== undefined || hasDependencies(spec),
   };
 }
 

@@ -217,8 +217,11 @@ export class DrainBarrier {
   }
 }
 
-/** The revision at which nodes stop sending new connections to the service: `revision`, unless it had lost its ports and networks before. */
+/** The revision at which nodes stop sending new connections to the service: `revision`, unless it had lost its ports, networks and route before. */
 function closedAt(service: ServiceRow, revision: number): number {
-  const isOpen = publishesPorts(service) || namesNetworks(service.current);
-  return isOpen ? revision : Math.min(service.networkVersion, revision);
+  const { current, previous, networkVersion } = service;
+  if (publishesPorts(service) || namesNetworks(current) || current.spec.route !== undefined)
+    return revision;
+  const unroutedAt = previous?.spec.route === undefined ? 0 : current.version;
+  return Math.min(Math.max(networkVersion, unroutedAt), revision);
 }

@@ -5,7 +5,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { servesTraffic } from './endpoint-set.ts';
 import { Feed } from './feed.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
-import { isSamePeer } from './topology.ts';
+import { isSamePeer, isSameRouteSettings } from './topology.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
@@ -23,6 +23,8 @@ function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
   if (table === Table.services) return isSameService(before, after) ? undefined : key;
   if (table === Table.nodes) return isSamePeer(before, after) ? undefined : topologyKey;
   if (table === Table.networks) return topologyKey;
+  if (table === Table.clusters)
+    return isSameRouteSettings(before?.spec.routes, after?.spec.routes) ? undefined : topologyKey;
   return table === Table.attachments ? key : undefined;
 }
 
@@ -30,6 +32,7 @@ function isSameService(before: ServiceRow | undefined, after: ServiceRow | undef
   if (before?.endpoint !== after?.endpoint) return false;
   if (before?.current === after?.current) return true;
   if (namesNetworks(before?.current) || namesNetworks(after?.current)) return false;
+  if ((before?.current.spec.route ?? after?.current.spec.route) !== undefined) return false;
   if (before === undefined || after === undefined) return true;
   return isSameBalancing(before.current.spec.labels, after.current.spec.labels);
 }

@@ -5,12 +5,13 @@ import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NetworkId, ServiceId } from '../../common/pure/ids.ts';
 import { balancingOf } from '../store/balancing-labels.ts';
+import { servedRoute } from '../store/routes.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 /**
- * Returns the endpoints behind a service's published ports; undefined if it publishes none in
- * ingress mode.
+ * Returns the endpoints behind a service's published ports and HTTP route; undefined if it has no
+ * route and publishes no port in ingress mode.
  *
  * An endpoint is a task that is running (and hence healthy), is desired to run, and has an address
  * on the ingress network. Only the first `limits.endpointSetTasks` are included.
@@ -22,13 +23,15 @@ export function endpointSetOf(
 ): EndpointSet | undefined {
   const service = view.service(serviceId);
   const ports = service === undefined ? [] : ingressPorts(service);
-  if (service === undefined || ports.length === 0) return undefined;
+  const route = service && servedRoute(view, service);
+  if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
   const ingress = ingressId(view);
   return newEndpointSet({
     serviceId,
     serviceName: service.current.spec.name,
     version,
     ports,
+    route,
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
     balancing: balancingOf(service.current.spec.labels),
   });
@@ -49,11 +52,13 @@ function isIngress({ publishMode }: PortConfig): boolean {
 
 function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): Endpoint[] {
   const endpoints: Endpoint[] = [];
+  const { route } = service.current.spec;
   for (const task of view.tasksOfService(service.id)) {
     const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
     if (endpoints.length === limits.endpointSetTasks) break;
-    if (address !== undefined)
-      endpoints.push(newEndpoint({ taskId: task.id, nodeId: task.nodeId, address }));
+    if (address === undefined) continue;
+    const routePort = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
+    endpoints.push(newEndpoint({ taskId: task.id, nodeId: task.nodeId, address, routePort }));
   }
   return endpoints;
 }

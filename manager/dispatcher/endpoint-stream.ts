@@ -77,9 +77,7 @@ function updateOf(
   const put: EndpointSet[] = [];
   const remove: string[] = [];
   for (const id of keys.filter((key) => key !== topologyKey)) {
-    const set = readsNetworks
-      ? overlaySetOf(view(), id)
-      : endpointSetOf(view(), asId<'service'>(id), view().revision);
+    const set = readsNetworks ? overlaySetOf(view(), id) : publishedSetOf(view(), id);
     if (set !== undefined) {
       known.add(id);
       put.push(set);
@@ -87,4 +85,10 @@ function updateOf(
   }
   const topology = readsNetworks && keys.includes(topologyKey) ? topologyOf(view()) : undefined;
   return newNetworkUpdate({ topology, put, remove });
+}
+
+/** A node without the `networks` capability serves no HTTP routes either. */
+function publishedSetOf(view: StoreView, id: string): EndpointSet | undefined {
+  const set = endpointSetOf(view, asId<'service'>(id), view.revision);
+  return set?.ports.length === 0 ? undefined : set;
 }

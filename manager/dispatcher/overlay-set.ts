@@ -60,12 +60,13 @@ function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefi
   });
 }
 
-/** Ids that can have an overlay set: attachments, services with ports or networks, now or before their last update, and removed ones with tasks. */
+/** Ids that can have an overlay set: attachments, services with ports, networks or a route, now or before their last update, and removed ones with tasks. */
 export function* overlaySetIds(view: StoreView): Iterable<string> {
   for (const { id } of view.attachments()) yield id;
   for (const { id, endpoint, current, previous } of view.eachService()) {
     const isAttached = namesNetworks(current) || namesNetworks(previous);
-    if (endpoint !== undefined || isAttached) yield id;
+    const isRouted = (current.spec.route ?? previous?.spec.route) !== undefined;
+    if (endpoint !== undefined || isAttached || isRouted) yield id;
   }
   for (const id of view.servicesWithTasks()) if (view.service(id) === undefined) yield id;
 }

@@ -1,8 +1,15 @@
+import { equalBytes } from '../../common/pure/bytes.ts';
 import { defaultDataPathPort, isWireGuardKey } from '../../common/pure/data-plane.ts';
 import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newPeer, newTopology } from '../../proto/gen/dispatcher.ts';
 import type { Peer, Topology } from '../../proto/gen/dispatcher.ts';
+import {
+  encodeRouteSettings,
+  newRouteSettings,
+  type RouteSettings,
+} from '../../proto/gen/specs.ts';
+import { routeSettingsOf } from '../store/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
@@ -24,8 +31,25 @@ export function topologyOf(view: StoreView): Topology {
       .map(nodeNetworkOf),
     peers: nodes.flatMap((node) => peerOf(node) ?? []),
     dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
+    routes: nodeRouteSettings(routeSettingsOf(view)),
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
+}
+
+/** True if both versions of the route settings are the same for the nodes. */
+export function isSameRouteSettings(
+  before: RouteSettings | undefined,
+  after: RouteSettings | undefined,
+): boolean {
+  const bytesOf = (settings = newRouteSettings()): Uint8Array =>
+    encodeRouteSettings(nodeRouteSettings(settings));
+  return equalBytes(bytesOf(before), bytesOf(after));
+}
+
+/** Keeps only the settings that the proxies need. */
+function nodeRouteSettings(settings: RouteSettings): RouteSettings {
+  const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
+  return newRouteSettings({ httpPort, httpsPort, trustedProxies, accessLog });
 }
 
 /** True if both versions of a node's row yield the same peer in the topology. */

@@ -62,3 +62,6 @@ export function nameKey(name: string): string {
 
 /** Index key of the services that publish ports. It is not a bucket. */
 export const portsKey = 'ports';
+
+/** Index key of the services that have an HTTP route. It is not a bucket. */
+export const routesKey = 'routes';

@@ -29,8 +29,10 @@ const secretName = /^[a-z\d](?:[\w.-]{0,62}[a-z\d])?$/i;
  * @throws ShoalError `invalidSpec {field}`, with the label named in the message
  */
 export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
+  const hosts = labels.get(RouteLabel.host);
+  if (hosts === undefined) return undefined;
   const route = newHttpRoute({
-    hosts: parseHosts(labels),
+    hosts: parseHosts(hosts),
     path: parsePath(labels),
     stripPath: choice(labels, RouteLabel.stripPath, ['false', 'true']) === 'true',
     port: parsePort(labels),
@@ -44,7 +46,7 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
       `label ${RouteLabel.tls}=auto cannot be used with the wildcard ${wildcard} in ${RouteLabel.host}: an HTTP-01 challenge cannot prove a wildcard; use internal or secret:NAME`,
     );
   }
-  return route.hosts.length === 0 ? undefined : route;
+  return route;
 }
 
 /** True when both sets of labels have the same `shoal.http.*` values. */
@@ -64,9 +66,7 @@ export function routeLabelError(message: string): ShoalError {
   return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
 }
 
-function parseHosts(labels: Labels): string[] {
-  const value = labels.get(RouteLabel.host);
-  if (value === undefined) return [];
+function parseHosts(value: string): string[] {
   const names = value.split(/[\s,]+/).filter((name) => name !== '');
   if (names.length === 0) refuse(RouteLabel.host, value, 'must be a list of host names');
   const hosts = [...new Set(names.map(parseHost))];

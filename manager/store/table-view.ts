@@ -8,7 +8,7 @@ import type {
   TaskId,
 } from '../../common/pure/ids.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { nameKey, networkBucket, nodeBucket, portsKey } from './buckets.ts';
+import { nameKey, networkBucket, nodeBucket, portsKey, routesKey } from './buckets.ts';
 import type { AuthorityRow, ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from './rows.ts';
 import type { ListedTable, RowOf, StoredTable } from './tables.ts';
 import type { AttachmentRow } from './tables/attachments.ts';
@@ -115,6 +115,10 @@ export abstract class TableView {
   /** The services that publish ports in any mode, or whose spec asks for some. */
   servicesWithPorts(): readonly ServiceRow[] {
     return this.rowsBy(Table.services, portsKey);
+  }
+
+  servicesWithRoutes(): readonly ServiceRow[] {
+    return this.rowsBy(Table.services, routesKey);
   }
 
   attachmentsOfNode(id: NodeId): readonly AttachmentRow[] {

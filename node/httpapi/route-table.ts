@@ -12,6 +12,7 @@ import { distributionRoutes } from './routes/distribution.ts';
 import { doctorRoutes } from './routes/doctor.ts';
 import { eventRoutes } from './routes/events.ts';
 import { explainRoutes } from './routes/explain.ts';
+import { httpRouteRoutes } from './routes/http-routes.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
@@ -55,6 +56,7 @@ export function allRoutes(
     ...doctorRoutes(parts),
     ...explainRoutes(parts),
     ...jobRoutes(parts, lists),
+    ...httpRouteRoutes(parts),
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
   ];

@@ -6,6 +6,7 @@ import type {
   HistogramSpec,
   Metrics,
   MetricSpec,
+  Sample,
 } from '../../common/ports/metrics.ts';
 
 interface GaugeFamily {
@@ -25,6 +26,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #gauges = new Map<string, GaugeFamily>();
   readonly #collectors = new Set<Collector>();
   readonly #collected = new Map<string, Counter | Gauge>();
+  readonly #collectedHistograms = new Map<string, Sample[]>();
 
   counter(spec: MetricSpec, labelValue?: string): (by: number) => void {
     const { name } = spec;
@@ -71,8 +73,14 @@ export class PrometheusMetrics implements Metrics {
       [...this.#collectors].map(async (collect) => await collect()),
     );
     for (const metric of this.#collected.values()) metric.reset();
+    for (const samples of this.#collectedHistograms.values()) samples.length = 0;
     for (const samples of results) {
-      for (const { spec, labels, value } of samples) {
+      for (const sample of samples) {
+        const { spec, labels, value } = sample;
+        if (spec.type === 'histogram') {
+          (this.#collectedHistograms.get(spec.name) ?? this.#newHistogram(spec)).push(sample);
+          continue;
+        }
         const metric = this.#collected.get(spec.name) ?? this.#newCollected(spec);
         if (metric instanceof Gauge) metric.set(labels, value);
         else metric.inc(labels, value);
@@ -85,6 +93,21 @@ export class PrometheusMetrics implements Metrics {
     const metric = type === 'gauge' ? new Gauge(config) : new Counter(config);
     this.#collected.set(name, metric);
     return metric;
+  }
+
+  /** The library's histogram cannot be set to given counts, but its registry needs only a name and `get`. */
+  #newHistogram({ name, help, type }: CollectedSpec): Sample[] {
+    const samples: Sample[] = [];
+    const values = (): object[] =>
+      samples.map(({ part = '', labels, value }) => ({
+        metricName: `${name}_${part}`,
+        labels,
+        value,
+      }));
+    const metric = { name, get: () => ({ name, help, type, values: values() }) };
+    this.registry.registerMetric(metric as unknown as Histogram);
+    this.#collectedHistograms.set(name, samples);
+    return samples;
   }
 
   #newGauge(spec: MetricSpec): GaugeFamily {

@@ -16,13 +16,19 @@ import {
 } from './objects.ts';
 import {
   type GenericResource,
+  type HttpRoute,
   type PortConfig,
   readGenericResource,
+  readHttpRoute,
   readPortConfig,
+  readRouteSettings,
   readTaskSpec,
+  type RouteSettings,
   type TaskSpec,
   writeGenericResource,
+  writeHttpRoute,
   writePortConfig,
+  writeRouteSettings,
   writeTaskSpec,
 } from './specs.ts';
 import { type Draft, noBytes, noEntries, noItems, Reader, Writer } from './wire.ts';
@@ -1419,6 +1425,8 @@ export interface Topology {
   readonly dataPathPort: number;
   /** CIDR of all tunnel addresses. */
   readonly tunnelSubnet: string;
+  /** The ports, trusted proxies and access log of HTTP routes, with the default ports filled in. */
+  readonly routes: RouteSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1430,6 +1438,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     peers: fields.peers ?? noItems,
     dataPathPort: fields.dataPathPort ?? 0,
     tunnelSubnet: fields.tunnelSubnet ?? '',
+    routes: fields.routes,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1459,10 +1468,15 @@ export function writeTopology(writer: Writer, value: Topology): void {
   }
   if (value.dataPathPort !== 0) writer.uint32(24, value.dataPathPort, 'Topology.dataPathPort');
   if (value.tunnelSubnet !== '') writer.string(34, value.tunnelSubnet);
+  if (value.routes !== undefined) {
+    const mark = writer.begin(42);
+    writeRouteSettings(writer, value.routes);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -1470,6 +1484,7 @@ export function readTopology(reader: Reader): Topology {
     peers: noItems,
     dataPathPort: 0,
     tunnelSubnet: '',
+    routes: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1493,6 +1508,12 @@ export function readTopology(reader: Reader): Topology {
       case 34:
         value.tunnelSubnet = reader.string('tunnelSubnet');
         break;
+      case 42: {
+        const outerEnd = reader.enter('routes');
+        value.routes = readRouteSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, topologyFields, unknown);
     }
@@ -1693,7 +1714,7 @@ export interface EndpointSet {
   readonly serviceName: string;
   readonly version: number;
   readonly ports: readonly PortConfig[];
-  /** Backends of the published ports: tasks on the ingress network that run, are healthy and are wanted. */
+  /** Backends of the published ports and the route: tasks on the ingress network that run, are healthy and are wanted. */
   readonly endpoints: readonly Endpoint[];
   /** The service's overlay networks, without ingress. Empty once the service is removed, while its tasks stop. */
   readonly networks: readonly ServiceNetwork[];
@@ -1701,6 +1722,8 @@ export interface EndpointSet {
   readonly members: readonly NetworkMember[];
   /** Absent when the service's `shoal.lb.*` labels ask for nothing but the defaults. */
   readonly balancing: Balancing | undefined;
+  /** The service's HTTP route, with the hosts that it has claimed. Its backends are `endpoints`. */
+  readonly route: HttpRoute | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1716,6 +1739,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     networks: fields.networks ?? noItems,
     members: fields.members ?? noItems,
     balancing: fields.balancing,
+    route: fields.route,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1761,10 +1785,15 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writeBalancing(writer, value.balancing);
     writer.finish(mark);
   }
+  if (value.route !== undefined) {
+    const mark = writer.begin(74);
+    writeHttpRoute(writer, value.route);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -1776,6 +1805,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     networks: noItems,
     members: noItems,
     balancing: undefined,
+    route: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1817,6 +1847,12 @@ export function readEndpointSet(reader: Reader): EndpointSet {
       case 66: {
         const outerEnd = reader.enter('balancing');
         value.balancing = readBalancing(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 74: {
+        const outerEnd = reader.enter('route');
+        value.route = readHttpRoute(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -2073,6 +2109,11 @@ export interface Endpoint {
   readonly nodeId: string;
   /** The task's ingress address, without prefix length. */
   readonly address: string;
+  /**
+   * The port on which the task takes the requests of the service's route; 0 without a route. It differs between tasks while an update
+   * changes it.
+   */
+  readonly routePort: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2083,6 +2124,7 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     taskId: fields.taskId ?? '',
     nodeId: fields.nodeId ?? '',
     address: fields.address ?? '',
+    routePort: fields.routePort ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2103,16 +2145,18 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.taskId !== '') writer.string(10, value.taskId);
   if (value.nodeId !== '') writer.string(18, value.nodeId);
   if (value.address !== '') writer.string(26, value.address);
+  if (value.routePort !== 0) writer.uint32(32, value.routePort, 'Endpoint.routePort');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3];
+const endpointFields: readonly number[] = [1, 2, 3, 4];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
     taskId: '',
     nodeId: '',
     address: '',
+    routePort: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2126,6 +2170,9 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 26:
         value.address = reader.string('address');
+        break;
+      case 32:
+        value.routePort = reader.uint32('routePort');
         break;
       default:
         unknown = reader.skip(tag, endpointFields, unknown);

@@ -42,6 +42,8 @@ export interface ServiceSummary {
   readonly Image: string;
   /** Published ports, such as `8080:80/tcp`. */
   readonly Ports: readonly string[];
+  /** True when the service has an HTTP route. */
+  readonly HasRoute: boolean;
   readonly Running: number;
   readonly Desired: number;
   /** `UpdateStatus.State` and `UpdateStatus.Message` of the Docker API. */

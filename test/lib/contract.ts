@@ -11,6 +11,7 @@ import * as managers from '../../proto/gen/managers.ts';
 import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
+import * as routes from '../../proto/gen/routes.ts';
 import * as specs from '../../proto/gen/specs.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
@@ -50,6 +51,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...raft,
   ...node,
   ...objects,
+  ...routes,
   ...specs,
 };
 

@@ -59,6 +59,7 @@ export class FakeCluster implements ClusterApi {
   /** The real use cases, over a store of their own. */
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
   readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
+  readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];

@@ -6,6 +6,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import type { PortFailure } from '../../proto/gen/node.ts';
+import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
@@ -33,6 +34,7 @@ export class IngressPorts implements EndpointServer {
   readonly #changed = new Wakeup();
   #version = 0;
   #sets: readonly EndpointSet[] = [];
+  #routeSettings: RouteSettings | undefined;
   /**
    * The proxy's last acknowledged state: the ids of the tasks omitted as unreachable, and the ports
    * that it failed to bind.
@@ -58,10 +60,16 @@ export class IngressPorts implements EndpointServer {
     );
   }
 
-  async apply(version: number, sets: readonly EndpointSet[], signal: AbortSignal): Promise<void> {
+  async apply(
+    version: number,
+    sets: readonly EndpointSet[],
+    signal: AbortSignal,
+    routeSettings?: RouteSettings,
+  ): Promise<void> {
     await this.#parts.kernel.whenStarted(signal);
     this.#version = version;
     this.#sets = sets;
+    this.#routeSettings = routeSettings;
     await this.#serial.run(() => this.#send(signal), signal);
     this.#changed.notify();
   }
@@ -111,13 +119,14 @@ export class IngressPorts implements EndpointServer {
       this.#sets,
       reservedPorts(),
       (endpoint) => endpoint.nodeId === nodeId || kernel.hasRoute(endpoint.address),
+      this.#routeSettings,
     );
   }
 
   async #send(signal: AbortSignal): Promise<void> {
     const { proxy, kernel } = this.#parts;
-    const { sets, unreachable, refused } = this.#share();
-    const { failures } = await proxy.apply(this.#version, sets, signal);
+    const { sets, http, unreachable, refused } = this.#share();
+    const { failures } = await proxy.apply(this.#version, sets, signal, http);
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };
     this.#noteFailures([...refused, ...failures]);
     await kernel.setBoundPorts(boundPorts(sets, failures), signal);

@@ -6,6 +6,7 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
+import { usesIngress } from '../routing/uses-ingress.ts';
 import type { Bridge, BridgeStyle } from './bridge-body.ts';
 import type { Bridges } from './bridges.ts';
 import { Serial } from './serial.ts';
@@ -134,8 +135,8 @@ export class BridgeReconciler {
     // The tasks of a removed service finish their connections, which may pass through this node.
     const isOnIt = ({ addresses }: NetworkMember): boolean =>
       addresses.some(({ networkId }) => networkId === network.id);
-    for (const { ports, members } of this.#parts.sets())
-      if (ports.length > 0 || members.some(isOnIt)) return true;
+    for (const set of this.#parts.sets())
+      if (usesIngress(set) || set.members.some(isOnIt)) return true;
     return false;
   }
 
@@ -182,7 +183,7 @@ export class BridgeReconciler {
   }
 
   /**
-   * Creates the ingress bridge when a service publishes ports. Every node serves published ports,
+   * Creates the ingress bridge when a service publishes ports or has a route. Every node serves them,
    * even without tasks.
    */
   async #createIngress(signal: AbortSignal): Promise<void> {

@@ -21,6 +21,7 @@ import type {
 } from '../../proto/gen/dispatcher.ts';
 import { overlayMtu } from '../routing/kernel/node-plan.ts';
 import { backendAddresses } from '../routing/kernel/desired-entries.ts';
+import { usesIngress } from '../routing/uses-ingress.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
 import { BridgeReconciler } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';
@@ -220,8 +221,7 @@ export class NodeNetworks implements NetworkSink {
     for (const serviceId of update.remove) this.#sets.delete(serviceId);
     for (const set of update.put) this.#sets.set(set.serviceId, set);
     this.#hasUpdate = true;
-    const needsIngress =
-      !this.#bridgeReconciler.hasIngress && update.put.some(({ ports }) => ports.length > 0);
+    const needsIngress = !this.#bridgeReconciler.hasIngress && update.put.some(usesIngress);
     if (isWhole || update.remove.length > 0 || needsIngress) this.#kicked.notify();
     const changed = [...update.remove, ...update.put.map(({ serviceId }) => serviceId)];
     try {

@@ -4,8 +4,9 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { connectionCountMs, portConnections } from '../routing/connection-metric.ts';
 import type { PublishedPorts } from './port.ts';
+import { routeSamples } from './route-metrics.ts';
 
-/** Reports the connections that the proxy process has accepted on published ports. */
+/** Reports the connections that the proxy process has accepted on published ports, and its HTTP requests. */
 export function proxyConnections(
   proxy: Pick<PublishedPorts, 'stats' | 'status'>,
   clock: Clock,
@@ -18,12 +19,13 @@ export function proxyConnections(
         durationMs: connectionCountMs,
         signal: new AbortController().signal,
       };
-      const { ports } = await withDeadline(deadline, (inner) => proxy.stats(inner));
-      return ports.map(({ serviceName, port, protocol, accepted }) => ({
+      const { ports, http } = await withDeadline(deadline, (inner) => proxy.stats(inner));
+      const connections = ports.map(({ serviceName, port, protocol, accepted }) => ({
         spec: portConnections,
         labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
         value: accepted,
       }));
+      return [...connections, ...http.flatMap(routeSamples)];
     } catch (error) {
       if (!isShoalError(error)) throw error;
       return [];

@@ -110,7 +110,7 @@ export class NamesFeed {
 
 /** Strips the fields that DNS does not need from an endpoint set, and measures its encoded size. */
 function sized(whole: EndpointSet): SizedSet {
-  const set = { ...whole, ports: [], endpoints: [] };
+  const set = { ...whole, ports: [], endpoints: [], route: undefined };
   const bytes = encodeEndpointSet(set).length;
   checkFrameLength(bytes + limits.proxyNamesPartBytes);
   return { set, bytes };

@@ -1,7 +1,9 @@
 import { defaultDataPathPort, dnsPort, wireGuardPort } from '../../common/pure/data-plane.ts';
 import type { Endpoint, EndpointSet, Topology } from '../../proto/gen/dispatcher.ts';
-import { newPortFailure, type PortFailure } from '../../proto/gen/node.ts';
-import { portProtocolName, type PortConfig } from '../../proto/gen/specs.ts';
+import { newPortFailure, type PortFailure, type ProxyHttp } from '../../proto/gen/node.ts';
+import { portProtocolName, type PortConfig, type RouteSettings } from '../../proto/gen/specs.ts';
+import { httpListenPorts } from './http/listen-ports.ts';
+import { proxyRoutes } from './http/proxy-routes.ts';
 import { publishedKey } from './kernel/frontend-entries.ts';
 
 /** A port that the node needs itself, even while nothing listens on it. */
@@ -14,6 +16,7 @@ export interface ReservedPort {
 /** The part of the published services that the proxy of one node gets. */
 export interface ProxyShare {
   readonly sets: readonly EndpointSet[];
+  readonly http: ProxyHttp | undefined;
   /** The ids of the tasks that were omitted because this node has no route to them. */
   readonly unreachable: readonly string[];
   /** The published ports that were omitted because Shoal itself uses them. */
@@ -40,6 +43,7 @@ export function proxyShare(
   all: readonly EndpointSet[],
   reserved: readonly ReservedPort[],
   isReachable: (endpoint: Endpoint) => boolean,
+  routeSettings?: RouteSettings,
 ): ProxyShare {
   const unreachable: string[] = [];
   const refused: PortFailure[] = [];
@@ -48,7 +52,7 @@ export function proxyShare(
       (one) => one.port === publishedPort && one.protocol === portProtocolName(protocol),
     );
     if (own === undefined) return true;
-    const error = `Shoal uses this port for ${own.purpose}`;
+    const error = reservedError(own);
     refused.push(newPortFailure({ port: own.port, protocol: own.protocol, error }));
     return false;
   };
@@ -62,7 +66,19 @@ export function proxyShare(
     const isWhole = ports.length === set.ports.length && endpoints.length === set.endpoints.length;
     return isWhole ? set : { ...set, ports, endpoints };
   });
-  return { sets, unreachable, refused };
+  let http = proxyRoutes(sets, routeSettings);
+  for (const { port, protocol } of httpListenPorts(http)) {
+    const own = reserved.find((one) => one.port === port && one.protocol === 'tcp');
+    if (own === undefined || http === undefined) continue;
+    refused.push(newPortFailure({ port, protocol, error: reservedError(own) }));
+    http = protocol === 'http' ? { ...http, httpPort: 0 } : { ...http, httpsPort: 0 };
+  }
+  const published = sets.filter(({ ports, route }) => route === undefined || ports.length > 0);
+  return { sets: published, http, unreachable, refused };
+}
+
+function reservedError({ purpose }: ReservedPort): string {
+  return `Shoal uses this port for ${purpose}`;
 }
 
 /** The keys of the ports that a proxy holds after it has acknowledged `sets` with `failures`. */

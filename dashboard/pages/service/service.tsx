@@ -15,6 +15,7 @@ import { DetailsCard } from './details.tsx';
 import { ExplanationCard } from './explanation.tsx';
 import { LogsCard } from './logs.tsx';
 import { RolloutCard } from './rollout.tsx';
+import { RouteCard } from './route.tsx';
 
 export function ServicePage({
   cluster,
@@ -52,6 +53,7 @@ export function ServicePage({
           )}
         </div>
         <div>
+          {service.HasRoute && <RouteCard serviceId={ID} />}
           {details && <DetailsCard service={service} details={details} />}
           <TimelineCard title="Timeline" limit={10} serviceId={ID} />
           <LabelsCard labels={details?.Spec.Labels} />

@@ -76,7 +76,10 @@ function hasImage(task: TaskRow): boolean {
 }
 
 function compare(before: ServiceSpec, after: ServiceSpec): Difference {
-  const isSameEndpoint = equalBytes(endpointBytes(before), endpointBytes(after));
+  // A task gets its ingress address and the port of its route when it is created.
+  const isSameEndpoint =
+    before.route?.port === after.route?.port &&
+    equalBytes(endpointBytes(before), endpointBytes(after));
   if (before.task === after.task) {
     return { isDirty: !isSameEndpoint, isElsewhere: false, isLogin: false };
   }

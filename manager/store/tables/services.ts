@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
 import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { nameKey, portsKey, referencesOf } from '../buckets.ts';
+import { nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
@@ -66,6 +66,7 @@ export const services: TableDescription<ServiceRow, Service> = {
   keys: (row) => [
     nameKey(row.current.spec.name),
     ...(publishesPorts(row) ? [portsKey] : []),
+    ...(row.current.spec.route === undefined ? [] : [routesKey]),
     ...dependenciesOf(row.current.spec).map(({ name }) => dependentsKey(name)),
   ],
   create(message, at) {

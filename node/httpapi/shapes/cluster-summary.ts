@@ -131,6 +131,7 @@ function writeService(service: ServiceView, error: string | undefined): ServiceS
     Stack: spec.labels.get('com.docker.stack.namespace') ?? '',
     Mode: modeNames[spec.mode?.mode?.kind ?? 'replicated'],
     Image: (spec.task?.container?.image ?? '').replace(/(:[\w.-]+)@sha256:\w+$/, '$1'),
+    HasRoute: spec.route !== undefined,
     Ports: (endpoint?.ports ?? []).map(
       (port) =>
         `${port.publishedPort || '*'}:${port.targetPort}/${enumName(protocolNames, port.protocol)}`,

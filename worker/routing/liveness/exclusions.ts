@@ -1,6 +1,7 @@
 // Decides which backends of the managers' endpoint sets a node excludes from load balancing.
 import { limits } from '../../../common/pure/limits.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
+import { usesIngress } from '../uses-ingress.ts';
 
 /** Ids of containers that do not run. A task never runs again; an attached container may. */
 export interface DeadContainers {
@@ -96,7 +97,7 @@ export function nodesToProbe(
   const targets = new Set<string>();
   for (const set of sets) {
     const isReached =
-      set.ports.length > 0 || set.networks.some(({ networkId }) => local.networks.has(networkId));
+      usesIngress(set) || set.networks.some(({ networkId }) => local.networks.has(networkId));
     if (!isReached) continue;
     const nodes = new Set(backendsOf(set).map(({ nodeId }) => nodeId));
     for (const id of nodes) if (nodes.size > 1 || local.silentNodes.has(id)) targets.add(id);

@@ -61,7 +61,7 @@ describe('the shoal.http.* labels', () => {
   };
   it.each(Object.entries(bad))('refuse a bad %s and name the label', (name, values) => {
     for (const value of values)
-      expect(() => parse({ [name]: value }), value).toThrow(`for label shoal.http.${name}: must`);
+      expect(() => parse({ [name]: value })).toThrow(`for label shoal.http.${name}: must`);
   });
 
   it('refuse a wildcard with automatic certificates', () => {

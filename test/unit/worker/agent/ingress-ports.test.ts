@@ -1,8 +1,14 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
-import type { EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import {
+  newNetworkUpdate,
+  newTopology,
+  type EndpointSet,
+} from '../../../../proto/gen/dispatcher.ts';
 import { newProxyAcknowledge, type PortFailure } from '../../../../proto/gen/node.ts';
+import { newHttpRoute, newRouteSettings, RouteTls } from '../../../../proto/gen/specs.ts';
 import { IngressPorts } from '../../../../worker/agent/ingress-ports.ts';
+import { PortSink } from '../../../../worker/agent/port-sink.ts';
 import { reservedPorts } from '../../../../worker/routing/proxy-share.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import {
@@ -43,8 +49,8 @@ function makeNode() {
     log,
     reservedPorts: () => reservedPorts(2377, topologyOf([])),
     proxy: {
-      apply: (version, sets) => {
-        proxy.sets = sets;
+      apply: (version, sets, _, http) => {
+        Object.assign(proxy, { sets, http });
         return Promise.resolve(newProxyAcknowledge({ version, failures: proxy.failures }));
       },
       drained: () => Promise.resolve(),
@@ -115,6 +121,30 @@ describe('the two paths of published ports', () => {
     expect(ports.failures).toEqual([
       { port: 2378, protocol: 'tcp', error: 'Shoal uses this port for cluster management' },
       { port: 4790, protocol: 'udp', error: 'Shoal uses this port for overlay traffic' },
+    ]);
+  });
+});
+
+describe('HTTP routes', () => {
+  const route = newHttpRoute({ hosts: ['shop.test'], path: '/api', tls: RouteTls.internal });
+  const endpoints = web.endpoints.map((endpoint) => ({ ...endpoint, routePort: 8080 }));
+  const shop = { ...web, ports: [], route, endpoints };
+
+  it('reach the proxy with the reachable tasks, and follow the settings', async () => {
+    const { proxy, ports } = makeNode();
+    const sink = new PortSink(ports);
+    const send = (httpsPort: number, put: EndpointSet[]) => {
+      const topology = newTopology({ routes: newRouteSettings({ httpPort: 80, httpsPort }) });
+      return sink.apply(newNetworkUpdate({ topology, put }), 1, new AbortController().signal);
+    };
+    await send(443, [shop]);
+    const backends = ['t11', 't12'].map((taskId) => ({ taskId, port: 8080 }));
+    const routes = [{ hosts: ['shop.test'], pathPrefix: '/api', tls: true, backends }];
+    expect(proxy).toMatchObject({ sets: [], http: { httpPort: 80, httpsPort: 443, routes } });
+    await send(2377, []);
+    expect(proxy).toMatchObject({ http: { httpPort: 80, httpsPort: 0, routes } });
+    expect(ports.failures).toEqual([
+      { port: 2377, protocol: 'https', error: 'Shoal uses this port for cluster management' },
     ]);
   });
 });

@@ -1,0 +1,70 @@
+/** The verbs of `shoal route`. */
+import { type Json, listAt } from '../render/json-fields.ts';
+import { renderRoute, renderRouteList, renderRouteSettings } from '../render/routes.ts';
+import { type CommandContext, usageError } from './context.ts';
+import { inspect, type InspectFlags } from './inspect.ts';
+import { apiPath, printJson } from './resources.ts';
+
+export interface RouteListFlags {
+  readonly json?: boolean;
+  readonly format?: string;
+}
+
+export interface RouteConfigFlags {
+  readonly httpPort?: string;
+  readonly httpsPort?: string;
+  readonly trustedProxies?: readonly string[];
+  readonly accessLog?: string;
+  readonly json?: boolean;
+}
+
+/** `route ls`: prints a table or the API's JSON. */
+export async function runRouteLs(
+  context: CommandContext,
+  { json, format }: RouteListFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const routes = await context.api.call({ method: 'GET', path: '/shoal/routes' }, signal);
+  if (json === true) printJson(context, routes);
+  else context.out(renderRouteList(listAt(routes), format));
+}
+
+/** `route inspect`: prints the API's JSON, or text. */
+export async function runRouteInspect(
+  context: CommandContext,
+  { refs, flags }: { readonly refs: readonly string[]; readonly flags: InspectFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const get = (ref: string): Promise<Json> =>
+    context.api.call({ method: 'GET', path: apiPath('shoal', 'routes', ref) }, signal);
+  await inspect(context, { kind: 'route', refs, flags, get, render: renderRoute });
+}
+
+/** `route config`: changes the settings that the flags give, and prints all. */
+export async function runRouteConfig(
+  context: CommandContext,
+  flags: RouteConfigFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const body = {
+    HTTPPort: portOf('--http-port', flags.httpPort),
+    HTTPSPort: portOf('--https-port', flags.httpsPort),
+    TrustedProxies: flags.trustedProxies
+      ?.flatMap((list) => list.split(/[\s,]+/))
+      .filter((range) => range !== '' && range !== 'none'),
+    AccessLog: flags.accessLog === undefined ? undefined : flags.accessLog === 'on',
+  };
+  const path = '/shoal/route-settings';
+  const settings = Object.values(body).some((value) => value !== undefined)
+    ? await context.api.call({ method: 'POST', path, body }, signal)
+    : await context.api.call({ method: 'GET', path }, signal);
+  if (flags.json === true) printJson(context, settings);
+  else context.out(renderRouteSettings(settings));
+}
+
+function portOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const port = /^\d{1,5}$/.test(text.trim()) ? Number(text) : 0;
+  if (port >= 1 && port <= 65_535) return port;
+  throw usageError(`invalid ${flag} ${JSON.stringify(text)}: must be a port from 1 to 65535`);
+}

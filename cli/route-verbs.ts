@@ -1,0 +1,61 @@
+import type { Command } from 'commander';
+
+import type { InspectFlags } from './commands/inspect.ts';
+import type { RouteConfigFlags, RouteListFlags } from './commands/routes.ts';
+import {
+  choiceOption,
+  collect,
+  inspectFormatOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from './verbs.ts';
+
+/** Adds the verbs about HTTP routes. The `shoal.http.*` labels of a service create and change the routes themselves. */
+export function addRouteVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const route = program.command('route').description('show HTTP routes and change their settings');
+  lazy.add(program, route, () => {
+    addVerbs(route, run);
+  });
+}
+
+function addVerbs(route: Command, run: RunBody): void {
+  route
+    .command('ls')
+    .alias('list')
+    .description('list the routes with their healthy tasks')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: RouteListFlags) => {
+      const { runRouteLs } = await import('./commands/routes.ts');
+      await run((context, signal) => runRouteLs(context, flags, signal));
+    });
+  route
+    .command('inspect')
+    .description('show routes with their requests, errors and latency, summed over the nodes')
+    .argument('<service...>', 'names or ids of the services')
+    .option('--pretty', 'print text for people')
+    .addOption(jsonOption())
+    .addOption(inspectFormatOption())
+    .action(async (refs: string[], flags: InspectFlags) => {
+      const { runRouteInspect } = await import('./commands/routes.ts');
+      await run((context, signal) => runRouteInspect(context, { refs, flags }, signal));
+    });
+  route
+    .command('config')
+    .description('show the settings of all routes, or change those that are given')
+    .option('--http-port <port>', 'the port for HTTP on every node (initially 80)')
+    .option('--https-port <port>', 'the port for HTTPS on every node (initially 443)')
+    .option(
+      '--trusted-proxies <list>',
+      'addresses or CIDR ranges whose forwarding headers are believed, or "none"; replaces the list',
+      collect,
+    )
+    .addOption(choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off']))
+    .addOption(jsonOption())
+    .action(async (flags: RouteConfigFlags) => {
+      const { runRouteConfig } = await import('./commands/routes.ts');
+      await run((context, signal) => runRouteConfig(context, flags, signal));
+    });
+}

@@ -1,0 +1,65 @@
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+
+import { latencyText } from '../../../common/pure/latency-text.ts';
+import type { RouteDetails, RouteTraffic } from '../../../proto/http/routes.ts';
+import { useLive } from '../../api/use-live.ts';
+import { Card } from '../../components/card.tsx';
+import { Facts } from '../../components/facts.tsx';
+import { count, number } from '../../model/format.ts';
+
+/** Requests cause no events, so the card asks again at this interval. */
+const pollMs = 5000;
+
+/** The service's HTTP route, with its requests, errors and latency summed over the nodes. */
+export function RouteCard({ serviceId }: { readonly serviceId: string }): VNode {
+  const { data: route, error } = useLive<RouteDetails>(
+    `/shoal/routes/${serviceId}`,
+    serviceId,
+    pollMs,
+  );
+  const traffic = route?.Traffic;
+  const rate = useRate(traffic);
+  return (
+    <Card title="HTTP route">
+      {[...(error === undefined ? [] : [error]), ...(route?.Problems ?? [])].map((problem) => (
+        <p key={problem} class="notice warn">
+          {problem}
+        </p>
+      ))}
+      {route && traffic && (
+        <Facts
+          rows={{
+            Address: route.URLs.join(', '),
+            TLS: route.TLS,
+            Requests: `${number(traffic.Requests)} on ${count(traffic.Nodes, 'node')}`,
+            Rate: rate === undefined ? '' : `${number(rate)} per second`,
+            'Client errors': share(traffic.ClientErrors, traffic),
+            'Server errors': share(traffic.ServerErrors, traffic),
+            Latency: latencyText(traffic),
+          }}
+        />
+      )}
+    </Card>
+  );
+}
+
+function share(errors: number, { Requests }: RouteTraffic): string {
+  return errors === 0 ? '0' : `${number(errors)} (${number((errors / Requests) * 100)}%)`;
+}
+
+/** Returns the requests per second between the last two counts; undefined while they do not come from the same proxies. */
+function useRate(traffic: RouteTraffic | undefined): number | undefined {
+  const [last, setLast] = useState<{ traffic: RouteTraffic; atMs: number; rate?: number }>();
+  useEffect(() => {
+    if (traffic === undefined) return;
+    const atMs = performance.now();
+    setLast((old) => {
+      if (old?.traffic.Nodes !== traffic.Nodes || traffic.Requests < old.traffic.Requests)
+        return { traffic, atMs };
+      const rate = ((traffic.Requests - old.traffic.Requests) * 1000) / (atMs - old.atMs);
+      return { traffic, atMs, rate };
+    });
+  }, [traffic]);
+  return last?.rate;
+}

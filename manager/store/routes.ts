@@ -1,0 +1,58 @@
+import {
+  newRouteSettings,
+  RouteTls,
+  type HttpRoute,
+  type RouteSettings,
+} from '../../proto/gen/specs.ts';
+import type { Claim } from '../../proto/gen/changeset.ts';
+import { giveBack, take } from './ops.ts';
+import type { ServiceRow } from './rows.ts';
+import type { StoreView } from './view.ts';
+
+/** Claim space of a host with a path prefix, such as `shop.example.com/api`. Services own them. */
+const routeSpace = 'route';
+
+/** Returns the cluster's route settings, with the default ports filled in. */
+export function routeSettingsOf(view: StoreView): RouteSettings {
+  return withDefaultPorts(view.cluster()?.spec.routes ?? newRouteSettings());
+}
+
+export function withDefaultPorts(settings: RouteSettings): RouteSettings {
+  return { ...settings, httpPort: settings.httpPort || 80, httpsPort: settings.httpsPort || 443 };
+}
+
+/** Returns the TCP ports that every node opens for a route. */
+export function portsOfRoute(route: HttpRoute | undefined, settings: RouteSettings): number[] {
+  if (route === undefined) return [];
+  return route.tls === RouteTls.off ? [settings.httpPort] : [settings.httpPort, settings.httpsPort];
+}
+
+/** Returns the id of the service that has claimed a host with a path prefix. */
+export function routeOwner(view: StoreView, host: string, path: string): string | undefined {
+  return view.claimOwner(routeSpace, host + path);
+}
+
+/**
+ * Returns a service's route with only the hosts that it has claimed; undefined if there are none. An automatic rollback can restore a
+ * host that another service has taken in the meantime.
+ */
+export function servedRoute(view: StoreView, { id, current }: ServiceRow): HttpRoute | undefined {
+  const { route } = current.spec;
+  if (route === undefined) return undefined;
+  const hosts = route.hosts.filter((host) => routeOwner(view, host, route.path) === id);
+  return hosts.length === 0 ? undefined : { ...route, hosts };
+}
+
+/** Returns the claims that give a service the free hosts of `route`, and release those that `route` does not name. */
+export function routeClaims(view: StoreView, id: string, route: HttpRoute | undefined): Claim[] {
+  const wanted = route?.hosts.map((host) => host + route.path) ?? [];
+  return [
+    ...wanted
+      .filter((key) => view.claimOwner(routeSpace, key) === undefined)
+      .map((key) => take(routeSpace, key, id)),
+    ...view
+      .claimsOf(id)
+      .filter(({ space, key }) => space === routeSpace && !wanted.includes(key))
+      .map(({ key }) => giveBack(routeSpace, key, id)),
+  ];
+}

@@ -1,0 +1,40 @@
+/** One entry of `GET /shoal/routes`: the HTTP route of a service. */
+export interface RouteSummary {
+  readonly ServiceID: string;
+  readonly Service: string;
+  readonly Hosts: readonly string[];
+  readonly Path: string;
+  readonly StripPath: boolean;
+  /** The port on which the tasks listen. */
+  readonly Port: number;
+  readonly Protocol: 'http' | 'h2c';
+  readonly Sticky: 'none' | 'cookie';
+  /** The value of `shoal.http.tls`. */
+  readonly TLS: string;
+  /** The number of healthy tasks that take requests. */
+  readonly Tasks: number;
+  /** Why the route, or a part of it, is not served. */
+  readonly Problems: readonly string[];
+}
+
+/** The body of `GET /shoal/routes/{service}`. Its `Problems` include those of each node. */
+export interface RouteDetails extends RouteSummary {
+  readonly URLs: readonly string[];
+  readonly Traffic: RouteTraffic;
+}
+
+/** The requests of a route, summed over the nodes. Each node counts from the start of its proxy process. */
+export interface RouteTraffic {
+  /** The number of nodes that reported their counts. */
+  readonly Nodes: number;
+  readonly Requests: number;
+  /** Responses with a 4xx status. */
+  readonly ClientErrors: number;
+  /** Responses with a 5xx status. */
+  readonly ServerErrors: number;
+  readonly Retries: number;
+  /** The total time until the response headers. */
+  readonly LatencySumMs: number;
+  /** A cumulative histogram of that time, in ascending order. */
+  readonly LatencyBuckets: readonly { readonly UpperMs: number; readonly Count: number }[];
+}

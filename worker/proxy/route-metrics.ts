@@ -1,0 +1,47 @@
+import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
+import type { HttpStats } from '../../proto/gen/node.ts';
+import { cumulativeBuckets, requestCount } from './route-report.ts';
+
+const requests: CollectedSpec = {
+  name: 'shoal_http_requests_total',
+  help: 'HTTP requests to routes on this node, by service and status class.',
+  type: 'counter',
+  labels: ['service', 'code'],
+};
+const retries: CollectedSpec = {
+  name: 'shoal_http_retries_total',
+  help: 'Attempts of HTTP requests that failed and were repeated, by service.',
+  type: 'counter',
+  labels: ['service'],
+};
+const latency: CollectedSpec = {
+  name: 'shoal_http_response_seconds',
+  help: 'Time until the response headers of HTTP requests to routes, by service.',
+  type: 'histogram',
+  labels: ['service'],
+};
+
+/** Converts the proxy's counts for one route to metrics. */
+export function routeSamples(stats: HttpStats): Sample[] {
+  const { informational, successful, redirections, clientErrors, serverErrors } = stats;
+  const labels = { service: stats.serviceName };
+  const byClass = [informational, successful, redirections, clientErrors, serverErrors];
+  const bucket = (le: string, value: number): Sample => ({
+    spec: latency,
+    part: 'bucket',
+    labels: { ...labels, le },
+    value,
+  });
+  return [
+    ...byClass.map((value, index) => ({
+      spec: requests,
+      labels: { ...labels, code: `${index + 1}xx` },
+      value,
+    })),
+    { spec: retries, labels, value: stats.retries },
+    ...cumulativeBuckets(stats).map(({ upperMs, count }) => bucket(String(upperMs / 1000), count)),
+    bucket('+Inf', requestCount(stats)),
+    { spec: latency, part: 'sum', labels, value: stats.latencySumMs / 1000 },
+    { spec: latency, part: 'count', labels, value: requestCount(stats) },
+  ];
+}

@@ -1,0 +1,43 @@
+import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
+import {
+  newProxyBackend,
+  newProxyHttp,
+  newProxyRoute,
+  type ProxyHttp,
+  type ProxyRoute,
+} from '../../../proto/gen/node.ts';
+import { RouteTls, type RouteSettings } from '../../../proto/gen/specs.ts';
+
+/** Builds the proxy's route table from the endpoint sets. Returns undefined if no service has a route. */
+export function proxyRoutes(
+  sets: readonly EndpointSet[],
+  settings: RouteSettings | undefined,
+): ProxyHttp | undefined {
+  const routes = sets.flatMap((set) => routeOf(set) ?? []);
+  if (routes.length === 0 || settings === undefined) return undefined;
+  const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
+  return newProxyHttp({ routes, httpPort, httpsPort, trustedProxies, accessLog });
+}
+
+function routeOf({
+  serviceId,
+  serviceName,
+  route,
+  endpoints,
+}: EndpointSet): ProxyRoute | undefined {
+  if (route === undefined) return undefined;
+  const { hosts, path, stripPath, h2c, sticky } = route;
+  return newProxyRoute({
+    serviceId,
+    serviceName,
+    hosts,
+    pathPrefix: path,
+    stripPath,
+    h2c,
+    sticky,
+    tls: route.tls !== RouteTls.off,
+    backends: endpoints.map(({ taskId, address, routePort }) =>
+      newProxyBackend({ taskId, address, port: routePort }),
+    ),
+  });
+}
