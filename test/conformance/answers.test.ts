@@ -1,4 +1,7 @@
-/** Holds every answer about the swarm to the definitions of the Docker API: what must be there is, nothing else is, and the status is theirs. */
+/**
+ * Validates every swarm API response against Docker's API definition: required fields, no extra
+ * fields, and the status code.
+ */
 import { beforeAll, describe, expect, test } from 'vitest';
 
 import { ApiRig } from '../lib/api/api-rig.ts';
@@ -25,7 +28,7 @@ function session(rig: ApiRig): Session {
   });
 }
 
-/** All that a client of one node can ask, in all states that the node can be in. */
+/** Every request that a client can send to one node, in every state of the node. */
 async function askAll(): Promise<readonly Answered[]> {
   const outside = new ApiRig(false);
   const before = session(outside);

@@ -1,5 +1,5 @@
-// Shows, without an engine, that the cases which compare Shoal with swarm mode are there, say where each meant difference stands, and that the
-// comparison finds what it is for.
+// Checks the swarm mode comparison without an engine: its cases exist, each intended difference is
+// documented, and the comparison detects differences.
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 

@@ -1,4 +1,5 @@
-// The same contract for the sockets of this machine and for the virtual network, so that the simulator does not lie.
+// Runs the same contract tests on real sockets and on the virtual network, so that the simulator's
+// network is faithful.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Every parameter of a query that the API's definitions have for the swarm is taken, with an effect, or refused in words: none is dropped. */
+/**
+ * Shows that every query parameter of the swarm routes in Docker's API definition either has an
+ * effect or is refused. None is ignored.
+ */
 import { expect, test } from 'vitest';
 
 import type { JsonObject } from '../../proto/http/json.ts';
@@ -12,7 +15,7 @@ interface Case {
   readonly target: string;
   readonly body?: JsonObject;
   readonly status: number;
-  /** Stands in the answer. */
+  /** Text that the response must contain. */
   readonly says: string;
 }
 
@@ -161,7 +164,7 @@ test.each(flat)('%s: %s', async (name, target, { body, status, says }) => {
   expect(answer.text).toContain(says);
 });
 
-/** What is the engine's as well stands in tests of its own: events, networks. */
+/** Routes shared with the engine (events, networks) have their own tests. */
 const swarmRoutes = /^\w+ \/(?:swarm|nodes|services|tasks|secrets|configs)\b/;
 
 test.skipIf(definitions === undefined)('every parameter has a case', { tags: ['shared'] }, () => {

@@ -1,6 +1,6 @@
 /**
- * Every field that the Docker API's definitions have for services, nodes and the cluster is kept and shown as it was given, or refused by its name:
- * none is dropped. What a container is made of reaches the engine.
+ * Shows that every service, node and cluster field in Docker's API definition is either stored and
+ * echoed or refused by name, and that container fields reach the engine.
  */
 import { describe, expect, test } from 'vitest';
 
@@ -41,7 +41,7 @@ function stepsOf(path: string): readonly string[] {
   return path.split('.');
 }
 
-/** What must stand beside a field for it to be taken. */
+/** Other fields that a field needs in order to be valid. */
 function basisOf(path: string): JsonValue {
   if (path.includes('.Mounts.')) {
     const kind = /\.(Volume|Tmpfs|Bind)Options\./.exec(path)?.[1]?.toLowerCase();
@@ -113,7 +113,7 @@ function valueOf(sample: Sample): JsonValue {
   return 'refused' in sample ? sample.refused : sample.unread;
 }
 
-/** The definitions write it as nobody else does. */
+/** The API definition spells this field differently from all clients. */
 function shownPath(path: string): readonly string[] {
   return stepsOf(path.replace('.HealthCheck.', '.Healthcheck.'));
 }

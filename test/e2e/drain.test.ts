@@ -1,8 +1,9 @@
 /**
- * Shows that scaling and rolling updates fail no request and cut no download, with a stock client and real containers.
+ * Shows that scaling and rolling updates fail no request and cut no download, with a stock client
+ * and real containers.
  *
- * Servers that end at once on SIGTERM have clients that open a connection for each request; to those that keep connections alive, and end them
- * in good order, others come that keep theirs.
+ * Servers that exit at once on SIGTERM get one connection per request. Servers that shut down
+ * gracefully also get keep-alive clients.
  */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 

@@ -1,6 +1,7 @@
 /**
- * Shows what a node does whose disk fills up: changes are refused in words and nothing else stops; it starts on the full disk, loses nothing, and
- * goes on when there is room. The data root is a small file system of its own, mounted in the namespace of the engine, with which it goes.
+ * Shows that a node with a full disk refuses changes with a clear error and keeps everything else
+ * running. It starts on the full disk, loses nothing, and recovers when space is freed. The data
+ * root is a small file system in the engine's mount namespace.
  */
 import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

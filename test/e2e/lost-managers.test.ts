@@ -1,6 +1,7 @@
 /**
- * Five managers on five hosts, of which two may be lost: killed together, parted from the others, or without their log, their disk or their
- * membership. What was acknowledged is there, what runs runs on, and whoever lost something comes back in the way that docs/recovery.md says.
+ * Five managers on five hosts lose up to two members: killed, partitioned, or without their log,
+ * disk or membership. Acknowledged writes survive, containers keep running, and each manager
+ * recovers as docs/recovery.md describes.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -56,7 +57,10 @@ async function idOf(host: Host): Promise<string> {
   return await host.mustDocker('info', '--format', '{{.Swarm.NodeID}}');
 }
 
-/** No write goes through `host`; it says that nobody leads once its leader has given up, which may be after the others have another. */
+/**
+ * Asserts that `host` accepts no write. It reports "no leader" once its leader has stepped down,
+ * which may be after the others have elected a new one.
+ */
 async function untilRefused(host: Host): Promise<void> {
   const create = ['service', 'create', '--detach', '--name', `lost-${host.name}`];
   await eventually(`${host.name} knows no leader`, async () => {
@@ -156,7 +160,7 @@ describe('two of five managers', () => {
       (await life.running()).length === 5 ? true : undefined,
     );
     expect(await life.running(three)).toEqual(expect.arrayContaining([...kept]));
-    // A write that was refused as such was not done later.
+    // A write that was definitely refused must not take effect later.
     const names = await swarm.must(bed.host(1), 'service', 'ls', '--format', '{{.Name}}');
     expect(names).not.toContain('lost-');
   });
@@ -230,7 +234,7 @@ describe('a manager that lost', () => {
     await swarm.settled();
     await life.writer.until(life.writer.acknowledged.length + 6);
     await life.expectAcknowledged([host]);
-    // Whoever leads when it comes back has never had an acknowledgement from it.
+    // The leader at the time of its return has never had an acknowledgement from this manager.
     await life.endureDeath([host, await swarm.agreedLeader()], () => replaceLog(host, copy));
     expect(await readFile(host.node.logPath, 'utf8')).toContain(
       'older than what it has acknowledged',

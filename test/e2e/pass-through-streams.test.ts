@@ -1,7 +1,7 @@
 /**
- * Streams of a real engine through a daemon, when things go wrong: clients that are killed, readers that stall, bodies of gigabytes, and
- * hundreds of streams at once. What counts is what is left afterwards: connections of the daemon, and its memory. (Engine 20.10
- * itself holds on to an attach whose client is gone until its collector comes, also without anything between.)
+ * Streams a real engine's data through a daemon with killed clients, stalled readers, gigabyte
+ * bodies and hundreds of concurrent streams, and checks that the daemon leaks no connections or
+ * memory. Engine 20.10 itself keeps an abandoned attach open until its garbage collector runs.
  */
 import { once } from 'node:events';
 import {
@@ -117,7 +117,7 @@ async function fetchAll(path: string): Promise<number> {
 }
 
 describe.each(clients)('docker $version, killed in the middle,', ({ program }) => {
-  /** The ends of the engine's connections that somebody holds. */
+  /** The client ends of the engine's connections that are still open. */
   async function held(): Promise<number> {
     return (await sockets()) - socketsBefore;
   }

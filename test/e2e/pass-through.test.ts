@@ -1,6 +1,6 @@
 /**
- * Stock clients through a daemon to a real engine: whatever is no matter of the swarm works, byte for byte and with the same exit codes, as
- * if nothing stood between. One engine, one daemon; each client runs all of it.
+ * Shows that non-swarm commands of the stock clients work through a daemon as they do directly on
+ * the engine, with the same bytes and exit codes.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';

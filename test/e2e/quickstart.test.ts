@@ -26,7 +26,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** The script would install the packages anew, under the feet of this test. */
+/** Otherwise the script would reinstall the packages while this test uses them. */
 async function requireModules(): Promise<void> {
   const script = '. deploy/quickstart/modules.sh && has_modules';
   const root = resolve(quickstart, '..', '..');

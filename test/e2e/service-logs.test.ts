@@ -57,7 +57,10 @@ const readings: Readonly<Record<string, (taskId: string) => readonly string[]>> 
   'without an argument': () => [],
 };
 
-/** What each reading shows, without ids and times; the order of lines of several tasks is nobody's promise. */
+/**
+ * The output of each logs command, without ids and times. The order of lines across tasks is not
+ * guaranteed.
+ */
 async function readAll(docker: Docker): Promise<Readonly<Record<string, unknown>>> {
   outputOf(await docker('swarm', 'init'));
   await createWeb(

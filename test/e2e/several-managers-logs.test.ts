@@ -111,7 +111,7 @@ test(
       () => Promise.resolve(said.every((word) => logs.text.includes(word)) || undefined),
       minuteMs,
     );
-    // What would come twice has had its time when one more round is there.
+    // One more round of lines gives duplicates time to arrive.
     await sayEverywhere();
     await logs.until('the last words', (text) => said.every((word) => text.includes(word)));
     expectWhole(logs.text);

@@ -1,4 +1,7 @@
-/** Shows that services outlive what runs them: daemon, proxy and engine are killed and started anew under steady requests. */
+/**
+ * Shows that services keep serving steady requests while the daemon, the proxy and the engine are
+ * killed and restarted.
+ */
 import { once } from 'node:events';
 import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

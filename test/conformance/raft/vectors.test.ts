@@ -7,7 +7,10 @@ import { interpreterOf, scriptsUnder } from '../../lib/raft/vectors.ts';
 import { rareBranches } from '../../sim/raft/sometimes.ts';
 import { ownScripts, vectorsDirectory } from '../../lib/raft/vectors-place.ts';
 
-/** Replays data-driven scripts against the library: whatever it says, logs and sends must be as they write it. */
+/**
+ * Replays data-driven scripts against the Raft library. Its output, log lines and messages must
+ * match the scripts.
+ */
 
 const directory = vectorsDirectory();
 

@@ -2,11 +2,11 @@ import type { CommandResult } from '../lib/clients.ts';
 import type { Case, Difference } from './script.ts';
 
 /**
- * What Shoal must give, from what swarm mode gave and the differences that are meant.
+ * Returns Shoal's expected result: swarm mode's result with the intended differences applied.
  *
- * @param engineMajor major version of the engine.
- * @throws Error when the case did not go with swarm mode as it says, and when a difference is none any more: swarm mode does not say what
- *   it is about.
+ * @param engineMajor major version of the engine
+ * @throws Error if swarm mode did not behave as the case states, or if a listed difference no
+ *   longer applies
  */
 export function expectedOf(
   step: Case,

@@ -1,4 +1,4 @@
-// Fills the port on which managers hear each other with strangers, over real sockets of the loopback.
+// Fills the Raft port with unauthenticated connections over loopback.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { expect, test } from 'vitest';

@@ -1,5 +1,6 @@
-// Shows what the transport between members makes of whoever comes: a removed member, another one in its place, garbage, a renewed certificate, a
-// moved or ended process, a snapshot. Real transports talk over real sockets; nothing but what a member may say reaches the other.
+// Tests the Raft transport over real sockets with a removed member, an impostor, garbage, a renewed
+// certificate, a moved or dead process, and a snapshot. Only valid messages of members are
+// delivered.
 import { connect as connectTcp } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import {
@@ -42,7 +43,7 @@ function nodeIdOf(raftId: number): NodeId {
   return paddedId<'node'>(`n${raftId}`);
 }
 
-/** Addresses of this machine that nobody else listens on: a network of its own for each test. */
+/** Unused loopback addresses: each test gets its own subnet. */
 class Places {
   readonly #network: string;
 
@@ -354,7 +355,7 @@ describe('nothing is heard of one', () => {
     await expectRefused({ context, raw: new Uint8Array(9).fill(0xff) }, status.INTERNAL, /./);
     const raw = new Uint8Array(limits.peerFrameBytesMax + 1);
     await expectRefused({ context, raw }, status.RESOURCE_EXHAUSTED, /./);
-    // The member goes on.
+    // The member keeps working.
     const good = { context, hello: helloOf(2), messages: [heartbeat(2)] };
     expect(await attempted(good)).toMatchObject({ code: status.OK });
     expect(hearer.messages).toEqual([heartbeat(2)]);

@@ -1,5 +1,5 @@
-// Shows that a member which goes on alone opens its port, where others would hear of its incarnation, only when it has its log: with the port taken, what
-// it fails at tells what it did first.
+// Shows that a member in forced recovery loads its log before it opens its port and announces its
+// new incarnation. With the port taken, the error shows which step came first.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';

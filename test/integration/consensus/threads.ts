@@ -202,7 +202,10 @@ export class ThreadGroup implements AsyncDisposable {
     );
   }
 
-  /** Asks whoever leads, again where leadership was lost meanwhile, until it is committed: perhaps more than once. */
+  /**
+   * Proposes through the current leader and retries after a leader change, so the entry may be
+   * committed more than once.
+   */
   async commit(ask: (leader: ThreadMember) => number): Promise<void> {
     for (;;) {
       const leader = await this.leader();

@@ -1,5 +1,6 @@
-// Shows that members in threads of their own agree over real sockets with mutual TLS, that a snapshot crosses apart, that another one leads at once
-// when the leader's process is gone, and that nobody else gets a word in.
+// Shows that members in separate threads reach agreement over mutual TLS, that snapshots use their
+// own stream, that failover is immediate when the leader's process dies, and that non-members are
+// refused.
 import { connect } from 'node:tls';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { beforeAll, describe, expect, it } from 'vitest';

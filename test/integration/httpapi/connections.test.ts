@@ -1,4 +1,5 @@
-// What becomes of the engine's connections: kept for calls that only read, and gone when nobody is left who wants them.
+// Shows that engine connections are pooled for read-only requests and closed when their client
+// disconnects.
 import * as http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';

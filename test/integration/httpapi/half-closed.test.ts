@@ -1,4 +1,5 @@
-// Clients that end their half of the connection after the request, as `printf … | socat` does: they are answered, and those that are gone altogether still cost nothing.
+// Shows that clients which half-close after the request, like `printf … | socat`, get their
+// response, and that fully disconnected clients leak nothing.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 

@@ -1,5 +1,5 @@
-// Lists of ten thousand tasks over a real socket: whole and of one revision however slowly they are read, and cheap for the daemon and
-// for everybody else while nobody reads them.
+// Shows that a list of ten thousand tasks is complete and of one revision however slowly it is
+// read, and that a stalled reader costs the daemon and other clients little.
 import * as http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

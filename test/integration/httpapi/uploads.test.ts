@@ -138,7 +138,8 @@ describe('an upload', () => {
     const before = process.memoryUsage.rss();
     client.socket.write(Buffer.alloc(length));
     await sleep(200);
-    // The client and the listener are of this process: what lies between is the rest.
+    // The client and the listener share this process, so the difference is what is buffered between
+    // them.
     expect(client.socket.writableLength).toBeGreaterThan(length - (4 << 20));
     const peer = await rig.engine.nextPeer();
     let seen = 0;

@@ -1,5 +1,5 @@
-// Joins real daemons to one another over real sockets of the loopback, each with an address and a data root of its own and an engine in memory: as a worker, as a
-// manager, and in every way that has to fail.
+// Joins real daemons over loopback, each with its own address, data root and in-memory engine: as a
+// worker, as a manager, and in every way that must fail.
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { MemberDaemon } from './lib/member-daemon.ts';

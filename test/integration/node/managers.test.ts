@@ -1,4 +1,5 @@
-// Runs three managers as real daemons over real sockets of the loopback, and takes from them what can be taken: leader, log, role, quorum, membership.
+// Runs three managers as real daemons over loopback, and tests the loss of the leader, a log, a
+// role, the quorum and a membership.
 import { once } from 'node:events';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -79,7 +80,7 @@ async function mend(name: string): Promise<void> {
   await member(name).until('it serves', async () => (await member(name).swarm()).ControlAvailable);
 }
 
-/** Asks for a manager to go on alone, and does not wait longer than the daemon lives. */
+/** Requests a forced recovery, and stops waiting if the daemon exits. */
 async function recover(name: string): Promise<Answer> {
   const body = { ListenAddr: member(name).address, ForceNewCluster: true, Spec: {} };
   return await member(name).ask('POST', '/swarm/init', body);
@@ -209,7 +210,7 @@ describe('managers whose addresses change', () => {
       await member(name).move(elsewhere(name));
       await settled();
     }
-    // What was given stays until something else is.
+    // A configured value persists until another one is given.
     await member('two').end('SIGTERM');
     await member('two').start();
     await settled();
@@ -321,7 +322,7 @@ test('the last of them goes on alone when told to, with all that was acknowledge
     Managers: 1,
     RemoteManagers: [{ Addr: elsewhere }],
   });
-  // What its own log says of before makes it none of those that were left behind.
+  // The old entries in its own log must not mark it as excluded by the recovery.
   for (const turn of [1, 2]) {
     await member('three').end('SIGTERM');
     await member('three').start();
@@ -329,7 +330,8 @@ test('the last of them goes on alone when told to, with all that was acknowledge
       return (await member('three').create(`restarted-${String(turn)}`)) === 201;
     });
   }
-  // The others are a majority of what they were, and do not know where the one that went on is now.
+  // The others form a majority of the old cluster, and do not know the recovered manager's new
+  // address.
   for (const name of ['one', 'two']) await member(name).start();
   for (const name of ['one', 'two'])
     await member(name).until('it says that the swarm was recovered without it', async () => {
@@ -470,7 +472,7 @@ test('a manager whose port is taken does not leave unforced, and serves once the
     503,
     expect.stringContaining('Doing so may lose the consensus of your cluster'),
   ]);
-  // What runs on the node goes on: its worker turns to another manager.
+  // The node's tasks keep running: its worker connects to another manager.
   const { ID } = await row('two', 'one');
   const hasSession = new RegExp(`"nodeId":"${ID}".*node has a session`);
   await member('two').until('its worker has a session', async () => {

@@ -1,5 +1,5 @@
-// Runs real daemons over real sockets of the loopback and asks of their membership what people ask by mistake, twice, at once, or too early: each is refused in
-// swarm mode's words, or comes to what was asked for last.
+// Sends real daemons membership requests that are mistaken, repeated, concurrent or premature. Each
+// is refused with swarm mode's message, or the last request wins.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -118,7 +118,7 @@ describe('the last manager', () => {
     expect(said(await member('one').ask('POST', '/swarm/leave'))).toEqual(
       refusal(503, 'Removing the last manager erases all current state'),
     );
-    // Nothing of that has done anything.
+    // None of the refused requests had an effect.
     expect(await member('one').create('web')).toBe(201);
     expect(await setRole('one', 'two', 'manager')).toEqual(ok);
     await awaitRole('two', true);
@@ -205,7 +205,7 @@ describe('a demotion', () => {
           refusal(400, "can't remove member from the raft: this would result in a loss of quorum"),
         ]);
     expect(await member('two').create('on')).toBe(201);
-    // Whoever is away may go.
+    // A manager that is down may be removed.
     expect(await setRole('two', 'three', 'worker')).toEqual(ok);
     await member('two').until('it is no manager', async () => {
       return (await member('two').nodes()).get('three')?.ManagerStatus === undefined;

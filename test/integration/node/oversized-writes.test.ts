@@ -1,4 +1,5 @@
-// Sends a real daemon every kind of write with more than a change may hold: users hear what to shorten, and nothing of it is a fault of the daemon.
+// Sends a real daemon an oversized write of every kind. The error names what to shorten, and none
+// is an internal error.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { MemberDaemon } from './lib/member-daemon.ts';
@@ -17,7 +18,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  // Whoever only ends the daemon leaves the proxy of the published ports behind.
+  // Stopping only the daemon would leave the proxy process running.
   await daemon.ask('POST', '/swarm/leave?force=1');
   await daemon[Symbol.asyncDispose]();
 });

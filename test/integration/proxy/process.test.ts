@@ -1,4 +1,5 @@
-// The life of the proxy process: it outlives its daemon, is adopted, comes back after a crash, and ends when nobody can want it.
+// Tests the proxy process's lifecycle: it outlives its daemon, is adopted, restarts after a crash,
+// and exits when it is no longer needed.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';

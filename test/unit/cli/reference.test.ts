@@ -1,4 +1,4 @@
-/** Shows that docs/cli.md says of the command line what it is; `vitest -u` writes the page anew. */
+/** Shows that docs/cli.md matches the command line; `vitest -u` rewrites the page. */
 import { expect, test } from 'vitest';
 
 import { buildProgram } from '../../../cli/program.ts';

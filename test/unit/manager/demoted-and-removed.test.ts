@@ -1,4 +1,5 @@
-// A manager is demoted and removed at once, as docs/nodes.md says: whoever removes it need not ask twice, and those that are left go on.
+// Demotes and immediately removes a manager, as docs/nodes.md describes. The removal needs no
+// retry, and the remaining managers keep working.
 import { expect, test } from 'vitest';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { context, spec } from '../../lib/control-rig.ts';

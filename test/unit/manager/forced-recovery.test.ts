@@ -1,4 +1,5 @@
-// Managers of production code after one of them went on alone: those of before come back, are a majority of what they were, and hear of it, on virtual time.
+// Runs real managers on virtual time after a forced recovery. The old managers return with a
+// majority of the old cluster, and must learn of the recovery.
 import { describe, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -31,7 +32,7 @@ async function creates(
   return isCreated;
 }
 
-/** Three managers, of which the third one went on alone. */
+/** Three managers, of which the third has recovered the cluster alone. */
 async function recovered(): Promise<ManagerGroup> {
   const group = await ManagerGroup.of(3);
   await group.untilLeader();

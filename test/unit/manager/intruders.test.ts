@@ -1,5 +1,6 @@
-// What a node of the cluster may not do with a good certificate of its own, against a whole manager of production code: speak or listen for another node, go on
-// with a session that is over, be a manager again after a demotion, make more of itself than it is. Each is refused, and leaves the state as it was, bit for bit.
+// Tests a real manager against a node that misuses its valid certificate: impersonating another
+// node, reusing an ended session, acting as manager after a demotion, or escalating its role. Each
+// attempt is refused and leaves the state unchanged.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PeerIdentity } from '../../../common/ports/identity.ts';
 import type { RpcChannel, RpcMethod } from '../../../common/ports/rpc.ts';

@@ -1,5 +1,5 @@
-// What clients of several managers are told, whatever dies or is cut off, is what one store could have told them: every answer is recorded, and an
-// order that explains them all is looked for. Doors that answer wrongly show that such an answer is found.
+// Shows that the API of several managers is linearizable under crashes and partitions. Deliberately
+// wrong API wrappers show that the check finds violations.
 import { describe, expect, test } from 'vitest';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
@@ -37,7 +37,7 @@ interface Run {
   readonly verdict: Verdict<ServiceInput, ServiceOutput>;
 }
 
-/** Which door of a manager clients come to. */
+/** Selects the API, possibly wrapped, that clients use on a manager. */
 type DoorOf = (manager: Manager) => ServiceDoor;
 
 /** Clients at random managers, while some of those die, come back or are cut off; then all is well again, and everybody looks once more. */
@@ -149,7 +149,7 @@ test.each(Array.from({ length: 8 }, (_, at) => at + 1))(
   },
 );
 
-/** The door of a manager, with some of what it does done otherwise. */
+/** A manager's API with some methods replaced. */
 function otherDoor({ api }: Manager, methods: Partial<ServiceDoor>): ServiceDoor {
   return {
     createService: (...args) => api.createService(...args),

@@ -1,4 +1,4 @@
-/** Shows the texts of `inspect --pretty` against golden files; `vitest -u` writes these anew. */
+/** Compares the output of `inspect --pretty` with golden files; `vitest -u` rewrites them. */
 import { expect, test } from 'vitest';
 
 import { renderNode } from '../../../../cli/render/node-text.ts';

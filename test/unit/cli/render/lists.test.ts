@@ -1,4 +1,4 @@
-/** Shows the tables and the screen of `status` against golden files; `vitest -u` writes these anew. */
+/** Compares the tables and the `status` screen with golden files; `vitest -u` rewrites them. */
 import { expect, test } from 'vitest';
 
 import { renderNodeList } from '../../../../cli/render/node-list.ts';

@@ -1,4 +1,4 @@
-/** Shows what a wait prints and how it ends, as a script of looks at one service. */
+/** Shows what waiting for a service prints and how it ends, given a scripted sequence of polls. */
 import { describe, expect, test } from 'vitest';
 
 import {

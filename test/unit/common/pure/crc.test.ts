@@ -1,4 +1,4 @@
-// Shows that both sums are the ones everybody else computes, in pieces too.
+// Shows that both checksums match the standard values, also when computed incrementally.
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { crc16, crc32 } from '../../../../common/pure/crc.ts';

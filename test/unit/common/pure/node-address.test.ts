@@ -1,4 +1,4 @@
-// What others may be told to dial: a port behind an IP address of one host, and nothing that a resolver or a socket of this machine would take.
+// Shows which addresses a node may advertise: only a single host's IP address with a port.
 import { expect, test } from 'vitest';
 import { isNodePlace } from '../../../../common/pure/node-address.ts';
 

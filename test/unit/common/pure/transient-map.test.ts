@@ -1,4 +1,5 @@
-// Shows that it is a map, however often its entries move, and that what has passed through it does not reach the old generation, as it does through a Map.
+// Shows that `TransientMap` behaves like a Map, but does not promote its short-lived entries to
+// V8's old generation.
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 

@@ -1,4 +1,5 @@
-// Shows that a notice is never lost and never felt twice, and that a wait leaves nothing behind on its signal.
+// Shows that a notification is never lost or delivered twice, and that a wait leaves no listener on
+// its signal.
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
 import { Wakeup } from '../../../../common/run/wakeup.ts';

@@ -1,4 +1,5 @@
-// Where a node or its manager says that it is: addresses that others can dial, and all that they cannot.
+// Shows which addresses a joining node or manager may advertise, and which are refused as
+// undialable.
 import { describe, expect, test } from 'vitest';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { checkAddress, checkPort, hostPort } from '../../../../manager/ca/join-address.ts';

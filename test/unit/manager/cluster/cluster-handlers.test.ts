@@ -1,4 +1,5 @@
-// Who may call what a manager answers to others, over memory RPC: the certificate lets a caller in, and the store says what it is now.
+// Tests the authorization of a manager's RPCs: the certificate authenticates the caller, and the
+// store gives its current role.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
@@ -189,7 +190,7 @@ describe('certificates', () => {
     codeOf(certificatesClient(as(role, id)).renew(newRenewRequest(), options));
 
   test('are renewed for the caller, as its certificate names it', async () => {
-    // The key is empty: whoever gets so far was let in.
+    // The key is empty, so a call that fails on the key has passed authorization.
     expect([await renew('worker', 'w'), await renew('manager', 'm')]).toEqual([
       'invalidArgument',
       'invalidArgument',

@@ -1,4 +1,5 @@
-// What the last manager writes when it begins anew after a lost quorum: the other managers are workers without raft ids, and revisions jump.
+// Shows what a forced recovery writes: the other managers become workers without Raft ids, and the
+// revision jumps ahead.
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { newClaim } from '../../../../proto/gen/changeset.ts';

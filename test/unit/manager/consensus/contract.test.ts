@@ -1,5 +1,6 @@
-// Shows the contract of the driver at its edges: what main may apply, what it is given first, whom the library hears, and what is asked twice. Each test is of one
-// bug of test/mutants/driver.ts.
+// Tests edge cases of the driver's contract: what the main thread may apply and gets first, whose
+// messages reach the library, and repeated requests. Each test kills one mutant of
+// test/mutants/driver.ts.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Delivery } from '../../../../manager/consensus/delivery.ts';

@@ -1,11 +1,11 @@
-// Shows what a member does about the others and its own main beside Raft: drivers on one virtual clock, some of which are told that a process
-// is gone, or have a main that applies nothing.
+// Tests the driver's failure detection beyond Raft, on a virtual clock: a peer's process that is
+// reported gone, and a main thread that applies nothing.
 import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';
 
 const electionMs = 500;
 
-/** Kills the leader, lets those who are left hear that its process is gone, and gives how long it took them to have another one. */
+/** Kills the leader, notifies the other members, and returns how long the election took. */
 async function replaceLeader(seed: number, isHeard: boolean): Promise<number> {
   const group = new ConsensusGroup({ seed });
   const first = await group.untilLeader();
@@ -35,7 +35,7 @@ describe('a leader whose process is gone', () => {
       silentMs.push(await replaceLeader(seed, false));
     }
     expect(Math.min(...silentMs)).toBeGreaterThan(300);
-    // They stand one after the other, and so never split the votes.
+    // The members campaign one after another, so votes are never split.
     expect(Math.max(...heardMs)).toBeLessThan(120);
   });
 
@@ -332,7 +332,7 @@ describe('a leader', () => {
         if (outcome === 'dropped') leader = await group.untilLeader();
       }
       expect(full).toHaveLength(fullMin);
-      // Nobody leads for a moment again and again.
+      // Short leaderless periods recur.
       const terms = group.probe(leader).all('leadership').length;
       for (let second = 0; second < 60; second += 1) {
         const request = group.probe(leader).propose('x'.repeat(200));

@@ -1,5 +1,5 @@
-// Shows that several drivers are one log: what was acknowledged is at every member whatever crashes or is cut off, and each
-// member hands over the same entries in the same order.
+// Shows that several drivers form one replicated log: acknowledged entries survive crashes and
+// partitions, and every member delivers the same entries in the same order.
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from '../../../../common/pure/random.ts';
@@ -432,7 +432,7 @@ class Chaos {
     const { group } = this;
     const what = this.#random.below(20);
     const id = group.ids[this.#random.below(group.ids.length)] ?? 1;
-    // The power of all.
+    // A power cut of all members.
     if (what === 0) for (const each of group.living) this.#crash(each);
     else if (what < 3) this.#crash(id);
     else if (what === 3) group.isolate(id);
@@ -462,7 +462,7 @@ class Chaos {
     }
   }
 
-  /** All are up and reach each other, and have had time. Gives who leads. */
+  /** Heals all members, waits, and returns the leader. */
   async calm(): Promise<number> {
     this.group.heal();
     for (const id of this.group.ids) this.#start(id);

@@ -1,4 +1,5 @@
-// Shows what a member that proves who it is, and lies, reaches with a snapshot or with words of an earlier time: nothing.
+// Shows that an authenticated but lying member achieves nothing with a forged snapshot or with
+// replayed messages.
 import { describe, expect, it } from 'vitest';
 import { message } from '../../../../manager/raft/message.ts';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';

@@ -1,4 +1,5 @@
-// Shows to whom a member listens after a recovery of the cluster, as long as it has not taken in all that its log says of it.
+// Shows which peers a member accepts after a cluster recovery, until it has applied the recovery
+// from its log.
 import { expect, test } from 'vitest';
 import { PeerAdmission } from '../../../../manager/consensus/peer-admission.ts';
 

@@ -1,9 +1,10 @@
-// Shows that a member whose disk was put back to an earlier state is found out by what it has acknowledged: it stops, says what to do, and never votes under
-// its raft id again. Drivers on one virtual clock; disks are copied while their member is down.
+// Shows that a member whose disk was restored to an earlier state is detected by its earlier
+// acknowledgements. It stops with advice and never votes under its Raft id again. Disks are copied
+// while their member is down.
 import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';
 
-/** Proposes so many entries through whoever leads, and waits until all members have them. */
+/** Proposes entries through the leader and waits until all members have them. */
 async function propose(group: ConsensusGroup, count: number): Promise<void> {
   const leader = await group.untilLeader();
   for (let done = 0; done < count; done += 1) group.probe(leader).propose(`${done}`);

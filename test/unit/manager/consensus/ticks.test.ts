@@ -1,4 +1,5 @@
-// Shows that a thread which was late makes up for few ticks only, and tells by how many it was late: on a clock that wakes when the test says.
+// Shows that a late consensus thread catches up only a few ticks and reports its lag, on a scripted
+// clock.
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import { runTicks } from '../../../../manager/consensus/ticks.ts';

@@ -315,7 +315,7 @@ describe('liveness', () => {
   });
 
   test('whose end is refused while its session is still closing is written later', async () => {
-    // The session closes once somebody asks it for more.
+    // The session closes at the next read of its stream.
     const peer = {
       nodeId: nodeId('one'),
       clusterId: asId<'cluster'>('c'),

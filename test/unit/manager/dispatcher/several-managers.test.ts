@@ -389,7 +389,7 @@ describe('a stop', () => {
 
 describe('a new leader', () => {
   test('marks down who is really gone, after full grace, and nobody else', async () => {
-    // Long after the managers have begun: nobody waits between two tries any more.
+    // Long after the managers started, so no node is still in a reconnect backoff.
     await a.clock.advance(15_000);
     const one = new NodeClient(b, 'one');
     await one.open();

@@ -416,7 +416,7 @@ describe('between manager and node', () => {
   });
 });
 
-/** A way on which answers to batches are lost. */
+/** A link that loses the responses to batches. */
 function losingAnswers(channel: RpcChannel, isLost: () => boolean): RpcChannel {
   return {
     async unary(method, request, options) {

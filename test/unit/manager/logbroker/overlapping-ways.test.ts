@@ -1,5 +1,5 @@
-// What nodes and other managers still say on a way that is not the node's any more, while it has another one: played by hand, beside nodes
-// that do as the product does. No line comes twice for it, none is lost, and nobody is called missing.
+// Tests late log messages on a node's old route after it has moved to another manager. No line is
+// duplicated or lost, and no node is reported missing.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -115,7 +115,7 @@ describe('a node that has turned to another manager', () => {
     expect(client.texts).toEqual(['b b1', 'b b2']);
     await write('b3');
     expect(client).toMatchObject({ texts: ['b b1', 'b b2', 'b b3'], missing: [] });
-    // It is told that nobody wants it.
+    // The node is told that the log has no subscriber.
     expect(byHand.orders.map(({ order }) => order?.kind)).toEqual(['start', 'stop']);
   });
 });

@@ -1,5 +1,5 @@
-// The logs that a reader has through another manager, which is played by hand: what is still on its way for an earlier order of the same log
-// does not count.
+// Tests logs relayed by a scripted manager: batches still in flight for an earlier subscription to
+// the same log are ignored.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';

@@ -60,7 +60,8 @@ describe('logs that are read once', () => {
         serviceId: 'web',
       });
     }
-    // The first asked the second only, the second the first, the third both: nobody was asked on behalf of somebody else.
+    // The first manager asked only the second, the second the first, and the third both: no request
+    // was relayed twice.
     expect([...rig.managers.values()].map(({ relayed }) => relayed)).toEqual([2, 2, 0]);
   });
 
@@ -147,7 +148,7 @@ describe('logs that are followed', () => {
     let written = 0;
     for (const manager of way) {
       await write('two', 'b', `b${(written += 1)}`, `b${(written += 1)}`);
-      // On its way, and written while nobody listens.
+      // One line is in flight, and one is written while the node is disconnected.
       rig.at('two').engine.write(containerOf('b'), `b${(written += 1)}`);
       rig.at('two').disconnect();
       await write('two', 'b', `b${(written += 1)}`);

@@ -1,5 +1,5 @@
-// Shows who stops when managers made different things of one log: whoever has something else than most of them, and only where there is no
-// majority whoever differs from the leader. The others are played by hand, on virtual time.
+// Shows which manager stops when state checksums diverge: the one that differs from the majority
+// or, without a majority, from the leader. The other managers are scripted.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { ConsistencyCheck } from '../../../../manager/membership/consistency-check.ts';

@@ -1,4 +1,4 @@
-// The ways to other managers: opened once each, closed when they lead nowhere any more, and none left behind.
+// Shows that channels to other managers are opened once, closed when obsolete, and never leaked.
 import { beforeEach, expect, test } from 'vitest';
 import type { RpcDialer } from '../../../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';

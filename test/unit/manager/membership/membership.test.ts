@@ -1,5 +1,5 @@
-// The controller of the group on virtual time, with consensus played by hand: each step that it takes, and what it
-// takes anew.
+// Tests the membership controller against scripted consensus on virtual time: each step, and which
+// steps it retries.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import type { PeerProgress, ToConsensus } from '../../../../manager/consensus/port.ts';

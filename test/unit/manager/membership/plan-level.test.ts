@@ -1,4 +1,4 @@
-// When the cluster goes on to the next level: once each manager can apply it.
+// Shows that the cluster level rises only when every manager supports the next one.
 import { beforeEach, expect, test } from 'vitest';
 import { planLevel } from '../../../../manager/membership/plan-level.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';

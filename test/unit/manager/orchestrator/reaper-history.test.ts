@@ -15,7 +15,7 @@ import { DeciderRig } from '../../../lib/decider-rig.ts';
 
 const rows = limits.setOps + limits.deciderChunkOps + 1;
 
-/** One slot of `web` with tasks on `n1` that nobody wants any more, each in `state`, and the one that runs. */
+/** One slot of `web` with a running task and shut-down tasks on `n1`, each in `state`. */
 function longSlot(state: TaskState): DeciderRig {
   const rig = new DeciderRig();
   rig.node('n1');

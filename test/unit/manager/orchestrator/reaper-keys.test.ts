@@ -1,4 +1,4 @@
-// Shows that the reaper looks at the slots with history when an update ends, and at nothing while it goes on.
+// Shows that the reaper checks the slots with history when an update ends, and none while it runs.
 import { expect, test } from 'vitest';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';

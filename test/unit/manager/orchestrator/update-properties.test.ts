@@ -195,7 +195,7 @@ class History {
     if (isWatched && task.desiredState < TaskState.remove) this.#failed.add(task.slot);
   }
 
-  /** An updater that followed every change decides what one decides that looks at everything anew. */
+  /** An incremental updater must decide the same as a fresh one that scans everything. */
   #expectSameFromMemory(): void {
     const take = this.#watcher.take();
     if (take.kind === 'events')
@@ -266,7 +266,9 @@ class History {
     return busy;
   }
 
-  /** Too many failures never go on, and none is made up. */
+  /**
+   * An update never continues past its failure limit, and counts no failure that did not happen.
+   */
   #expectFailuresCount(): void {
     const { lifecycle } = this.service;
     if (lifecycle === undefined || lifecycle.slots === 0) return;

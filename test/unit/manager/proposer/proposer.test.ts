@@ -212,7 +212,7 @@ describe('proposing', () => {
     expect(proposed.outcome).toBeUndefined();
     expect(bound.outcome).toEqual({ kind: 'unknown' });
     expect(queued.outcome).toEqual({ kind: 'dropped', reason: 'notLeader' });
-    // It went out once: nobody may be told that it certainly takes no effect.
+    // The set was sent once, so its outcome must be reported as unknown, not as dropped.
     await rig.clock.advance(limits.proposerAgeMs + 2000);
     expect(proposed.outcome).toEqual({ kind: 'unknown' });
   });

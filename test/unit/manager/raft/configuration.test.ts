@@ -209,7 +209,7 @@ describe('changes that are not made', () => {
   ])(
     'one that cannot be made when it is committed is none, for all members: %s',
     (text, reason) => {
-      // Whoever proposes is trusted here, as a careless proposer would be.
+      // The proposer's checks are bypassed here, to model a careless proposer.
       const group = growing({ disableConfChangeValidation: true });
       group.member(1).node.proposeConfChange('EntryConfChangeV2', changeOf(text));
       group.deliver();

@@ -5,7 +5,7 @@ import { groupOf, TestMember, TestNetwork } from '../../../lib/raft/network.ts';
 const voters = [1, 2, 3];
 const preVote = { preVote: true, checkQuorum: true };
 
-/** A chance that gives these numbers, one after another, for ever. */
+/** A random source that cycles through these numbers. */
 function chanceOf(...numbers: readonly number[]): { below: (bound: number) => number } {
   let drawn = 0;
   return { below: (bound) => (numbers[drawn++ % numbers.length] ?? 0) % bound };

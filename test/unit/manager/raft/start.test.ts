@@ -73,7 +73,7 @@ describe('options that cannot be are refused by name', () => {
   });
 });
 
-/** What a disk that lost its mind could say. */
+/** States that a corrupt disk could return. */
 class AnyStorage implements LogStorage {
   readonly #hardState: HardState;
   readonly #snapshot: Snapshot;
@@ -187,7 +187,7 @@ describe('a stored log that cannot be is refused by name', () => {
   });
 });
 
-/** All that a start may say against what is stored. */
+/** Every way in which start options can contradict the stored state. */
 const contradictions: readonly string[] = [
   'the stored configuration is one',
   'the stored log ends at an index',

@@ -156,7 +156,10 @@ describe('what comes from whom it cannot come', () => {
   });
 });
 
-/** The one promise that a lying leader can break, of which the library says that a member then ends. */
+/**
+ * The only invariant that a Byzantine leader can break. The library documents that the member then
+ * stops.
+ */
 const broken = /no leader contradicts a committed entry/;
 
 function withinPromise(run: () => void): void {

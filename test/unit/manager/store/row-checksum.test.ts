@@ -1,5 +1,5 @@
-// Shows that each field of each row counts in the sum over the content of a store, that what is equal counts alike however it was written
-// and that what nobody has set counts nothing.
+// Shows that every field of every row affects the store's checksum, that equal content has equal
+// checksums however it was written, and that unset fields do not count.
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { newTaskAddress, newTaskStatus, Table } from '../../../../proto/gen/objects.ts';

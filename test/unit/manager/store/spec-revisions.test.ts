@@ -1,4 +1,5 @@
-// Shows that whoever reads all revisions finds them as they were when it began, while services get newer ones and old ones go.
+// Shows that an iteration over all spec revisions sees them as of its start, while revisions are
+// added and deleted.
 import { expect, test } from 'vitest';
 
 import { asId } from '../../../../common/pure/ids.ts';

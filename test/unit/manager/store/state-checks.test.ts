@@ -1,4 +1,5 @@
-// Shows that members which made the same of a log agree, snapshot or not, and that one which did not is found by the leader's next check.
+// Shows that members with the same state agree on its checksum, with or without a snapshot, and
+// that the leader's next check finds a diverged member.
 import { expect, test } from 'vitest';
 import { encodeBatch, newBatch, newStateCheck } from '../../../../proto/gen/changeset.ts';
 import type { StateCheck } from '../../../../proto/gen/changeset.ts';

@@ -1,4 +1,5 @@
-// Shows that a disk that fills up is told once, in the log and to whoever asks, and once more when there is room.
+// Shows that a full disk is logged once and reported on request, and that its recovery is logged
+// once too.
 import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';

@@ -1,4 +1,4 @@
-// A node that leaves its swarm leaves no container behind that nobody would look for later.
+// Shows that a node which leaves its swarm leaves no orphaned container behind.
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';

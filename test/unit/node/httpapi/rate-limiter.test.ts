@@ -1,4 +1,5 @@
-// Few pass at once; many are spaced out; nobody waits for too long.
+// Shows that the rate limiter passes a few requests at once, spaces out many, and bounds each
+// delay.
 import { describe, expect, it } from 'vitest';
 import { RateLimiter } from '../../../../node/httpapi/rate-limiter.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';

@@ -1,4 +1,4 @@
-// Shows when a disk that fills up closes the door to changes, when it opens again, and what is said meanwhile.
+// Shows when a filling disk blocks changes, when it allows them again, and the messages in between.
 import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import {

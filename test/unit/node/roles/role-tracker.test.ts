@@ -313,7 +313,7 @@ describe('a manager that was removed from the group', () => {
     while (managers.dialed.length < 20) await clock.advance(100);
     expect(done).toEqual(['end']);
     managers.failures.clear();
-    // Whoever leads next takes it out of the group first.
+    // The next leader first removes the node from the Raft group.
     managers.role = NodeRole.manager;
     managers.raftId = 1;
     await until(() => managers.renewed.length > 0);
@@ -349,7 +349,7 @@ describe('a manager that hears of a recovery without it', () => {
     await clock.advance(600_000);
     expect(done).toEqual(['end', leftBehind]);
     expect(kept.current).toMatchObject({ role: 'manager', raftId: 1, incarnation: 1 });
-    // What it decided with others meanwhile is a person's to give up.
+    // Only an operator may discard what this manager committed with the others meanwhile.
     expect(await disk.exists('/root/raft/wal/1.wal')).toBe(true);
   }
 

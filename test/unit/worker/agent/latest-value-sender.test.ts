@@ -1,4 +1,4 @@
-// Shows that only the newest value is told, until it was taken.
+// Shows that only the newest value is sent, and that it is retried until it is accepted.
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';

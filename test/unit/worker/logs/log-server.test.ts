@@ -106,7 +106,7 @@ afterEach(async () => {
   await rpc.close();
 });
 
-/** How serving ended; undefined while it goes on. */
+/** How serving ended; undefined while it runs. */
 function serve(server: MemoryRpcServer = rpc): { reason: string | undefined } {
   const peer = {
     nodeId: asId<'node'>('n'),

@@ -76,7 +76,7 @@ class Stage {
     return await watched;
   }
 
-  /** Ends the daemons; the proxy goes on. */
+  /** Stops the daemons; the proxy keeps running. */
   end(): void {
     this.#life.abort(new Error('daemon ends'));
     this.#life = new AbortController();

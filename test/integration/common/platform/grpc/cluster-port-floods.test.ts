@@ -1,6 +1,6 @@
-// Floods a manager's port with frames of HTTP/2 that cost the sender little: from a node without a certificate, and from a worker gone wild. The port stands in
-// a process of its own, whose memory keeps to a bound; no method is reached, and other nodes are answered meanwhile and afterwards. Bounded in bytes and
-// time, over loopback.
+// Floods a manager's port with cheap HTTP/2 frames, from a client without a certificate and from a
+// misbehaving worker. The port's process must stay within a memory bound, run no handler, and keep
+// serving other nodes. The floods are bounded in bytes and time, and use loopback.
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
@@ -14,10 +14,10 @@ import { dispatcherClient } from '../../../../../proto/rpc/dispatcher.ts';
 import { paddedId, TestAuthority, type IssuedCertificate } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 
-/** What one flood may say at most, and how long it goes on. */
+/** Maximum size and duration of one flood. */
 const floodBytes = 64 * 1024 * 1024;
 const floodMs = 2000;
-/** What the port may hold more than before: nothing grows with what is sent. */
+/** Allowed memory growth of the port's process, independent of the flood's size. */
 const growthBytesMax = 100 * 1024 * 1024;
 
 const managerId = paddedId<'node'>('manager');
@@ -148,7 +148,7 @@ async function flood(socket: TLSSocket, next: (n: number) => Buffer): Promise<nu
   return sent;
 }
 
-/** As a node of the cluster, which dials again where it gets through to nobody. */
+/** Calls like a cluster node, which redials when a connection fails. */
 async function expectServed(): Promise<void> {
   const dialer = new GrpcDialer(worker, authority.clusterId);
   await using channel = dialer.dial({ nodeId: managerId, address: `127.0.0.1:${String(port)}` });

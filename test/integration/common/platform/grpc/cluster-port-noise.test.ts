@@ -1,5 +1,6 @@
-// Sends a manager's port what is no request: arbitrary bytes to every method with a good certificate, and other protocols than its own. No handler
-// hears of it, and nodes of the cluster are answered afterwards. Who is let in is shown in grpc/cluster-port.test.ts.
+// Sends a manager's port malformed input: random bytes to every method with a valid certificate,
+// and foreign protocols. No handler runs, and nodes are still served afterwards.
+// cluster-port.test.ts covers authentication.
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext } from 'node:tls';
 import { ChannelCredentials } from '@grpc/grpc-js';
@@ -75,7 +76,7 @@ function handlerOf(method: AnyMethod): RpcHandler {
   return { kind: 'serverStream', method, handle };
 }
 
-/** A channel of whoever holds this certificate, who does not look whom it talks to. */
+/** A channel with this client certificate that does not verify the server. */
 function channelOf(who: IssuedCertificate): DialedChannel {
   const credentials = ChannelCredentials.createFromSecureContext(secureContextOf(who), {
     rejectUnauthorized: false,

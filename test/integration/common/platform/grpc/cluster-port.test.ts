@@ -1,6 +1,6 @@
-// Knocks at the cluster port over real sockets: with every certificate that must not open it, as a worker at every method that is not a worker's, without a
-// certificate at every method that is not anyone's, and with bytes that are no call. Handlers stand behind every method that there is and note who reached
-// them: nobody may. Each test ends with a good call, so that a port which answers nobody fails too.
+// Tests the cluster port's access control over real sockets: invalid certificates, a worker calling
+// manager methods, anonymous calls to protected methods, and malformed bytes. No handler may run.
+// Each test ends with a valid call, so that a port which refuses everything fails too.
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
@@ -80,7 +80,7 @@ afterEach(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-/** Notes who reached `method`, and answers nothing in particular. */
+/** A handler that records the caller of `method` and returns an empty response. */
 function noting(method: AnyMethod): RpcHandler {
   const empty = method.decodeResponse(new Uint8Array());
   if (method.kind === 'unary')
@@ -128,7 +128,7 @@ async function outcome(channel: DialedChannel, method: AnyMethod): Promise<strin
     return 'done';
   } catch (error) {
     if (!isShoalError(error)) throw error;
-    // What is told says nothing of where it happened.
+    // The error message must not reveal where it was thrown.
     expect(error.message).not.toMatch(/node:|\.ts\b|\.js\b|-----BEGIN/);
     return error.code;
   }
@@ -139,7 +139,7 @@ async function outcomeAs(credentials: NodeCredentials, method: AnyMethod): Promi
   return await outcome(channel, method);
 }
 
-/** Nobody got in, and who may still does. */
+/** Asserts that no handler ran and that a valid caller is still served. */
 async function expectNobodyButGood(): Promise<void> {
   expect(reached).toEqual([]);
   expect(await outcomeAs(goodManager, managersMethods.submit)).toBe('done');

@@ -1,4 +1,5 @@
-// Connections are counted by where they come from: nobody takes the room of all.
+// Shows that connections are limited per source address, so that one client cannot use up the whole
+// quota.
 import { expect, test } from 'vitest';
 import { ConnectionQuota } from '../../../../../common/platform/grpc/connection-quota.ts';
 

@@ -293,7 +293,7 @@ async function crashAt(call: number, seed: number): Promise<void> {
   expect(log.lastIndex, `call ${call} seed ${seed}`).toBeGreaterThanOrEqual(
     acknowledged.at(-1) ?? 0,
   );
-  // The log goes on as if nothing had been.
+  // The log continues to work normally.
   await log.append([{ kind: 'entries', entries: [entryAt(log.lastIndex + 1)] }]);
   const last = log.lastIndex;
   await log.close();

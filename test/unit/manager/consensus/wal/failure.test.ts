@@ -1,4 +1,5 @@
-// Shows that everyone hears of a failure: whose group failed, who waits in line behind it, and who comes later.
+// Shows that a write failure reaches every appender: those in the failed group, those queued behind
+// it, and later ones.
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';

@@ -1,5 +1,6 @@
-// Holds the format of log and snapshot still: what was written with fixed chance and key is, byte for byte, what is in the
-// tree, and it is read. A change here means that logs of a release can no longer be read: it needs a new version.
+// Guards the format of the log and the snapshot: with fixed randomness and key they match the
+// golden files byte for byte, and can be read. A change here makes a release's logs unreadable, so
+// it needs a new format version.
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -30,7 +31,10 @@ function goldenPath(name: string): string {
   return fileURLToPath(new URL(`../../../../testdata/wal/v1-${flat}`, import.meta.url));
 }
 
-/** What a lone member writes that begins, is given nine entries, and takes a snapshot after the fourth of its log. */
+/**
+ * The files of a single member that starts, appends nine entries and takes a snapshot after the
+ * fourth.
+ */
 async function write(): Promise<MemoryDisk> {
   const disk = new MemoryDisk({ random: seededRandom(1) });
   const member = driverOptions({ directory: '/raft', clusterId, memberId }, options);

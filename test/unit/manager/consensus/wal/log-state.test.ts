@@ -1,4 +1,4 @@
-// Shows what a log may say after what it said, record by record: everything else is refused, and then nothing has changed.
+// Shows which sequences of log records are valid. An invalid record is refused and changes nothing.
 import { describe, expect, it } from 'vitest';
 import { LogState } from '../../../../../manager/consensus/wal/log-state.ts';
 import type { LogRecord, SnapshotMark } from '../../../../../manager/consensus/wal/record.ts';

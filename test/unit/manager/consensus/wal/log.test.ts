@@ -101,7 +101,8 @@ describe('WriteAheadLog', () => {
     },
   );
 
-  // What can be read after a failed sync is clean for the kernel and not on the disk: a start that went on from it would lose it at a power cut.
+  // After a failed sync the kernel marks the pages clean although they are not on disk. A start
+  // that trusted them would lose them in a power cut.
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     'what is read at start is durable, also after a failed sync (world %i)',
     async (seed) => {
@@ -123,7 +124,8 @@ describe('WriteAheadLog', () => {
     },
   );
 
-  // What is written anew at start was on the disk before: a power cut within that may lose a sector, but not of what stands in its place.
+  // The tail that is rewritten at start was already durable. A power cut during the rewrite may
+  // lose a sector of the copy, but not of the original.
   it('loses nothing when the power is cut at any change of a start', async () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const begun = freshDisk(seed);

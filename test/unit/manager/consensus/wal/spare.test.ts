@@ -1,4 +1,5 @@
-// Shows that the log depends on nothing that the making of the next segment does besides, and takes no file that is not as it must be.
+// Shows that the log does not depend on side effects of preparing the spare segment, and rejects an
+// invalid spare file.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import type { WriteAheadLog } from '../../../../../manager/consensus/wal/log.ts';
@@ -61,7 +62,8 @@ describe('the next segment', () => {
     }
   });
 
-  // A killed process may have given a segment its name without making that durable; the next one reads it, and goes on in it.
+  // A killed process may have renamed a segment without syncing the directory. The next process
+  // reads that segment and appends to it.
   it('need not fit on the disk: what a start found under a name is durable with the first that it acknowledges', async () => {
     let found = 0;
     for (let seed = 0; seed < 8; seed += 1) {
