@@ -1,3 +1,4 @@
+import type { ConnectionServer } from '../common/ports/streams.ts';
 import type { Calendar } from '../common/pure/calendar.ts';
 import type { Entropy } from '../common/ports/entropy.ts';
 import type { ClusterApi, ClusterEvent } from '../common/ports/cluster-api.ts';
@@ -20,6 +21,7 @@ import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { Allocator } from './allocator/allocator.ts';
+import { StreamBroker } from './calls/stream-broker.ts';
 import { attachmentHandlers } from './cluster/attachment-handlers.ts';
 import { takeBackup } from './backup/take.ts';
 import { JoinService } from './ca/join-service.ts';
@@ -140,6 +142,8 @@ export class Manager implements AsyncDisposable {
   readonly api: ClusterApi;
   /** The RPC handlers that this manager serves to other nodes. */
   readonly handlers: readonly RpcHandler[];
+  /** Serves the connections that nodes open for byte streams. */
+  readonly streams: ConnectionServer;
   readonly #parts: ManagerParts;
   readonly #store = new Store();
   readonly #proposer: Proposer;
@@ -184,22 +188,12 @@ export class Manager implements AsyncDisposable {
       },
     });
     const newSetId = (): SetId => newId(this.#ids);
-    this.#dispatcher = new Dispatcher({
-      proposer: this.#proposer,
-      subscribe: (handler) =>
-        this.#subscribe(handler, () => {
-          this.#dispatcher.stateReplaced();
-        }),
-      liveness: new LivenessTable(),
-      acks: new EndpointAcks(),
-      clock,
-      log,
-      newSessionId: parts.newSessionId,
-      newSetId,
-    });
+    this.#dispatcher = this.#newDispatcher(newSetId);
     this.#logs = this.#newLogBroker();
     this.#membership = this.#newMembership(newSetId);
     const calls = this.#newCallBroker();
+    const streams = new StreamBroker({ ...parts, view: () => this.view, calls });
+    this.streams = streams.serve.bind(streams);
     this.handlers = [
       ...nodeCallsHandlers(calls),
       ...dispatcherHandlers(this.#dispatcher),
@@ -221,6 +215,7 @@ export class Manager implements AsyncDisposable {
       proposer: this.#proposer,
       logs: this.#logs,
       calls,
+      streams,
       calendar: parts.calendar,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) =>
@@ -525,6 +520,23 @@ export class Manager implements AsyncDisposable {
     const { keyFile, clock, log } = this.#parts;
     const watch = (wake: () => void): (() => void) => this.#subscribe(wake, wake);
     return keyFile && new UnlockKeySync({ proposer: this.#proposer, keyFile, watch, clock, log });
+  }
+
+  #newDispatcher(newSetId: () => SetId): Dispatcher {
+    const { clock, log, newSessionId } = this.#parts;
+    return new Dispatcher({
+      proposer: this.#proposer,
+      subscribe: (handler) =>
+        this.#subscribe(handler, () => {
+          this.#dispatcher.stateReplaced();
+        }),
+      liveness: new LivenessTable(),
+      acks: new EndpointAcks(),
+      clock,
+      log,
+      newSessionId,
+      newSetId,
+    });
   }
 
   #newCallBroker(): CallBroker {

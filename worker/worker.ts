@@ -5,6 +5,7 @@ import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
 import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
+import type { StreamHandler } from '../common/ports/streams.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
 import { Capability } from '../common/pure/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
@@ -17,6 +18,7 @@ import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import { Agent } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
+import { StreamServer } from './agent/stream-server.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
@@ -41,6 +43,7 @@ const capabilities = [
   Capability.templates,
   Capability.plugins,
   Capability.probeReports,
+  Capability.streams,
 ];
 
 export interface WorkerParts {
@@ -68,6 +71,8 @@ export interface WorkerParts {
   readonly managerPort?: () => number;
   /** The RPC methods that managers may call on this node. */
   readonly callHandlers?: readonly RpcHandler[] | undefined;
+  /** The byte streams that other nodes may open to this node. */
+  readonly streamHandlers?: readonly StreamHandler[] | undefined;
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
   readonly describe: (description: NodeDescription) => NodeDescription;
   /**
@@ -96,6 +101,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
+  const streams = new StreamServer({ handlers: parts.streamHandlers ?? [], clock, log });
   const executor = new DockerExecutor({
     engine,
     files: parts.files,
@@ -134,7 +140,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    calls: newCallServer(parts, ports),
+    calls: newCallServer(parts, ports, streams),
     connect: parts.connect,
     describe: (description) => {
       const described = parts.describe(description);
@@ -148,11 +154,15 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
-function newCallServer(parts: WorkerParts, ports: IngressPorts): CallServer | undefined {
+function newCallServer(
+  parts: WorkerParts,
+  ports: IngressPorts,
+  streams: StreamServer,
+): CallServer | undefined {
   const { callHandlers, publishedPorts, clock, log } = parts;
   if (callHandlers === undefined) return undefined;
   const reports = routeReportsHandlers(routeReports(publishedPorts, () => ports.failures));
-  return new CallServer({ handlers: [...callHandlers, ...reports], clock, log });
+  return new CallServer({ streams, handlers: [...callHandlers, ...reports], clock, log });
 }
 
 function newDataPlane(

@@ -24,6 +24,7 @@ import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
+import type { StreamOpener } from './streams.ts';
 import type { TokenApi } from './token-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
@@ -252,6 +253,8 @@ export interface ClusterApi {
    * with `unavailable` when the node has no session or is of a release without calls, `notImplemented`, `timeout`, `tooBusy` or `limitExceeded`.
    */
   channelTo(nodeId: string): RpcChannel;
+  /** Opens a byte stream to a handler on a node, whichever manager has its session. */
+  readonly openStream: StreamOpener['openStream'];
 
   createService(
     context: RequestContext,

@@ -1,4 +1,5 @@
 import type { PeerIdentity } from './identity.ts';
+import type { NodeConnection } from './streams.ts';
 
 /** Roles that may call a method; declared in the .proto, no default. */
 export type RpcRole = 'manager' | 'worker' | 'proxy' | 'anyone';
@@ -50,6 +51,8 @@ export interface RpcChannel {
     request: Request,
     options: CallOptions,
   ): AsyncIterable<Response>;
+  /** Opens a separate connection to the same manager, for one byte stream. Absent on a channel that carries only calls. */
+  connect?(signal: AbortSignal): Promise<NodeConnection>;
 }
 
 /** A handler bound to its method, as a server registers it. */

@@ -31,6 +31,8 @@ export const Capability = {
   containerOptions: 'container-options',
   /** The node reports its probes of other nodes, and sends extra heartbeats while it is suspected. */
   probeReports: 'probe-reports',
+  /** The node serves byte streams (`proto/streams.proto`). */
+  streams: 'streams',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

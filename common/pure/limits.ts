@@ -319,6 +319,17 @@ export const limits = {
   nodeCalls: 32,
   /** Size of the request or the response of a call from a manager to a node. */
   nodeCallBytes: 524_288,
+  /** Byte streams that one node serves, and that one manager relays for one node. */
+  nodeStreams: 256,
+  /** Unread bytes in one direction of a byte stream. */
+  streamWindowBytes: 2_097_152,
+  /** Size of the request that opens a byte stream. */
+  streamRequestBytes: 65_536,
+  /** How long a manager waits for a node to accept a byte stream. */
+  streamOpenMs: 5000,
+  /** Interval of a byte stream's pings, and the silence after which the stream fails. */
+  streamPingMs: 1000,
+  streamSilenceMs: 8000,
 
   // ---- Joining and node addresses ----
 

@@ -81,6 +81,11 @@ export class CallBroker implements NodeCallsServer {
     };
   }
 
+  /** The channel to the manager that has the node's session, unless this one has it. */
+  otherManagerOf(nodeId: NodeId): RpcChannel | undefined {
+    return this.#listeners.has(nodeId) ? undefined : this.#parts.managerOf(nodeId);
+  }
+
   async *listenCalls(request: ListenCallsRequest, call: ServerCall): AsyncIterable<NodeCall> {
     const { nodeId } = call.peer;
     const session = this.#parts.sessionSignal(request.sessionId, call);
@@ -120,7 +125,7 @@ export class CallBroker implements NodeCallsServer {
   }
 
   async #route(nodeId: NodeId, call: NodeCall, signal: AbortSignal): Promise<CallResult> {
-    const manager = this.#listeners.has(nodeId) ? undefined : this.#parts.managerOf(nodeId);
+    const manager = this.otherManagerOf(nodeId);
     if (manager === undefined) return await this.#deliver(nodeId, call, signal);
     try {
       const request = newForwardCallRequest({ nodeId, call });

@@ -1,3 +1,4 @@
+import type { ByteStream, StreamOpener, StreamTarget } from '../../common/ports/streams.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
@@ -86,6 +87,8 @@ export interface ControlApiParts extends ManagersSeen {
   readonly logs: Pick<LogBroker, 'read'>;
   /** Sends RPCs from this manager to nodes. If absent, `channelTo` throws. */
   readonly calls?: Pick<CallBroker, 'channelTo'>;
+  /** Opens byte streams to nodes. If absent, `openStream` throws. */
+  readonly streams?: StreamOpener;
   readonly ca: CaParts;
   readonly calendar: Calendar;
   /** Absent if this manager has no key file. */
@@ -341,6 +344,12 @@ export class ControlApi implements ClusterApi {
     const { calls } = this.#parts;
     if (calls === undefined) throw new ShoalError('unavailable', 'this manager cannot call nodes');
     return calls.channelTo(asId(nodeId));
+  }
+
+  async openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream> {
+    const { streams } = this.#parts;
+    if (streams === undefined) throw new ShoalError('unavailable', 'this manager has no streams');
+    return await streams.openStream(target, signal);
   }
 
   async *logs(

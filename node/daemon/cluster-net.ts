@@ -1,4 +1,5 @@
 import type { DialedChannel, RpcHandler } from '../../common/ports/rpc.ts';
+import type { ConnectionServer } from '../../common/ports/streams.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { RoleNet } from '../roles/port.ts';
 import type { HostPort } from './addresses.ts';
@@ -11,7 +12,11 @@ export interface ClusterNet extends RoleNet {
    * Serves RPCs from other nodes on the address `place` until disposed.
    * @throws ShoalError `unavailable` if the address cannot be bound
    */
-  listen(place: HostPort, handlers: readonly RpcHandler[]): Promise<AsyncDisposable>;
+  listen(
+    place: HostPort,
+    handlers: readonly RpcHandler[],
+    streams?: ConnectionServer,
+  ): Promise<AsyncDisposable>;
   /** Calls `handler` after each certificate renewal, until disposed. */
   onRenew(handler: (identity: Identity) => void): Disposable;
 }

@@ -2,6 +2,7 @@ import { ClusterServer } from '../../common/platform/grpc/cluster-server.ts';
 import { dialForJoining, GrpcDialer } from '../../common/platform/grpc/dialer.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { DialedChannel, RpcDialer, RpcHandler } from '../../common/ports/rpc.ts';
+import type { ConnectionServer } from '../../common/ports/streams.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { HostPort } from './addresses.ts';
 import type { ClusterNet, ClusterNets } from './cluster-net.ts';
@@ -43,12 +44,14 @@ class GrpcNet implements ClusterNet {
   async listen(
     { host, port }: HostPort,
     handlers: readonly RpcHandler[],
+    streams?: ConnectionServer,
   ): Promise<AsyncDisposable> {
     const { clusterId } = this.#identity;
     const server = new ClusterServer({
       credentials: this.#identity,
       clusterId,
       handlers,
+      streams,
       metrics: this.#metrics,
     });
     await server.listen(host, port);

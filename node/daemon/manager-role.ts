@@ -68,7 +68,7 @@ export class ManagerRole implements LocalManager {
       parts.failed(error);
     };
     this.#manager = newManager({ ...parts, failed }, this.#consensus);
-    this.#server = new MemoryRpcServer(this.#manager.handlers, parts.clock);
+    this.#server = new MemoryRpcServer(this.#manager.handlers, parts.clock, this.#manager.streams);
   }
 
   /**
@@ -147,7 +147,7 @@ export class ManagerRole implements LocalManager {
     // milliseconds. Yield to the event loop between them.
     await clock.sleep(0, signal);
     const place = bindAddress(identity);
-    this.#listener = await net.listen(place, this.#manager.handlers);
+    this.#listener = await net.listen(place, this.#manager.handlers, this.#manager.streams);
     await clock.sleep(0, signal);
     this.#isServing = true;
   }

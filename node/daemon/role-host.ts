@@ -8,6 +8,7 @@ import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
+import type { StreamHandler } from '../../common/ports/streams.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/events/port.ts';
@@ -52,6 +53,8 @@ export interface RoleHostParts {
   readonly serviceNames: ServiceNames;
   /** The RPCs that managers may call on this node. */
   readonly callHandlers?: readonly RpcHandler[] | undefined;
+  /** The byte streams that other nodes may open to this node. */
+  readonly streamHandlers?: readonly StreamHandler[] | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly entropy: Entropy;
@@ -106,6 +109,7 @@ export async function startHostWorker(
     log,
     hostNetworks: host,
     callHandlers: parts.callHandlers,
+    streamHandlers: parts.streamHandlers,
     managerPort: () => readHostPort(identity.current.listenAddress).port,
     describe: (description) => ({
       ...description,

@@ -13,6 +13,7 @@ import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
 import * as routes from '../../proto/gen/routes.ts';
 import * as specs from '../../proto/gen/specs.ts';
+import * as streams from '../../proto/gen/streams.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
 import type {
@@ -43,6 +44,7 @@ export interface Codec {
 const modules: Readonly<Record<string, unknown>> = {
   ...attachments,
   ...calls,
+  ...streams,
   ...changeset,
   ...diagnosis,
   ...dispatcher,

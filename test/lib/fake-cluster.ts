@@ -257,6 +257,8 @@ export class FakeCluster implements ClusterApi {
   logsAsked: { readonly selector: LogSelector; readonly options: LogOptions } | undefined;
   openLogs = 0;
 
+  openStream: ClusterApi['openStream'] = () => this.channelTo();
+
   channelTo(): never {
     throw new ShoalError('unavailable', 'the node has no session that takes calls');
   }

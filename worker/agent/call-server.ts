@@ -14,7 +14,8 @@ import {
   type CallResult,
   type NodeCall,
 } from '../../proto/gen/calls.ts';
-import { nodeCallsClient, type NodeCallsClient } from '../../proto/rpc/calls.ts';
+import { nodeCallsClient } from '../../proto/rpc/calls.ts';
+import type { StreamServer } from './stream-server.ts';
 
 /**
  * Delay before the agent reopens the call stream to an older manager that does not implement it, in
@@ -25,6 +26,7 @@ const olderManagerMs = 60_000;
 export interface CallServerParts {
   /** The unary methods that managers may call on this node. */
   readonly handlers: readonly RpcHandler[];
+  readonly streams?: Pick<StreamServer, 'attach'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -43,22 +45,26 @@ export class CallServer {
    */
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     try {
-      await this.#listen(nodeCallsClient(channel), sessionId, signal);
+      await this.#listen(channel, sessionId, signal);
     } catch (error) {
       if (!isShoalError(error, 'notImplemented')) throw error;
       await this.#parts.clock.sleep(olderManagerMs, signal);
     }
   }
 
-  async #listen(client: NodeCallsClient, sessionId: string, signal: AbortSignal): Promise<void> {
+  async #listen(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
+    const client = nodeCallsClient(channel);
+    const { handlers, streams } = this.#parts;
+    const served = [...handlers, ...(streams?.attach(channel, group) ?? [])];
     const calls = client.listenCalls(newListenCallsRequest({ sessionId }), {
       signal: group.signal,
     });
     group.spawn('calls', async () => {
       for await (const call of calls) {
         group.spawn(call.method, async (inner) => {
-          const result = await this.#resultOf(call, inner);
+          const handler = served.find(({ method }) => method.name === call.method);
+          const result = await this.#resultOf(call, handler, inner);
           const answer = newAnswerCallRequest({ sessionId, callId: call.callId, result });
           await client.answerCall(answer, { signal: inner });
         });
@@ -72,11 +78,15 @@ export class CallServer {
    * Runs one call and encodes its result. An unexpected error in a handler fails only that call,
    * not the node.
    */
-  async #resultOf(call: NodeCall, signal: AbortSignal): Promise<CallResult> {
+  async #resultOf(
+    call: NodeCall,
+    handler: RpcHandler | undefined,
+    signal: AbortSignal,
+  ): Promise<CallResult> {
     const { clock, log } = this.#parts;
     try {
       const deadline = { clock, durationMs: call.deadlineMs, signal };
-      const response = await withDeadline(deadline, (inner) => this.#handle(call, inner));
+      const response = await withDeadline(deadline, (inner) => this.#handle(call, handler, inner));
       return newCallResult({ response });
     } catch (error) {
       signal.throwIfAborted();
@@ -87,8 +97,11 @@ export class CallServer {
     }
   }
 
-  async #handle(call: NodeCall, signal: AbortSignal): Promise<Uint8Array> {
-    const handler = this.#parts.handlers.find(({ method }) => method.name === call.method);
+  async #handle(
+    call: NodeCall,
+    handler: RpcHandler | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
     if (handler?.kind !== 'unary')
       throw new ShoalError('notImplemented', 'the node does not implement this call');
     const { method } = handler;

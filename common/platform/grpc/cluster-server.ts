@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js';
 import { noMetrics, type Metrics } from '../../ports/metrics.ts';
 import type { RpcHandler } from '../../ports/rpc.ts';
+import type { ConnectionServer } from '../../ports/streams.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import type { ClusterId } from '../../pure/ids.ts';
 import { limits } from '../../pure/limits.ts';
@@ -19,6 +20,7 @@ import { portMetrics, type PortRefusal } from './metrics.ts';
 import { joiningOptions, serverOptions } from './options.ts';
 import { PeerReader } from './peer-reader.ts';
 import { serviceOf } from './service.ts';
+import { StreamEndpoint, streamServername } from './stream-connections.ts';
 
 /** TLS credentials of the join endpoint, which requires no client certificate. */
 class OpenServerCredentials extends ServerCredentials {
@@ -42,6 +44,8 @@ interface ClusterServerParts {
   readonly credentials: NodeCredentials;
   readonly clusterId: ClusterId;
   readonly handlers: readonly RpcHandler[];
+  /** Serves the connections of byte streams, if given. */
+  readonly streams?: ConnectionServer | undefined;
   /** Receives the connection metrics, if given. */
   readonly metrics?: Metrics;
 }
@@ -49,7 +53,7 @@ interface ClusterServerParts {
 /**
  * Serves other nodes on one port. The TLS server name (SNI) selects the endpoint: the join
  * endpoint, which needs no certificate and offers only the methods open to `anyone`, or the mutual
- * TLS endpoint, which refuses non-members in the handshake.
+ * TLS endpoints for calls and for byte streams, which refuse non-members in the handshake.
  */
 export class ClusterServer implements AsyncDisposable {
   readonly #known: Server;
@@ -58,6 +62,7 @@ export class ClusterServer implements AsyncDisposable {
   readonly #openCredentials: OpenServerCredentials;
   readonly #knownInjector: ConnectionInjector;
   readonly #openInjector: ConnectionInjector;
+  readonly #streams: StreamEndpoint | undefined;
   readonly #acceptor: NetServer;
   readonly #sockets = new Set<Socket>();
   /** Limits connections that have not sent their TLS ClientHello yet. */
@@ -73,18 +78,21 @@ export class ClusterServer implements AsyncDisposable {
   readonly #refused: ReturnType<typeof portMetrics>;
   #trustRootPem: string;
 
-  constructor({ credentials, clusterId, handlers, metrics = noMetrics }: ClusterServerParts) {
+  constructor(parts: ClusterServerParts) {
+    const { credentials, clusterId, handlers, streams, metrics = noMetrics } = parts;
     this.#refused = portMetrics(metrics);
     this.#trustRootPem = credentials.trustRootPem;
     this.#knownCredentials = new ReloadableServerCredentials(credentials);
     this.#openCredentials = new OpenServerCredentials(credentials);
     this.#known = new Server(serverOptions);
     this.#open = new Server(joiningOptions);
-    const known = serviceOf(handlers, new PeerReader(clusterId));
+    const peers = new PeerReader(clusterId);
+    this.#streams = streams && new StreamEndpoint(credentials, peers, streams);
+    const known = serviceOf(handlers, peers);
     const forAnyone = handlers.filter(({ method }) => method.roles.includes('anyone'));
     const open = serviceOf(forAnyone, undefined);
     this.#known.addService(known.definition, known.implementation);
-    this.#open.addService(open.definition, open.implementation);
+    if (forAnyone.length > 0) this.#open.addService(open.definition, open.implementation);
     this.#knownInjector = this.#known.createConnectionInjector(this.#knownCredentials);
     this.#openInjector = this.#open.createConnectionInjector(this.#openCredentials);
     this.#acceptor = createServer({ noDelay: true }, (socket) => {
@@ -119,6 +127,7 @@ export class ClusterServer implements AsyncDisposable {
   update(credentials: NodeCredentials): void {
     this.#knownCredentials.update(credentials);
     this.#openCredentials.update(credentials);
+    this.#streams?.update(credentials);
     if (dropsRoot(this.#trustRootPem, credentials.trustRootPem))
       for (const socket of this.#sockets) socket.destroy();
     this.#trustRootPem = credentials.trustRootPem;
@@ -165,8 +174,9 @@ export class ClusterServer implements AsyncDisposable {
 
   #handOver(socket: Socket, received: Buffer, hello: ReturnType<typeof readClientHello>): void {
     socket.unshift(received);
-    const isJoining = hello.kind === 'named' && hello.servername === joinServername;
-    if (!isJoining) this.#knownInjector.injectConnection(socket);
+    const servername = hello.kind === 'named' ? hello.servername : '';
+    if (servername === streamServername && this.#streams) this.#streams.inject(socket);
+    else if (servername !== joinServername) this.#knownInjector.injectConnection(socket);
     else if (this.#admit(socket, this.#joining, { timeMs: limits.rpcJoiningMs, refusal: 'time' }))
       this.#openInjector.injectConnection(socket);
   }

@@ -12,6 +12,7 @@ import {
 import { dropsRoot } from '../tls/roots.ts';
 import { GrpcChannel } from './channel.ts';
 import { RenewingChannel } from './renewing-channel.ts';
+import { connectForStream } from './stream-connections.ts';
 
 /** The TLS server name (SNI) that selects the join endpoint, for nodes without a certificate. */
 export const joinServername = 'swarm-join';
@@ -46,6 +47,7 @@ export class GrpcDialer implements RpcDialer {
   dial(manager: Parameters<RpcDialer['dial']>[0]): DialedChannel {
     const channel: RenewingChannel = new RenewingChannel({
       open: () => this.#open(manager),
+      connect: (signal) => connectForStream(manager.address, this.#tlsFor(manager.nodeId), signal),
       closed: () => this.#channels.delete(channel),
     });
     this.#channels.add(channel);
@@ -53,12 +55,20 @@ export class GrpcDialer implements RpcDialer {
   }
 
   #open({ nodeId, address }: Parameters<RpcDialer['dial']>[0]): DialedChannel {
-    const isExpected = identityCheck((peer) => isManagerOf(peer, this.#clusterId, nodeId));
-    this.#context ??= secureContextOf(this.#credentials);
-    const credentials = ChannelCredentials.createFromSecureContext(this.#context, {
-      checkServerIdentity: isExpected,
-    });
+    const { secureContext, ...verify } = this.#tlsFor(nodeId);
+    const credentials = ChannelCredentials.createFromSecureContext(secureContext, verify);
     return new GrpcChannel(address, credentials, nodeId ?? anyManagerServername);
+  }
+
+  #tlsFor(nodeId: string | undefined): {
+    readonly secureContext: SecureContext;
+    readonly checkServerIdentity: ReturnType<typeof identityCheck>;
+  } {
+    this.#context ??= secureContextOf(this.#credentials);
+    return {
+      secureContext: this.#context,
+      checkServerIdentity: identityCheck((peer) => isManagerOf(peer, this.#clusterId, nodeId)),
+    };
   }
 }
 

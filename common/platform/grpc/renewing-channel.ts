@@ -1,4 +1,13 @@
 import type { CallOptions, DialedChannel, RpcMethod } from '../../ports/rpc.ts';
+import type { NodeConnection } from '../../ports/streams.ts';
+
+interface RenewingChannelParts {
+  /** Creates a channel with the current credentials. */
+  readonly open: () => DialedChannel;
+  /** Opens a byte stream's connection with the current credentials. */
+  readonly connect: (signal: AbortSignal) => Promise<NodeConnection>;
+  readonly closed: () => void;
+}
 
 /** A connection and the number of its calls in flight. */
 interface Leg {
@@ -11,14 +20,15 @@ interface Leg {
  * use a new connection, while the streams of a session finish on the old one.
  */
 export class RenewingChannel implements DialedChannel {
+  readonly connect: (signal: AbortSignal) => Promise<NodeConnection>;
   readonly #open: () => DialedChannel;
   readonly #closed: () => void;
   readonly #legs = new Set<Leg>();
   #current: Leg;
   #isClosed = false;
 
-  /** @param open creates a channel with the current credentials */
-  constructor({ open, closed }: { open: () => DialedChannel; closed: () => void }) {
+  constructor({ open, connect, closed }: RenewingChannelParts) {
+    this.connect = connect;
     this.#open = open;
     this.#closed = closed;
     this.#current = this.#newLeg();

@@ -7,9 +7,11 @@ import type {
   RpcMethod,
   ServerCall,
 } from '../../ports/rpc.ts';
+import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { InvariantError } from '../../pure/invariant.ts';
 import { limits } from '../../pure/limits.ts';
+import { memoryConnection } from '../streams/memory-connection.ts';
 import { TaskGroup } from '../task-group.ts';
 import { MemoryCall } from './memory-call.ts';
 import { StreamQueue } from './stream-queue.ts';
@@ -34,11 +36,13 @@ export interface RpcLink {
 export class MemoryRpcServer implements AsyncDisposable {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
   readonly #clock: Clock;
+  readonly #streams: ConnectionServer | undefined;
   readonly #group = new TaskGroup();
   readonly #channels = new Set<MemoryRpcChannel>();
   #isClosed = false;
 
-  constructor(handlers: readonly RpcHandler[], clock: Clock) {
+  constructor(handlers: readonly RpcHandler[], clock: Clock, streams?: ConnectionServer) {
+    this.#streams = streams;
     this.#handlers = new Map(handlers.map((handler) => [handler.method.name, handler]));
     this.#clock = clock;
   }
@@ -47,6 +51,7 @@ export class MemoryRpcServer implements AsyncDisposable {
   channel(peer: PeerIdentity, link?: RpcLink): MemoryRpcChannel {
     const channel = new MemoryRpcChannel({
       handlers: this.#handlers,
+      streams: this.#streams,
       clock: this.#clock,
       group: this.#group,
       peer,
@@ -73,6 +78,7 @@ export class MemoryRpcServer implements AsyncDisposable {
 /** The server-side state that one in-memory channel uses. */
 interface Connection {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
+  readonly streams: ConnectionServer | undefined;
   readonly clock: Clock;
   /** Runs the RPC handlers and the deadline timers. */
   readonly group: TaskGroup;
@@ -138,6 +144,17 @@ export class MemoryRpcChannel implements RpcChannel {
       if (message === undefined) return;
       yield method.decodeResponse(message);
     }
+  }
+
+  /** The connection does not pass through the channel's `RpcLink`. It closes with the server. */
+  async connect(): Promise<NodeConnection> {
+    const { streams, peer, group } = this.#connection;
+    if (!this.#isConnected) throw connectionLost();
+    if (streams === undefined)
+      throw new ShoalError('notImplemented', 'the manager on the way is of an older release');
+    const [client, server] = memoryConnection(group.signal);
+    void streams(server, peer);
+    return await Promise.resolve(client);
   }
 
   #begin(method: string, options: CallOptions, defaultDeadlineMs: number | undefined): OpenCall {

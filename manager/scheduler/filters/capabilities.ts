@@ -19,6 +19,7 @@ const features: Readonly<Record<Capability, string>> = {
   templates: 'Go templates',
   plugins: 'plugin lists',
   'probe-reports': 'probe reports',
+  streams: 'streams between nodes',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

@@ -1,0 +1,127 @@
+// The connections of byte streams. They share the cluster port with gRPC; the TLS server name tells them apart.
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import {
+  connect,
+  createServer,
+  type ConnectionOptions,
+  type Server,
+  type TLSSocket,
+} from 'node:tls';
+import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
+import { ShoalError } from '../../pure/errors.ts';
+import { limits } from '../../pure/limits.ts';
+import { Wakeup } from '../../run/wakeup.ts';
+import { contextOptions, type NodeCredentials } from '../tls/credentials.ts';
+import type { PeerReader } from './peer-reader.ts';
+
+/** The TLS server name (SNI) that selects the stream endpoint. */
+export const streamServername = 'swarm-stream';
+const protocol = 'shoal-stream/1';
+
+/** The stream endpoint of the cluster port. It accepts only nodes of the cluster. */
+export class StreamEndpoint {
+  readonly #server: Server;
+
+  constructor(credentials: NodeCredentials, peers: PeerReader, serve: ConnectionServer) {
+    const options = {
+      ...contextOptions(credentials),
+      requestCert: true,
+      rejectUnauthorized: true,
+      handshakeTimeout: limits.tlsHandshakeMs,
+      ALPNProtocols: [protocol],
+    };
+    this.#server = createServer(options, (socket) => {
+      const connection = new SocketConnection(socket);
+      const certificate = socket.getPeerX509Certificate()?.raw;
+      const peer = certificate && peers.read(certificate, Date.now());
+      if (peer === undefined) connection.close();
+      else void serve(connection, peer);
+    });
+    this.#server.on('tlsClientError', (_error, socket) => socket.destroy());
+  }
+
+  inject(socket: Socket): void {
+    this.#server.emit('connection', socket);
+  }
+
+  update(credentials: NodeCredentials): void {
+    this.#server.setSecureContext(contextOptions(credentials));
+  }
+}
+
+/**
+ * Connects to a manager's stream endpoint.
+ * @param address host:port
+ * @throws ShoalError `unavailable`; `notImplemented` if the manager is of an older release
+ */
+export async function connectForStream(
+  address: string,
+  tls: Pick<ConnectionOptions, 'secureContext' | 'checkServerIdentity'>,
+  signal: AbortSignal,
+): Promise<NodeConnection> {
+  const colon = address.lastIndexOf(':');
+  const socket = connect({
+    ...tls,
+    host: address.slice(0, colon).replace(/^\[|\]$/g, ''),
+    port: Number(address.slice(colon + 1)),
+    servername: streamServername,
+    // An older manager serves only gRPC, and shows that by choosing `h2`.
+    ALPNProtocols: [protocol, 'h2'],
+  });
+  const connection = new SocketConnection(socket);
+  const timer = setTimeout(() => socket.destroy(new Error('timed out')), limits.rpcConnectMs);
+  try {
+    await once(socket, 'secureConnect', { signal });
+  } catch (cause) {
+    connection.close();
+    signal.throwIfAborted();
+    throw new ShoalError('unavailable', 'the manager on the way cannot be reached', { cause });
+  } finally {
+    clearTimeout(timer);
+  }
+  socket.setNoDelay(true);
+  if (socket.alpnProtocol === protocol) return connection;
+  connection.close();
+  throw new ShoalError('notImplemented', 'the manager on the way is of an older release');
+}
+
+class SocketConnection implements NodeConnection {
+  readonly #socket: TLSSocket;
+  readonly #readable = new Wakeup();
+  readonly #writable = new Wakeup();
+
+  constructor(socket: TLSSocket) {
+    this.#socket = socket;
+    // Both ends of a stream send pings, so an idle connection has lost them both.
+    socket.setTimeout(2 * limits.streamSilenceMs, () => socket.destroy());
+    socket.on('error', () => undefined);
+    socket.on('readable', () => {
+      this.#readable.notify();
+    });
+    socket.on('drain', () => {
+      this.#writable.notify();
+    });
+    socket.on('close', () => {
+      this.#readable.notify();
+      this.#writable.notify();
+    });
+  }
+
+  async read(): Promise<Uint8Array | undefined> {
+    for (;;) {
+      const chunk: unknown = this.#socket.read();
+      if (Buffer.isBuffer(chunk)) return chunk;
+      if (this.#socket.destroyed) return undefined;
+      await this.#readable.next();
+    }
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    if (this.#socket.writable && !this.#socket.write(bytes)) await this.#writable.next();
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
