@@ -152,6 +152,10 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     return this.#counts.bytesUp + this.#counts.bytesDown;
   }
 
+  get hasHttpRoutes(): boolean {
+    return this.#http.isListening;
+  }
+
   stats(signal: AbortSignal): Promise<ProxyStats> {
     signal.throwIfAborted();
     const { accepted, open, connectFailures, bytesUp, bytesDown } = this.#counts;

@@ -75,6 +75,10 @@ export class HttpProxy implements ConnectionHost {
     return this.#listeners.failures;
   }
 
+  get isListening(): boolean {
+    return this.#ports.length > 0;
+  }
+
   get openConnections(): number {
     return this.#connections.size;
   }

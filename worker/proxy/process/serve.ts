@@ -25,6 +25,8 @@ import { tcpHandles } from './tcp-handles.ts';
 
 /** Interval at which the proxy checks that its directory and control socket still exist. */
 const watchPeriodMs = 2_000;
+/** How long a proxy with HTTP routes must be without traffic before it releases memory. Doing so discards the optimized code of the request path. */
+const httpQuietMs = 30_000;
 /** How long open connections may last after SIGTERM. */
 const terminationGraceMs = 10_000;
 /** Timeout of the startup check for another proxy on the same data root. */
@@ -148,11 +150,13 @@ function collectYoung(): void {
  */
 function shrinkWhenQuiet(proxy: Proxy): void {
   let seen = 0;
+  let quietMs = 0;
   let isShrunk = true;
   setInterval(() => {
     const carried = proxy.carriedBytes;
-    if (carried !== seen) isShrunk = false;
-    else if (!isShrunk) {
+    quietMs = carried === seen ? quietMs + watchPeriodMs : 0;
+    if (quietMs === 0) isShrunk = false;
+    else if (!isShrunk && (quietMs >= httpQuietMs || !proxy.hasHttpRoutes)) {
       isShrunk = true;
       globalThis.gc?.({ type: 'major', flavor: 'last-resort' });
     }
