@@ -46,6 +46,8 @@ export async function withDeadline<T>(
  */
 export function awaitWithin<T>(limit: TimeLimit | Deadline, promise: Promise<T>): Promise<T> {
   const deadline = { signal: new AbortController().signal, ...limit };
+  // With an aborted signal `withDeadline` never runs its work, and a rejection would be unhandled.
+  promise.catch(() => undefined);
   return withDeadline(deadline, (inner) => awaitSignal(promise, inner));
 }
 

@@ -46,4 +46,20 @@ describe('awaitWithin', () => {
     expect(await awaitWithin(deadline, Promise.resolve(7))).toBe(7);
     expect(clock.nextDueMs()).toBeUndefined();
   });
+
+  it('handles a later rejection of the promise if the signal was already aborted', async () => {
+    const unhandled: unknown[] = [];
+    const record = (reason: unknown) => unhandled.push(reason);
+    process.on('unhandledRejection', record);
+    const { promise, reject } = Promise.withResolvers<void>();
+    const clock = new VirtualClock();
+    const signal = AbortSignal.abort(new Error('enough'));
+    await expect(awaitWithin({ clock, durationMs: 100, signal }, promise)).rejects.toThrow(
+      'enough',
+    );
+    reject(new Error('the connection was closed'));
+    await clock.settle();
+    process.off('unhandledRejection', record);
+    expect(unhandled).toEqual([]);
+  });
 });
