@@ -1,6 +1,6 @@
 /** `--format` of the verbs that list and inspect. Every function here throws ShoalError `invalidArgument` for a bad template. */
 import { limits } from '../../common/pure/limits.ts';
-import { Budget } from '../../common/pure/template/budget.ts';
+import { TemplateBudget } from '../../common/pure/template/budget.ts';
 import { fromText, toText } from '../../common/pure/template/byte-string.ts';
 import { Template } from '../../common/pure/template/template.ts';
 import { asString, fromJson, isFields, structOf } from '../../common/pure/template/value.ts';
@@ -68,8 +68,8 @@ function listSource(format: string): string {
 }
 
 function compile(source: string, functions: Functions): (data: Value) => string {
-  const newBudget = (): Budget =>
-    new Budget({ steps: limits.templateFileSteps, outputBytes: limits.templateFileBytes });
+  const newBudget = (): TemplateBudget =>
+    new TemplateBudget({ steps: limits.templateFileSteps, outputBytes: limits.templateFileBytes });
   const template = new Template(fromText(source), functions, newBudget());
   return (data) => toText(template.run(data, newBudget()));
 }

@@ -37,7 +37,7 @@ export function usedSubnets(view: StoreView, exceptId = ''): readonly UsedSubnet
  * Returns the host networks that a node reports, plus its own addresses, since older nodes report
  * no networks.
  */
-export function hostNetworksOf({ status }: NodeRow): readonly HostNetwork[] {
+export function reportedHostNetworks({ status }: NodeRow): readonly HostNetwork[] {
   const addresses = [status.address, status.description?.dataPathAddress ?? ''];
   return [
     ...(status.description?.hostNetworks ?? []),
@@ -49,7 +49,7 @@ export function hostNetworksOf({ status }: NodeRow): readonly HostNetwork[] {
 export function hostRanges(view: StoreView): readonly Ipv4Cidr[] {
   return view
     .nodes()
-    .flatMap(hostNetworksOf)
+    .flatMap(reportedHostNetworks)
     .flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
 }
 

@@ -19,7 +19,7 @@ import { take } from '../store/ops.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import {
-  hostNetworksOf,
+  reportedHostNetworks,
   hostRanges,
   lingeringSubnets,
   usedSubnets,
@@ -59,7 +59,7 @@ export function subnetClaims(networkId: string, { subnet, vni }: NetworkAllocati
 /** Returns an error message if `subnet` would shadow a route on some node, otherwise undefined. */
 export function shadowError(view: StoreView, subnet: string): string | undefined {
   for (const node of view.nodes()) {
-    const shadowed = shadowedBy(subnet, hostNetworksOf(node));
+    const shadowed = shadowedBy(subnet, reportedHostNetworks(node));
     if (shadowed === undefined) continue;
     const name = node.status.description?.hostname || node.id;
     return `subnet ${subnet} would shadow ${shadowed.description} on node ${name}: choose another subnet`;

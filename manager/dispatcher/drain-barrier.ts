@@ -7,7 +7,7 @@ import type { NodeEvent, ServiceEvent, StoreEvent } from '../store/events.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isWell, publishesPorts, servesTraffic } from './endpoint-set.ts';
+import { isWell, hasPublishedEndpoint, servesTraffic } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
 
 /** How long the drain barrier waits for a node's acknowledgement, in milliseconds. */
@@ -220,7 +220,7 @@ export class DrainBarrier {
 /** The revision at which nodes stop sending new connections to the service: `revision`, unless it had lost its ports, networks and route before. */
 function closedAt(service: ServiceRow, revision: number): number {
   const { current, previous, networkVersion } = service;
-  if (publishesPorts(service) || namesNetworks(current) || current.spec.route !== undefined)
+  if (hasPublishedEndpoint(service) || namesNetworks(current) || current.spec.route !== undefined)
     return revision;
   const unroutedAt = previous?.spec.route === undefined ? 0 : current.version;
   return Math.min(Math.max(networkVersion, unroutedAt), revision);

@@ -38,7 +38,7 @@ export function endpointSetOf(
 }
 
 /** True if the service publishes a port in ingress mode, that is, on every node. */
-export function publishesPorts({ endpoint }: ServiceRow): boolean {
+export function hasPublishedEndpoint({ endpoint }: ServiceRow): boolean {
   return endpoint?.ports.some(isIngress) === true;
 }
 

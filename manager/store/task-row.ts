@@ -30,7 +30,7 @@ export function taskRowOf(object: Task, revision: SpecRevisionRow): TaskDraft {
 }
 
 /** Builds the row of a newly created task. */
-export function createTask(object: Task, revision: SpecRevisionRow, at: Stamp): TaskRow {
+export function newTaskRow(object: Task, revision: SpecRevisionRow, at: Stamp): TaskRow {
   const task = taskRowOf(object, revision);
   if (task.createdAtMs === 0) task.createdAtMs = at.clusterMs;
   task.updatedAtMs = at.clusterMs;
@@ -71,7 +71,7 @@ export function putTaskPlacement(
 }
 
 /** Returns a copy of `task` with its network facet replaced or removed. */
-export function putTaskNetwork(task: TaskRow, value: TaskNetwork | undefined, at: Stamp): TaskRow {
+export function withTaskNetwork(task: TaskRow, value: TaskNetwork | undefined, at: Stamp): TaskRow {
   const next = changed(task, at);
   setNetwork(next, value);
   next.networkVersion = value === undefined ? 0 : at.revision;

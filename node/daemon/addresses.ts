@@ -74,7 +74,7 @@ export function bindAddress({ listenAddress, advertiseAddress }: Place): HostPor
 }
 
 /** Returns a manager's Raft address: the same host, the next port. */
-export function consensusAddress(manager: HostPort): HostPort {
+export function consensusHostPort(manager: HostPort): HostPort {
   return { host: manager.host, port: manager.port + 1 };
 }
 

@@ -17,7 +17,7 @@ import type { EventBroker } from '../../manager/events/port.ts';
 import { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
-import { bindAddress, consensusAddress, hostPortText, readHostPort } from './addresses.ts';
+import { bindAddress, consensusHostPort, hostPortText, readHostPort } from './addresses.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 
@@ -157,8 +157,8 @@ function transportConfig(identity: Identity): TransportConfig {
   const { nodeId, raftId, clusterId, incarnation, recoversAs } = identity;
   const { certificatePem, privateKeyPem, trustRootPem } = identity;
   return {
-    listen: consensusAddress(bindAddress(identity)),
-    advertise: hostPortText(consensusAddress(readHostPort(identity.advertiseAddress))),
+    listen: consensusHostPort(bindAddress(identity)),
+    advertise: hostPortText(consensusHostPort(readHostPort(identity.advertiseAddress))),
     nodeId,
     raftId,
     clusterId,

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 
 import { ShoalError } from '../../common/pure/errors.ts';
-import { consensusAddress, hostPortText } from './addresses.ts';
+import { consensusHostPort, hostPortText } from './addresses.ts';
 import type { HostPort } from './addresses.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { HostPort } from './addresses.ts';
  * @throws ShoalError `unavailable`
  */
 export async function requireManagerPorts(listen: HostPort): Promise<void> {
-  for (const place of [listen, consensusAddress(listen)]) await requirePort(place, listen);
+  for (const place of [listen, consensusHostPort(listen)]) await requirePort(place, listen);
 }
 
 async function requirePort(place: HostPort, listen: HostPort): Promise<void> {

@@ -19,7 +19,7 @@ export function eventLine(event: ClusterEvent): string {
 /**
  * Merges lists of event lines by timestamp. A line without a timestamp stays after its predecessor.
  */
-export function inOrder(...sides: readonly (readonly string[])[]): readonly string[] {
+export function mergeEventLines(...sides: readonly (readonly string[])[]): readonly string[] {
   return sides
     .flatMap(withTimes)
     .sort((left, right) => Number(left.time - right.time))

@@ -3,7 +3,7 @@ import type { TaskFile, TaskFiles } from '../../common/ports/task-files.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { fileReferences } from '../../common/pure/file-references.ts';
 import { expandFiles, type SourceFile } from '../../common/pure/template/file-templates.ts';
-import type { NodeFacts } from '../../common/pure/template/task-context.ts';
+import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import type { Assignment, AssignmentsMessage, FileData } from '../../proto/gen/dispatcher.ts';
 
 const permissionBits = 0o777;
@@ -12,10 +12,10 @@ const permissionBits = 0o777;
 export class TaskSecrets {
   readonly #files: TaskFiles;
   readonly #log: Log;
-  readonly #node: () => NodeFacts;
+  readonly #node: () => TemplateNode;
   readonly #data = new Map<string, FileData>();
 
-  constructor(files: TaskFiles, log: Log, node: () => NodeFacts) {
+  constructor(files: TaskFiles, log: Log, node: () => TemplateNode) {
     this.#files = files;
     this.#log = log;
     this.#node = node;

@@ -25,7 +25,7 @@ import {
 } from '../routing/kernel/ip-script.ts';
 import type { TableListing } from '../routing/kernel/nft-listing.ts';
 import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
-import { hasBridges, planNode, type NodePlan } from '../routing/kernel/node-plan.ts';
+import { hasBridges, planKernelState, type NodePlan } from '../routing/kernel/node-plan.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';
@@ -221,7 +221,7 @@ export class KernelState {
     const { nodeId, tools } = this.#parts;
     const links = await tools.links(signal);
     const desired = this.#parts.desired();
-    const plan = planNode({ nodeId, ...desired, links });
+    const plan = planKernelState({ nodeId, ...desired, links });
     const table = hasBridges(plan) ? await tools.table(signal) : undefined;
     this.#boundPorts ??= portsOf(table, plan);
     const facts = this.#facts();

@@ -23,7 +23,7 @@ import {
   type ProxyStats,
 } from '../../proto/gen/node.ts';
 import { httpListenPorts } from '../routing/http/listen-ports.ts';
-import { planPorts } from '../routing/port-plan.ts';
+import { planProxyPorts } from '../routing/port-plan.ts';
 import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
@@ -157,7 +157,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     if (this.#waiters.size >= limits.proxyRequests) {
       throw new ShoalError('tooBusy', 'too many pending requests to the proxy');
     }
-    const plan = planPorts(sets);
+    const plan = planProxyPorts(sets);
     const endpoints = encodeEndpoints(newProxyEndpoints({ version, sets, http }));
     this.#sequence += 1;
     const { promise, resolve } = Promise.withResolvers<ProxyAcknowledge>();

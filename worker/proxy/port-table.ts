@@ -11,7 +11,7 @@ import {
   type PortFailure,
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
-import { comparePorts, portKey, type ProxyPortPlan } from '../routing/port-plan.ts';
+import { comparePorts, proxyPortKey, type ProxyPortPlan } from '../routing/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
 /** Backoff before a failed port bind is retried. */
@@ -71,7 +71,7 @@ export class PortTable {
     const gone = new Map(this.#ports);
     const fresh: PortListener[] = [];
     for (const published of plan.ports) {
-      const key = portKey(published);
+      const key = proxyPortKey(published);
       let port = this.#ports.get(key);
       if (port === undefined) {
         port = new PortListener(published, this.#parts.random.fork(`port ${key}`), this.#listen);
@@ -122,7 +122,7 @@ export class PortTable {
       if (!closed.balancer.isBusy) this.#closedPorts.delete(closed);
     }
     for (const port of ports) {
-      this.#ports.delete(portKey(port));
+      this.#ports.delete(proxyPortKey(port));
       this.#closedPorts.add(port);
       port.balancer.follow([]);
     }

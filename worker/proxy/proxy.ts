@@ -20,7 +20,7 @@ import {
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../routing/balancer.ts';
 import type { CertificateTable } from '../routing/http/certificate-table.ts';
-import { planPorts } from '../routing/port-plan.ts';
+import { planProxyPorts } from '../routing/port-plan.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
 import { DialDeadlines } from './dial-deadlines.ts';
@@ -241,7 +241,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
 
   async #follow(sets: readonly EndpointSet[], http: ProxyHttp | undefined): Promise<void> {
     this.#http.setRoutes(http);
-    const following = this.#ports.follow(planPorts(sets));
+    const following = this.#ports.follow(planProxyPorts(sets));
     this.#flows.leaveRemovedTasks();
     await following;
     await this.#http.listenFor(http);

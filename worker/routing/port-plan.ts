@@ -46,15 +46,15 @@ const highestPort = 65_535;
  * port (the allocator prevents this, but a stale journal might not), the lower service id wins and
  * the other is reported as a failure.
  */
-export function planPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
+export function planProxyPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
   const ports = new Map<string, PublishedPort>();
   const failures: PortFailure[] = [];
   for (const set of sets.toSorted((left, right) => compareText(left.serviceId, right.serviceId))) {
     for (const config of set.ports) {
       if (config.publishMode !== PublishMode.ingress || config.publishedPort === 0) continue;
       const published = publish(set, config);
-      const problem = problemOf(config) ?? conflictOf(ports.get(portKey(published)));
-      if (problem === undefined) ports.set(portKey(published), published);
+      const problem = problemOf(config) ?? conflictOf(ports.get(proxyPortKey(published)));
+      if (problem === undefined) ports.set(proxyPortKey(published), published);
       else failures.push(newFailure(config, problem));
     }
   }
@@ -65,7 +65,7 @@ export function planPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
 }
 
 /** Names a port, as in `53/udp`. */
-export function portKey({ port, protocol }: NamedPort): string {
+export function proxyPortKey({ port, protocol }: NamedPort): string {
   return `${String(port)}/${protocol}`;
 }
 
@@ -76,7 +76,7 @@ export function comparePorts(left: NamedPort, right: NamedPort): number {
 
 /** True when a set asks for any port that the proxy would have to serve. */
 export function publishesPorts(sets: readonly EndpointSet[]): boolean {
-  const plan = planPorts(sets);
+  const plan = planProxyPorts(sets);
   return plan.ports.length > 0;
 }
 

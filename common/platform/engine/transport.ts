@@ -26,7 +26,7 @@ export interface EngineCall {
 }
 
 /** A fully buffered engine response. */
-export interface EngineAnswer {
+export interface EngineTextResponse {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly text: string;
@@ -62,7 +62,7 @@ export class EngineTransport implements AsyncDisposable {
   }
 
   /** Sends a request and buffers the whole response. */
-  async request(call: EngineCall, signal: AbortSignal): Promise<EngineAnswer> {
+  async request(call: EngineCall, signal: AbortSignal): Promise<EngineTextResponse> {
     return await withEngineDeadline(call.limitMs, signal, async (bounded) => {
       const response = await this.#send(call, bounded, 0);
       const text = await readBounded(response.body);

@@ -5,7 +5,7 @@ import { TemplateError } from './template-error.ts';
 const bytesPerStep = 16;
 
 /** Bounds the time and the output of one or several templates. Time is counted in steps, so that every node gets the same result. */
-export class Budget {
+export class TemplateBudget {
   readonly #steps: number;
   readonly #outputBytes: number;
   #spent = 0;

@@ -1,4 +1,4 @@
-import type { Budget } from './budget.ts';
+import type { TemplateBudget } from './budget.ts';
 import { formatValue } from './format-value.ts';
 import type { Command, Control, Operand, Pipeline, Statement } from './syntax.ts';
 import { TemplateError } from './template-error.ts';
@@ -18,13 +18,13 @@ interface Arguments {
 /** Runs a syntax tree once. */
 export class Evaluator {
   readonly #functions: Functions;
-  readonly #budget: Budget;
+  readonly #budget: TemplateBudget;
   readonly #variables = new Map<number, Value>();
   #output = '';
   /** Where in the source the evaluator is, for errors. */
   #offset = 0;
 
-  constructor(functions: Functions, budget: Budget) {
+  constructor(functions: Functions, budget: TemplateBudget) {
     this.#functions = functions;
     this.#budget = budget;
   }

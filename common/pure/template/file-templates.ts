@@ -1,10 +1,15 @@
 import { isShoalError, ShoalError } from '../errors.ts';
 import type { FileKind } from '../file-references.ts';
 import { limits } from '../limits.ts';
-import { Budget } from './budget.ts';
+import { TemplateBudget } from './budget.ts';
 import { fromBytes, fromText, toBytes, toText } from './byte-string.ts';
 import { SpecTemplates } from './spec-templates.ts';
-import { taskContext, taskFunctions, type NodeFacts, type TaskFacts } from './task-context.ts';
+import {
+  taskContext,
+  taskFunctions,
+  type TemplateNode,
+  type TemplateTask,
+} from './task-context.ts';
 import { TemplateError } from './template-error.ts';
 import { Template } from './template.ts';
 import { asString, type Functions, type TemplateFunction, type Value } from './value.ts';
@@ -25,8 +30,8 @@ export interface SourceFile {
 
 /** All that the templated files of a task may read. */
 export interface FileScope {
-  readonly task: TaskFacts;
-  readonly node: NodeFacts;
+  readonly task: TemplateTask;
+  readonly node: TemplateNode;
   /** The container's variables, not yet expanded. */
   readonly env: readonly string[];
   readonly files: readonly SourceFile[];
@@ -64,7 +69,7 @@ export function checkFileSyntax(kind: FileKind, data: Uint8Array): void {
 function parseFile(
   kind: FileKind,
   data: Uint8Array,
-  { functions, budget }: { readonly functions: Functions; readonly budget: Budget },
+  { functions, budget }: { readonly functions: Functions; readonly budget: TemplateBudget },
 ): Template {
   try {
     return new Template(fromBytes(data), functions, budget);
@@ -77,8 +82,11 @@ function parseFile(
   }
 }
 
-function newBudget(): Budget {
-  return new Budget({ steps: limits.templateFileSteps, outputBytes: limits.templateFileBytes });
+function newBudget(): TemplateBudget {
+  return new TemplateBudget({
+    steps: limits.templateFileSteps,
+    outputBytes: limits.templateFileBytes,
+  });
 }
 
 /** Returns the container's expanded environment. If a name occurs twice, the first value counts. */

@@ -1,4 +1,4 @@
-import type { Budget } from './budget.ts';
+import type { TemplateBudget } from './budget.ts';
 import { TemplateError } from './template-error.ts';
 
 export interface Token {
@@ -22,7 +22,7 @@ const patterns: readonly (readonly [Token['kind'], RegExp])[] = [
 ];
 
 /** Splits a template into tokens. Comments, and the white space that trim markers remove, are left out. @throws TemplateError */
-export function tokenize(source: string, budget: Budget): readonly Token[] {
+export function tokenize(source: string, budget: TemplateBudget): readonly Token[] {
   const tokens: Token[] = [];
   const push = (token: Token): void => {
     budget.spend(1);

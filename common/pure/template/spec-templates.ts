@@ -1,9 +1,14 @@
 import { isShoalError, ShoalError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { expandBasic } from './basic-template.ts';
-import { Budget } from './budget.ts';
+import { TemplateBudget } from './budget.ts';
 import { fromText, toText } from './byte-string.ts';
-import { taskContext, taskFunctions, type NodeFacts, type TaskFacts } from './task-context.ts';
+import {
+  taskContext,
+  taskFunctions,
+  type TemplateNode,
+  type TemplateTask,
+} from './task-context.ts';
 import { Template } from './template.ts';
 import type { Value } from './value.ts';
 
@@ -24,12 +29,12 @@ interface TemplatedSpec {
 /** Expands the templates in the container spec of one task. They share one budget. */
 export class SpecTemplates {
   readonly #context: Value;
-  readonly #budget = new Budget({
+  readonly #budget = new TemplateBudget({
     steps: limits.templateSpecSteps,
     outputBytes: limits.templateSpecBytes,
   });
 
-  constructor(task: TaskFacts, node: NodeFacts) {
+  constructor(task: TemplateTask, node: TemplateNode) {
     this.#context = taskContext(task, node);
   }
 

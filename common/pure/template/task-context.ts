@@ -1,16 +1,16 @@
 import { joinBounded } from './format-value.ts';
-import { asString, mapOf, structOf } from './value.ts';
+import { asString, mapValue, structOf } from './value.ts';
 import type { Functions, TemplateFunction, Value } from './value.ts';
 
 /** What a template knows about the node. */
-export interface NodeFacts {
+export interface TemplateNode {
   readonly nodeId: string;
   readonly hostname: string;
   readonly platform: { readonly os: string; readonly architecture: string } | undefined;
 }
 
 /** What a template knows about the task. */
-export interface TaskFacts {
+export interface TemplateTask {
   readonly taskId: string;
   /** The task's slot; 0 for a task of a global service. */
   readonly slot: number;
@@ -31,13 +31,13 @@ export const taskFunctions: Functions = new Map<string, TemplateFunction>([
 ]);
 
 /** The value of `.` in the templates of a task and of its secrets and configs. */
-export function taskContext(task: TaskFacts, node: NodeFacts): Value {
+export function taskContext(task: TemplateTask, node: TemplateNode): Value {
   const slot = task.slot === 0 ? node.nodeId : String(task.slot);
   return structOf('Context', {
     Service: structOf('Service', {
       ID: task.serviceId,
       Name: task.serviceName,
-      Labels: mapOf(task.serviceLabels),
+      Labels: mapValue(task.serviceLabels),
     }),
     Node: structOf('Node', {
       ID: node.nodeId,

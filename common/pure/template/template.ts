@@ -1,5 +1,5 @@
 import { ShoalError } from '../errors.ts';
-import type { Budget } from './budget.ts';
+import type { TemplateBudget } from './budget.ts';
 import { builtins } from './builtins.ts';
 import { toText } from './byte-string.ts';
 import { Evaluator } from './evaluator.ts';
@@ -20,7 +20,7 @@ export class Template {
   readonly #statements: readonly Statement[];
 
   /** @param functions those beside the built-in ones. */
-  constructor(source: string, functions: Functions, budget: Budget) {
+  constructor(source: string, functions: Functions, budget: TemplateBudget) {
     this.#source = source;
     this.#functions = new Map([...builtins, ...functions]);
     const isFunction = (name: string): boolean =>
@@ -31,7 +31,7 @@ export class Template {
     });
   }
 
-  run(data: Value, budget: Budget): string {
+  run(data: Value, budget: TemplateBudget): string {
     return this.#reporting(() =>
       new Evaluator(this.#functions, budget).run(this.#statements, data),
     );

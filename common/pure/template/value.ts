@@ -48,7 +48,7 @@ export function structOf(type: string, fields: Readonly<Record<string, Value>>):
 }
 
 /** A `map[string]string` of texts. */
-export function mapOf(map: ReadonlyMap<string, string>): Fields {
+export function mapValue(map: ReadonlyMap<string, string>): Fields {
   const entries = [...map].map(([key, value]) => [key, fromText(value)] as const);
   return { kind: 'map', type: 'map[string]string', entries: sorted(entries) };
 }

@@ -22,7 +22,7 @@ const keyUsage = '2.5.29.15';
 const restrictions: readonly string[] = ['2.5.29.30', '2.5.29.37'];
 
 /** Validates a root that a user supplied. The PEM may have a BOM, CRLF or indentation. @returns a message when it cannot be used */
-export function readGivenRoot(given: GivenRoot, wallMs: number): Issuer | string {
+export function parseGivenRoot(given: GivenRoot, wallMs: number): Issuer | string {
   if (given.certificatePem.trim() === '')
     return 'if a signing CA key is provided, the signing CA cert must also be provided';
   if (given.keyPem.trim() === '')

@@ -15,7 +15,7 @@ import type {
   NodeSigner,
 } from '../port.ts';
 import { rootTemplate } from '../templates.ts';
-import { readGivenRoot } from './given-root.ts';
+import { parseGivenRoot } from './given-root.ts';
 import { isPublicKey, importPublicKey, sha256 } from './public-key.ts';
 import { verifyProof } from './verify-proof.ts';
 
@@ -64,7 +64,7 @@ export class X509Signer implements CertificateSigner, NodeSigner {
     const root =
       given === undefined
         ? await this.newSelfSigned(rootTemplate(wallMs))
-        : readGivenRoot(given, wallMs);
+        : parseGivenRoot(given, wallMs);
     if (typeof root === 'string') return root;
     const described = this.describe(root.certificateDer);
     const hasCurrentKey = equalBytes(

@@ -1,13 +1,13 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { expandFiles, type SourceFile } from '../../../common/pure/template/file-templates.ts';
 import { SpecTemplates, templatesOf } from '../../../common/pure/template/spec-templates.ts';
-import type { NodeFacts, TaskFacts } from '../../../common/pure/template/task-context.ts';
+import type { TemplateNode, TemplateTask } from '../../../common/pure/template/task-context.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 /** A task and a node that stand in for those that the scheduler will choose. */
 interface Sample {
-  readonly task: TaskFacts;
-  readonly node: NodeFacts;
+  readonly task: TemplateTask;
+  readonly node: TemplateNode;
 }
 
 /**

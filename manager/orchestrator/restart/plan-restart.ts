@@ -79,11 +79,13 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
     else wakeAtMs = earlier(wakeAtMs, now.nowMs + keptMs);
   }
   const turns = wanted.map((task) => ({ task, waitMs: msUntilActed(view, slot, task, now) }));
-  const isReplacing = turns.some(({ task, waitMs }) => waitMs === 0 && isOver(view, task));
+  const isReplacing = turns.some(
+    ({ task, waitMs }) => waitMs === 0 && needsReplacement(view, task),
+  );
   for (const { task, waitMs } of turns) {
     // Handle all finished tasks of the slot together, even if one is still in its delay. Otherwise
     // each would get its own replacement.
-    if (waitMs === 0 || (isReplacing && isOver(view, task))) {
+    if (waitMs === 0 || (isReplacing && needsReplacement(view, task))) {
       steps.push(...stepsOf(input, task, now));
     } else wakeAtMs = earlier(wakeAtMs, now.nowMs + waitMs);
   }
@@ -95,7 +97,7 @@ function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTim
   if (task.desiredState !== TaskState.ready) return 0;
   if (!isTerminal(task) && nodeLoss(view, task) !== undefined) return 0;
   const restMs = restOfDelayMs(task, now);
-  if (restMs > 0 || isOver(view, task)) return restMs;
+  if (restMs > 0 || needsReplacement(view, task)) return restMs;
   const stopping = slot.tasks.filter((other) => other !== task && isStillStopping(view, other));
   if (stopping.length === 0) return 0;
   const stopMs = Math.max(...stopping.map(stopMsMax));
@@ -117,7 +119,7 @@ export function stopMsMax({ revision }: TaskRow): number {
 }
 
 /** True when the task ended or has to leave its node. */
-export function isOver(view: StoreView, task: TaskRow): boolean {
+export function needsReplacement(view: StoreView, task: TaskRow): boolean {
   return isTerminal(task) || nodeLoss(view, task) !== undefined;
 }
 
@@ -158,7 +160,7 @@ function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): bo
   const at = slot.tasks.indexOf(task);
   return slot.tasks.some((other, index) => {
     if (other === task || !isWanted(other)) return false;
-    return index > at || (!isOver(view, other) && !freshness.isStale(other));
+    return index > at || (!needsReplacement(view, other) && !freshness.isStale(other));
   });
 }
 

@@ -32,7 +32,7 @@ import { Freshness } from '../slot/freshness.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss, readSilence } from './node-health.ts';
-import { isOver, planRestart, type RestartStep } from './plan-restart.ts';
+import { needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -55,7 +55,7 @@ export class RestartDecider implements Decider {
    */
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const mayChange = (task: TaskRow): boolean =>
-      isWanted(task) && (task.desiredState === TaskState.ready || isOver(view, task));
+      isWanted(task) && (task.desiredState === TaskState.ready || needsReplacement(view, task));
     for (const tasks of taskPages(view)) yield slotKeysOf(tasks.filter(mayChange));
   }
 

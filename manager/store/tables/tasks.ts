@@ -4,9 +4,9 @@ import type { Task, TaskDesired, TaskNetwork, TaskPlacement } from '../../../pro
 import type { SpecRevisionRow, TaskRow } from '../rows.ts';
 import { versionIn, type RowLookup, type TableDescription } from '../table-description.ts';
 import {
-  createTask,
+  newTaskRow,
   putTaskDesired,
-  putTaskNetwork,
+  withTaskNetwork,
   putTaskPlacement,
   putTaskStatus,
   taskObject,
@@ -40,7 +40,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
       isDeletable: true,
       version: (row) => row.networkVersion,
       put: (row, value: TaskNetwork | undefined, at, lookup) =>
-        putTaskNetwork(row, value && internNetwork(lookup, value), at),
+        withTaskNetwork(row, value && internNetwork(lookup, value), at),
     },
     {
       facet: Facet.status,
@@ -53,7 +53,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
     const revision = revisionFor(lookup, message);
     if (revision === undefined)
       return { kind: 'missing', table: Table.services, key: message.serviceId };
-    const row = createTask(internTask(lookup, message), revision, at);
+    const row = newTaskRow(internTask(lookup, message), revision, at);
     return typeof row === 'string' ? { kind: 'invalid', message: row } : row;
   },
   restore(message, record, lookup) {

@@ -28,7 +28,7 @@ const overdueShare = 0.85;
 
 const lookThere = 'run "shoal doctor" on that node';
 
-export function judgeNodes({ scope, nodes }: Observation): Finding[] {
+export function judgeNodeStates({ scope, nodes }: Observation): Finding[] {
   const own = nodes.flatMap((node) => nodeVerdicts(node).map((one) => on(node.name, one)));
   if (scope.kind === 'cluster') return own;
   if (scope.kind !== 'noQuorum') return [...own, onCluster(localOnly(scope))];

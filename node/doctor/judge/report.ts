@@ -1,5 +1,5 @@
 import type { DoctorCheck, DoctorReport, DoctorStatus } from '../../../proto/http/doctor-report.ts';
-import { judgeCertificates, judgeClocks, judgeNodes } from './cluster-checks.ts';
+import { judgeCertificates, judgeClocks, judgeNodeStates } from './cluster-checks.ts';
 import {
   judgeDisks,
   judgeEngines,
@@ -14,7 +14,7 @@ import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
 type Check = readonly [name: string, description: string, (seen: Observation) => Finding[]];
 
 const checks: readonly Check[] = [
-  ['nodes', 'every node is ready and answers', judgeNodes],
+  ['nodes', 'every node is ready and answers', judgeNodeStates],
   ['manager-ports', "the managers' TCP ports are reachable", judgeManagerPorts],
   ['data-ports', 'UDP for overlay networks passes between all nodes', judgeDataPorts],
   ['mtu', 'full-size packets pass between all nodes unfragmented', judgeMtu],

@@ -6,7 +6,7 @@ import type { Call, Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import { askEngineEvents, type EngineEvents, type EventSpan } from '../engine-events.ts';
 import { eventPasses } from '../event-filter.ts';
-import { eventLine, inOrder } from '../event-lines.ts';
+import { eventLine, mergeEventLines } from '../event-lines.ts';
 import type { Response } from '../http.ts';
 import { mergeStreams, type Source } from '../merge-streams.ts';
 import type { ApiParts } from '../parts.ts';
@@ -160,7 +160,7 @@ function clusterLines(
     try {
       const past = await events.next();
       const known = past.done === true ? [] : past.value.filter((event) => wasAsked(event, span));
-      yield encodeText(inOrder(ofEngine, linesOf(known)).join(''));
+      yield encodeText(mergeEventLines(ofEngine, linesOf(known)).join(''));
       if (span.isOver) return;
       for await (const batch of events) yield encodeText(linesOf(batch).join(''));
     } finally {

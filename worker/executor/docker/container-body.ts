@@ -9,7 +9,7 @@ import type {
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isNameServer } from '../../../common/pure/name-server.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
-import type { NodeFacts } from '../../../common/pure/template/task-context.ts';
+import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import {
   portProtocolName,
@@ -34,7 +34,7 @@ import { jsonInteger } from '../../../common/pure/wide-integer.ts';
  */
 export function containerBody(
   assignment: Assignment,
-  node: NodeFacts,
+  node: TemplateNode,
   attachments: readonly Attachment[],
 ): ContainerCreateBody {
   const task = assignment.spec;

@@ -11,7 +11,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import type { NodeFacts } from '../../../common/pure/template/task-context.ts';
+import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import {
   newNodeDescription,
@@ -33,7 +33,7 @@ import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
-import { attachmentsOf } from './task-attachments.ts';
+import { engineAttachmentsOf } from './task-attachments.ts';
 
 /** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
@@ -79,7 +79,7 @@ export class DockerExecutor implements Executor {
   }
 
   /** The node values that a task's templates can refer to. */
-  get node(): NodeFacts {
+  get node(): TemplateNode {
     const { nodeId, hostname } = this.#parts;
     return { nodeId, hostname, platform: this.#description.platform };
   }
@@ -131,7 +131,7 @@ export class DockerExecutor implements Executor {
     signal: AbortSignal,
   ): Promise<void> {
     if ((await this.inspect(assignment.taskId, signal)) !== undefined) return;
-    const attachments = attachmentsOf(assignment, this.#networks);
+    const attachments = engineAttachmentsOf(assignment, this.#networks);
     const body = containerBody(assignment, this.node, attachments);
     await this.#ensureImage(assignment, false, progress, signal);
     for (const network of assignment.networks) await this.#networks.ensure(network, signal);
@@ -302,7 +302,7 @@ export class DockerExecutor implements Executor {
    * that an interrupted earlier attempt connected are skipped.
    */
   async #joinNetworks(assignment: Assignment, name: string, signal: AbortSignal): Promise<void> {
-    const others = attachmentsOf(assignment, this.#networks).slice(1);
+    const others = engineAttachmentsOf(assignment, this.#networks).slice(1);
     if (others.length === 0) return;
     const joined = (await this.#details(assignment.taskId, signal))?.Networks ?? {};
     for (const attachment of others) {

@@ -16,7 +16,7 @@ export interface Attachment {
 }
 
 /** The task's networks: its overlay networks, then its node-local ones. */
-export function attachmentsOf(
+export function engineAttachmentsOf(
   assignment: Assignment,
   networks: Pick<TaskNetworks, 'engineName'>,
 ): readonly Attachment[] {

@@ -73,7 +73,7 @@ export interface NodePlanInput {
  * Computes the node's network plan from the topology. Networks and peers with a malformed id or
  * address are skipped.
  */
-export function planNode({ nodeId, topology, bridged, links }: NodePlanInput): NodePlan {
+export function planKernelState({ nodeId, topology, bridged, links }: NodePlanInput): NodePlan {
   const names = new Set(links.map(({ name }) => name));
   const networks = new Map<string, LocalNetwork>();
   for (const network of [...(topology?.networks ?? []), ...bridged]) {

@@ -7,7 +7,7 @@ import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { encodePeerReport, newPeerReport } from '../../../../proto/gen/node.ts';
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
-import { planNode, routedBridgeName } from '../../../../worker/routing/kernel/node-plan.ts';
+import { planKernelState, routedBridgeName } from '../../../../worker/routing/kernel/node-plan.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
@@ -81,7 +81,7 @@ class Node {
     this.group = new TaskGroup();
     this.group.spawn('dead backends', (signal) => this.backends.run(signal));
     const links = [{ name: routedBridgeName(front.id), addresses: [] }];
-    this.backends.planned(planNode({ nodeId, topology, bridged: [], links }));
+    this.backends.planned(planKernelState({ nodeId, topology, bridged: [], links }));
   }
 
   async stop() {

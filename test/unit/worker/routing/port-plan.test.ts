@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { newEndpoint, newEndpointSet, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig, PortProtocol, PublishMode } from '../../../../proto/gen/specs.ts';
-import { planPorts, publishesPorts } from '../../../../worker/routing/port-plan.ts';
+import { planProxyPorts, publishesPorts } from '../../../../worker/routing/port-plan.ts';
 
 function webSet(fields: Partial<EndpointSet> = {}): EndpointSet {
   return newEndpointSet({
@@ -16,9 +16,9 @@ function webSet(fields: Partial<EndpointSet> = {}): EndpointSet {
   });
 }
 
-describe('planPorts', () => {
+describe('planProxyPorts', () => {
   it('opens each published port with the service’s tasks behind it', () => {
-    expect(planPorts([webSet()])).toEqual({
+    expect(planProxyPorts([webSet()])).toEqual({
       ports: [
         {
           port: 8080,
@@ -37,7 +37,7 @@ describe('planPorts', () => {
   });
 
   it('keeps a port open whose service has no task that runs', () => {
-    const plan = planPorts([webSet({ endpoints: [] })]);
+    const plan = planProxyPorts([webSet({ endpoints: [] })]);
     expect(plan.ports.map(({ port, targets }) => ({ port, targets }))).toEqual([
       { port: 8080, targets: [] },
     ]);
@@ -48,14 +48,14 @@ describe('planPorts', () => {
       newPortConfig({ publishedPort: 80, targetPort: 80, publishMode: PublishMode.host }),
       newPortConfig({ publishedPort: 0, targetPort: 80 }),
     ];
-    expect(planPorts([webSet({ ports })])).toEqual({ ports: [], failures: [] });
+    expect(planProxyPorts([webSet({ ports })])).toEqual({ ports: [], failures: [] });
   });
 
   it('serves one number for tcp and udp, and says that sctp is not supported', () => {
     const ports = [PortProtocol.udp, PortProtocol.tcp, PortProtocol.sctp].map((protocol) =>
       newPortConfig({ publishedPort: 53, targetPort: 53, protocol }),
     );
-    const plan = planPorts([webSet({ ports })]);
+    const plan = planProxyPorts([webSet({ ports })]);
     expect(plan.ports.map(({ protocol }) => protocol)).toEqual(['tcp', 'udp']);
     expect(plan.failures).toEqual([
       {
@@ -71,7 +71,7 @@ describe('planPorts', () => {
       newPortConfig({ publishedPort: 70_000, targetPort: 80 }),
       newPortConfig({ publishedPort: 80, targetPort: 0 }),
     ];
-    expect(planPorts([webSet({ ports })]).failures.map(({ error }) => error)).toEqual([
+    expect(planProxyPorts([webSet({ ports })]).failures.map(({ error }) => error)).toEqual([
       'target port is out of range',
       'published port is out of range',
     ]);
@@ -83,7 +83,7 @@ describe('planPorts', () => {
       [webSet(), rival],
       [rival, webSet()],
     ]) {
-      const plan = planPorts(sets);
+      const plan = planProxyPorts(sets);
       expect(plan.ports.map(({ serviceId }) => serviceId)).toEqual(['api']);
       expect(plan.failures).toEqual([
         { port: 8080, protocol: 'tcp', error: 'port is published by another service' },
@@ -97,7 +97,7 @@ describe('planPorts', () => {
       newEndpoint({ taskId: 'b', address: '10.0.0.3' }),
       newEndpoint({ taskId: 'b', address: '10.0.0.4' }),
     ];
-    expect(planPorts([webSet({ endpoints })]).ports[0]?.targets).toEqual([
+    expect(planProxyPorts([webSet({ endpoints })]).ports[0]?.targets).toEqual([
       { taskId: 'b', nodeId: '', address: '10.0.0.3', port: 80 },
     ]);
   });

@@ -3,12 +3,12 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatFunctions } from '../../../../../cli/render/format-functions.ts';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
-import { Budget } from '../../../../../common/pure/template/budget.ts';
+import { TemplateBudget } from '../../../../../common/pure/template/budget.ts';
 import { fromText, toText } from '../../../../../common/pure/template/byte-string.ts';
 import { Template } from '../../../../../common/pure/template/template.ts';
 
 function run(source) {
-  const budget = new Budget({ steps: 100_000, outputBytes: 10_000 });
+  const budget = new TemplateBudget({ steps: 100_000, outputBytes: 10_000 });
   return toText(new Template(fromText(source), formatFunctions, budget).run(null, budget));
 }
 
