@@ -1,4 +1,4 @@
-// Runs the bench of the log once, briefly; `SHOAL_BENCH=full` runs it at full length. Only a collapse fails here: the disk
+// Runs the bench of the log once, briefly; `SHOAL_BENCH=full` runs it at full length. Only a gross regression fails the test: the disk
 // under the tests is shared.
 import { describe, expect, it } from 'vitest';
 import { measureWal } from './wal.ts';

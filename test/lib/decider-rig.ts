@@ -54,7 +54,7 @@ export class DeciderRig {
     return this.fixture.view;
   }
 
-  /** Lets time pass on both clocks. */
+  /** Advances time on both clocks. */
   advance(byMs: number): void {
     this.nowMs += byMs;
     this.fixture.wallMs += byMs;

@@ -150,7 +150,7 @@ export class DeciderWorld {
       this.#rig.desire(this.#taskNamed(name), TaskState[state as keyof typeof TaskState]);
       return [];
     },
-    // Lets time pass until `clock 2027-03-28T01:00:00Z`.
+    // Advances time until `clock 2027-03-28T01:00:00Z`.
     clock: ({ words: [time = ''] }) => {
       this.#rig.advance(Date.parse(time) - this.#rig.fixture.wallMs);
       return [];

@@ -117,7 +117,7 @@ export class NodeClient {
     await this.client.describe(request, this.options);
   }
 
-  /** Lets time pass, with heartbeats. */
+  /** Advances time, with heartbeats. */
   async live(durationMs: number): Promise<void> {
     for (let leftMs = durationMs; leftMs > 0; leftMs -= 5000) {
       await this.beat();

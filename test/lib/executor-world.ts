@@ -42,7 +42,7 @@ export interface ExecutorWorld {
   readonly executor: DockerExecutor;
   /** Makes the executor of another daemon. */
   readonly makeExecutor: (networks?: NodeNetworks, nodeId?: string) => DockerExecutor;
-  /** Lets time pass until `call` is done. */
+  /** Advances time until `call` is done. */
   readonly run: <T>(call: Promise<T>) => Promise<T>;
   /** Prepares and starts a task. */
   readonly launch: (assignment: Assignment) => Promise<void>;

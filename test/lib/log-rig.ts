@@ -50,7 +50,7 @@ export class LogClient {
   /** What is missing. */
   readonly missing: string[] = [];
   readonly messages: LogMessage[] = [];
-  /** How it ended; undefined while it goes on. */
+  /** How the log stream ended; undefined while it is open. */
   ended: string | undefined;
   readonly #abort = new AbortController();
   /** Number of messages that the client will still read. */

@@ -33,7 +33,7 @@ import { MemoryDisk } from './memory-disk.ts';
 import { noSigner } from './no-signer.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** How long anything may take, virtual milliseconds. */
+/** How long anything may take, in virtual milliseconds. */
 const runLimitMs = 60_000;
 const managerToken = 'SWMTKN-1-manager';
 /** SubjectPublicKeyInfo of a key on P-256, up to the point. */
@@ -93,7 +93,7 @@ export class ManagerGroup {
   readonly failed = new Set<number>();
   readonly #random: Random;
   readonly #changes: Partial<DriverOptions>;
-  /** Numbers of members that reach nobody. */
+  /** Numbers of the isolated members. */
   readonly #isolated = new Set<number>();
   readonly #latency: Random;
   #lives = 0;

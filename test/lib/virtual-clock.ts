@@ -100,7 +100,7 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Lets time pass until `condition` holds, at most `limitMs`.
+   * Advances time until `condition` holds, at most `limitMs`.
    * @throws when it does not hold by then, or nothing waits any more.
    */
   async advanceUntil(condition: () => boolean, limitMs: number): Promise<void> {

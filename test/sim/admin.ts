@@ -12,7 +12,7 @@ export interface NodeChange {
 /** Attempts, and the pause between them in virtual milliseconds, for a change that must succeed. */
 const triesMax = 100;
 const retryMs = 1000;
-/** The longest pause between two rotations of the unlock key, virtual milliseconds. */
+/** The longest pause between two rotations of the unlock key, in virtual milliseconds. */
 const rotateEveryMsMax = 15_000;
 
 /** A simulated administrator who manages the nodes with the docker CLI. */
@@ -53,13 +53,13 @@ export class Admin {
     }
   }
 
-  /** As `shoal rebalance --detach`, once. */
+  /** Simulates `shoal rebalance --detach`, once. */
   async rebalance(): Promise<void> {
     const answer = await this.#http.ask('POST', '/shoal/rebalance');
     this.#world.trace.add('admin', `rebalance: ${answer?.text.slice(0, 200) ?? 'no answer'}`);
   }
 
-  /** As `docker swarm unlock-key --rotate`, at random times. */
+  /** Simulates `docker swarm unlock-key --rotate`, at random times. */
   async rotateUnlockKeyUntil(untilMs: number): Promise<void> {
     const world = this.#world;
     const random = world.random.fork('unlock key');
@@ -75,7 +75,7 @@ export class Admin {
     }
   }
 
-  /** As `docker node demote` and `docker node rm --force`, until the node is gone. */
+  /** Simulates `docker node demote` and `docker node rm --force`, until the node is gone. */
   async remove(nodeId: NodeId): Promise<void> {
     const node = { nodeId, name: `old node ${nodeId.slice(0, 6)}` };
     for (let tries = 0; tries < triesMax; tries += 1) {

@@ -5,7 +5,7 @@ import { readService, serviceBody, type SeenService } from './service-json.ts';
 import type { ServiceShape } from './service-shape.ts';
 import type { World } from './world.ts';
 
-/** How often the docker CLI asks while it shows progress, virtual milliseconds. */
+/** How often the docker CLI asks while it shows progress, in virtual milliseconds. */
 const pollMs = 200;
 
 /** What the API says of the state of an update. */
@@ -94,7 +94,7 @@ export class CliClient {
     await this.#change(operation, target, shape);
   }
 
-  /** As `docker service rollback`: the server knows what the service was before. */
+  /** Simulates `docker service rollback`: the server knows what the service was before. */
   async #rollback(operation: Operation): Promise<void> {
     const { service } = operation;
     const before = await this.#inspect(service);
@@ -136,7 +136,7 @@ export class CliClient {
     else this.#mayHaveDone(name, absent, answer);
   }
 
-  /** As `docker service ls`. */
+  /** Simulates `docker service ls`. */
   async #list(): Promise<void> {
     const answer = await this.#ask('GET', '/services?status=true');
     if (answer?.status !== 200) return;
@@ -145,7 +145,7 @@ export class CliClient {
     for (const name of this.services.names()) this.#readSeen(name, found.get(name));
   }
 
-  /** As `docker service inspect`. */
+  /** Simulates `docker service inspect`. */
   async #inspect(name: string): Promise<SeenService | 'absent' | 'no answer'> {
     const answer = await this.#ask('GET', `/services/${name}`);
     if (answer === undefined || (answer.status !== 200 && answer.status !== 404)) {

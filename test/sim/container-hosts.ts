@@ -9,7 +9,7 @@ export const containerPort = 80;
 /** Engine's name of the cluster network over which published ports reach tasks. */
 const ingressName = 'shoal_ingress';
 
-/** How often a container tries to get an address that another one still has, virtual milliseconds. */
+/** How often a container tries to get an address that another one still has, in virtual milliseconds. */
 const retryMs = 500;
 
 const taskIdLabel = 'com.docker.swarm.task.id';

@@ -65,7 +65,7 @@ const fixedAddress = {
   handleSession: () => undefined,
   run: () => Promise.resolve(),
 };
-/** The longest time that a restarted manager waits for its key, virtual milliseconds. */
+/** The longest time that a restarted manager waits for its key, in virtual milliseconds. */
 const lockedMsMax = 1000;
 const never = new AbortController().signal;
 
@@ -232,7 +232,7 @@ export class Daemon {
     await this.#starting;
   }
 
-  /** As `docker swarm join`; resolves once the node was taken in. @throws ShoalError when it was not, as far as it knows */
+  /** Simulates `docker swarm join`; resolves once the node was taken in. @throws ShoalError when it was not, as far as it knows */
   async join(request: {
     readonly manager: { readonly nodeId: string; readonly address: string };
     readonly keyNumber: number;
@@ -252,7 +252,7 @@ export class Daemon {
     void this.start();
   }
 
-  /** As `docker swarm init --force-new-cluster` on a manager; resolves once it serves alone. @throws ShoalError where there is none */
+  /** Simulates `docker swarm init --force-new-cluster` on a manager; resolves once it serves alone. @throws ShoalError where there is none */
   async recover(): Promise<void> {
     this.#requireLook();
     const identity = this.#identity;
@@ -267,7 +267,7 @@ export class Daemon {
     await this.start();
   }
 
-  /** As `docker swarm leave --force`. @throws ShoalError while something is in the way */
+  /** Simulates `docker swarm leave --force`. @throws ShoalError while something is in the way */
   async leave(): Promise<void> {
     this.#requireLook();
     await this.#engine.ping(never);

@@ -140,7 +140,7 @@ async function printShrunk(replay: Replay, result: RunResult): Promise<void> {
   );
 }
 
-/** Processor time of this process: the other programs of the machine do not count. */
+/** CPU time of this process: the other programs of the machine do not count. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

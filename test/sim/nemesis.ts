@@ -13,7 +13,7 @@ import type { Fault } from './plan.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** Mean delay of a message while nothing is wrong, at most, virtual milliseconds. */
+/** Mean delay of a message while nothing is wrong, at most, in virtual milliseconds. */
 const calmLinkMs = 5;
 
 /** Injects the plan's faults, which may overlap, and heals all of them at the end. */

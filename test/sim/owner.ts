@@ -7,7 +7,7 @@ import { oneOf } from './options.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** Between two tries, virtual milliseconds. */
+/** Between two tries, in virtual milliseconds. */
 const retryMs = 500;
 
 /**
@@ -23,7 +23,7 @@ export class Owner {
     this.#random = world.random.fork('owner');
   }
 
-  /** As `docker swarm leave --force`. */
+  /** Simulates `docker swarm leave --force`. */
   async leave(node: SimNode): Promise<void> {
     // From here on the node may stop its containers without breaking an invariant.
     node.nodeId = asId('');
@@ -33,7 +33,7 @@ export class Owner {
     node.isLeftBehind = false;
   }
 
-  /** As `docker swarm init --force-new-cluster`. */
+  /** Simulates `docker swarm init --force-new-cluster`. */
   async recover(node: SimNode): Promise<void> {
     const before = node.daemon?.identity?.incarnation;
     let asked: Daemon | undefined;

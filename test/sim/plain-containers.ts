@@ -28,7 +28,7 @@ export function attachContainer(world: World, node: SimNode, network: string, id
   });
 }
 
-/** As `docker rm -f` at the engine itself, so the daemon has to notice. */
+/** Simulates `docker rm -f` at the engine itself, so the daemon has to notice. */
 export function removeContainers({ engine, isEngineUp }: SimNode): void {
   if (isEngineUp)
     for (const { id } of engine.containers().filter(isPlain)) engine.dropContainer(id);

@@ -17,7 +17,7 @@ export type UserAction =
   | { readonly kind: 'update'; readonly change: Partial<ServiceShape> }
   | { readonly kind: 'rollback' | 'remove' | 'list' | 'inspect' };
 
-/** An action of one client. Times are virtual milliseconds from the founding. */
+/** An action of one client. Times are virtual milliseconds since cluster init. */
 export interface Operation {
   /** `o1`, `o2`, … */
   readonly id: string;

@@ -12,7 +12,7 @@ import { override } from './override.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { noPlantedParts } from './planted-parts.ts';
 
-/** Long enough for nodes to have been well for long when a leader goes, virtual milliseconds. */
+/** Long enough for nodes to have been well for long when a leader goes, in virtual milliseconds. */
 const longChaosMs = 60_000;
 /** An entry that one manager skips. */
 const skippedEntry = 40;

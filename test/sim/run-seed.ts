@@ -29,7 +29,7 @@ export interface RunRequest {
   /** Only these items of the plan happen; absent = all. */
   readonly keep?: ReadonlySet<string>;
   readonly planted?: PlantedParts;
-  /** How long a healed world may take to converge, virtual milliseconds. */
+  /** How long a healed world may take to converge, in virtual milliseconds. */
   readonly convergenceMs?: number;
   readonly traceSink?: (line: string) => void;
   /** Runs in the founded cluster instead of the plan's traffic and faults. */

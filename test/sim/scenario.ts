@@ -87,7 +87,7 @@ export class Scenario {
     this.isOver = true;
   }
 
-  /** Founds the cluster, runs `script` and waits for the cluster to converge. */
+  /** Initialises the cluster, runs `script` and waits for the cluster to converge. */
   async runScript(script: (world: World) => Promise<void>): Promise<void> {
     await this.#world.found();
     await script(this.#world);
@@ -227,7 +227,7 @@ export class Scenario {
     }
   }
 
-  /** N2: connections come to tasks that run and are wanted, or did a moment ago. */
+  /** N2: connections reach only tasks that are running and desired, or were a moment ago. */
   #judge(taskId: string, port: number): void {
     const world = this.#world;
     const view = world.manager?.view;

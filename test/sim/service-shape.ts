@@ -17,7 +17,7 @@ export interface RestartRule {
   readonly delayMs: number;
   /** 0 = as many as it takes. */
   readonly attempts: number;
-  /** 0 = for ever. */
+  /** 0 = forever. */
   readonly windowMs: number;
 }
 

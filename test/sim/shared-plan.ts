@@ -1,7 +1,7 @@
 import type { Random } from '../../common/pure/random.ts';
 import { oneOf, type SimOptions } from './options.ts';
 
-/** What one of several clients does with services that all of them write. Times are virtual milliseconds from the founding. */
+/** What one of several clients does with services that all of them write. Times are virtual milliseconds since cluster init. */
 export interface SharedOperation {
   /** `s1`, `s2`, … */
   readonly id: string;
@@ -15,7 +15,7 @@ export const sharedNames: readonly string[] = ['shared-a', 'shared-b', 'shared-c
 
 /** Keeps each service under 200 operations, beyond which the linearizability check is slow. */
 const operationsMax = 180;
-/** Operations that come close to each other, and within what time, virtual milliseconds. */
+/** Operations that come close to each other, and within what time, in virtual milliseconds. */
 const roundSize = 9;
 const roundMs = 500;
 

@@ -35,7 +35,7 @@ const simpler: readonly Partial<SimOptions>[] = [
   { heartbeatMs: 5000 },
 ];
 
-/** Long enough for a small world that converges at all, virtual milliseconds; the first one had longer. */
+/** Long enough for a small world that converges at all, in virtual milliseconds; the first one had longer. */
 const shortConvergenceMs = 120_000;
 
 export interface ShrinkOptions {

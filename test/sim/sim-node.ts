@@ -56,7 +56,7 @@ export class SimNode implements Machine {
   /** False after a power cut. */
   isOn = true;
   isEngineUp = true;
-  /** Added to what every call of the disk takes, virtual milliseconds. */
+  /** Added to what every call of the disk takes, in virtual milliseconds. */
   diskSlowMs = 0;
   /** When its daemon started last. */
   bootedAtMs = 0;

@@ -36,7 +36,7 @@ export type StackAction =
 export interface StackOperation {
   /** `k1`, `k2`, … */
   readonly id: string;
-  /** Virtual milliseconds from the founding. */
+  /** Virtual milliseconds since cluster init. */
   readonly atMs: number;
   readonly client: number;
   readonly action: StackAction;

@@ -3,7 +3,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { World } from './world.ts';
 
-/** How long a visitor waits for an answer, virtual milliseconds. */
+/** How long a visitor waits for an answer, in virtual milliseconds. */
 const visitMs = 10_000;
 
 /**

@@ -195,7 +195,7 @@ export class World {
     await this.clock.sleep(durationMs, new AbortController().signal);
   }
 
-  /** Founds the cluster and lets all nodes join it; resolves once all its managers serve. */
+  /** Initialises the cluster and lets all nodes join it; resolves once all its managers serve. */
   async found(): Promise<void> {
     const [founder, ...others] = this.nodes;
     if (founder === undefined) return;
@@ -278,7 +278,7 @@ export class World {
     return nodeId === '' || this.manager?.view.node(nodeId) === undefined;
   }
 
-  /** As `docker swarm join` with the token of its role, through any manager. */
+  /** Simulates `docker swarm join` with the token of its role, through any manager. */
   async #join(node: SimNode): Promise<void> {
     const [via] = this.serving;
     const server = via?.daemon?.server;

@@ -144,7 +144,7 @@ async function complaintsOfNetworks(rig: Rig, tasks: readonly ShownTask[]): Prom
     : [];
 }
 
-/** Every replica answers on its published port, and nobody else. */
+/** Checks that exactly the service's replicas respond on its published port. */
 async function complaintsOfPorts(rig: Rig, expected: readonly Expected[]): Promise<string[]> {
   const complaints: string[] = [];
   for (const { name, replicas, port } of expected) {

@@ -32,7 +32,7 @@ export class Rig implements AsyncDisposable {
     }
   }
 
-  /** Runs a command whose words hold no blanks. @throws with what it complained of unless it ended with 0 */
+  /** Runs a command whose arguments contain no spaces. @throws with its error output unless it exits with 0 */
   async docker(command: string): Promise<string> {
     return outputOf(await this.node.docker(this.client, ...command.split(' ')));
   }

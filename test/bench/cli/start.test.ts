@@ -1,6 +1,6 @@
 /**
  * Measures how long a verb of the installed client takes, against `node -e 0` and against a bare request, in the same run.
- * The aim is at most twice `node -e 0`, and the request. Only a collapse fails here; `SHOAL_BENCH=full` holds it to the aim.
+ * The aim is at most twice `node -e 0`, and the request. Only a gross regression fails the test; `SHOAL_BENCH=full` holds it to the aim.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -14,10 +14,10 @@ export interface Stall {
   readonly kind: 'turn' | 'slice';
   /** Since the epoch. */
   readonly atMs: number;
-  /** On the clock of the collector's events, in microseconds: when it began to be held up, and until when. */
+  /** On the clock of the garbage collector's events, in microseconds: when it began to be held up, and until when. */
   readonly fromUs: number;
   readonly toUs: number;
-  /** Processor time of the thread meanwhile. */
+  /** CPU time of the thread meanwhile. */
   readonly cpuMs: number;
 }
 
@@ -87,7 +87,7 @@ function stopwatch(): () => { readonly tookMs: number; readonly cpuMs: number } 
   };
 }
 
-/** Processor time of this thread so far. */
+/** CPU time of this thread so far. */
 export function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

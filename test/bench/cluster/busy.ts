@@ -15,13 +15,13 @@ import type { Standstill } from './machine-probe.ts';
  * paused.
  */
 interface BusyThread {
-  /** How late its event loop was: what it did itself, the collector, and what the machine did meanwhile. */
+  /** How late its event loop was: what it did itself, the garbage collector, and what the machine did meanwhile. */
   readonly lateMs: number;
-  /** The product's own work alone: processor time of the thread without the collector's. */
+  /** The product's own work alone: CPU time of the thread without the garbage collector's. */
   readonly ownMs: number;
-  /** What the collector did on the thread within one time, in pauses and small steps. */
+  /** What the garbage collector did on the thread within one time, in pauses and small steps. */
   readonly collectorMs: number;
-  /** `ownMs` where the trace has lost the end of the collector's work, which then counts as the product's. */
+  /** `ownMs` where the trace has lost the end of the garbage collector's work, which then counts as the product's. */
   readonly mixedMs: number;
 }
 

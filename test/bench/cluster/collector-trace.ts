@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 
-/** What the collector did on one thread without a break, in microseconds of its own clock. */
+/** What the garbage collector did on one thread without a break, in microseconds of its own clock. */
 export interface CollectorWork {
   readonly fromUs: number;
   readonly toUs: number;
@@ -9,7 +9,7 @@ export interface CollectorWork {
   readonly isEndLost: boolean;
 }
 
-/** An event of the collector with a duration, as Node writes it. */
+/** An event of the garbage collector with a duration, as Node writes it. */
 const eventPattern =
   /"tid":(\d+),"ts":(\d+),"tts":\d+,"ph":"X","cat":"[^"]*","name":"V8\.GC([^"]*)","dur":(\d+),"tdur":(\d+)/g;
 /** Pauses and steps of marking, none of which is over within a microsecond. */
@@ -17,7 +17,7 @@ const lasting = new Set(['_SCAVENGER', '_MARK_COMPACTOR', '_MC_INCREMENTAL']);
 /** More than one event takes. */
 const eventChars = 1000;
 
-/** Reads what Node's trace at `path` says of the collector, by thread, in order. Events lie within one another: the outermost count. */
+/** Reads what Node's trace at `path` says of the garbage collector, by thread, in order. Events lie within one another: the outermost count. */
 export async function readCollectorTrace(
   path: string,
 ): Promise<ReadonlyMap<number, readonly CollectorWork[]>> {

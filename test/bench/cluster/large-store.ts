@@ -119,7 +119,7 @@ export async function writeRate(
 
 /** What a daemon's main thread was busy with since the last reading. */
 export interface MainThread {
-  /** The longest that the event loop was late, milliseconds: slices of the product, the collector, and what the machine did meanwhile. */
+  /** The longest that the event loop was late, milliseconds: slices of the product, the garbage collector, and what the machine did meanwhile. */
   readonly latestMs: number;
   /** The collector's pauses since the start, milliseconds. */
   readonly pausesMs: number;

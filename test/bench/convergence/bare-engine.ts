@@ -81,7 +81,10 @@ export class BareEngine implements Side {
     this.#ids[slot] = Id;
   }
 
-  /** Addresses go round as the allocator's do: one that was given back is not used at once. */
+  /**
+   * Addresses are allocated round-robin, as the allocator does, so a released one is not reused at
+   * once.
+   */
   #body(): ContainerCreateBody {
     const IPv4Address = `${subnet.base}.${String((this.#made % 250) + 2)}`;
     return {

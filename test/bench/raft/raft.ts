@@ -1,4 +1,4 @@
-// What the Raft library costs alone, in memory: processor time and heap of a proposal, how both change as the log grows, and what it
+// What the Raft library costs alone, in memory: CPU time and heap of a proposal, how both change as the log grows, and what it
 // takes to bring a follower up to date. Rates as a ratio to bare arrays of the same entries in the same run, by turns.
 // `node test/bench/raft/raft.ts` prints the table.
 import { PerformanceObserver } from 'node:perf_hooks';
@@ -10,7 +10,7 @@ import { BenchGroup } from './group.ts';
 
 /** What one proposal costs, from `propose` until all members have applied it. */
 interface ProposalCost {
-  /** Processor time of this thread, microseconds. */
+  /** CPU time of this thread, microseconds. */
   readonly micros: number;
   /** Heap that is allocated, bytes, of all members together. */
   readonly bytes: number;
@@ -22,14 +22,14 @@ export interface ProposalFigures {
   readonly batch: number;
   readonly raft: ProposalCost;
   readonly bare: ProposalCost;
-  /** Pauses of the collector in 100,000 proposals. */
+  /** Pauses of the garbage collector in 100,000 proposals. */
   readonly pauses: { readonly raft: number; readonly bare: number };
 }
 
 export interface GrowthFigures {
   /** Entries that the log has before. */
   readonly entries: number;
-  /** Processor time of a proposal in all rounds, the collector's passes over the log included, microseconds. */
+  /** CPU time of a proposal in all rounds, the garbage collector's passes over the log included, microseconds. */
   readonly cpuMicros: number;
   /** Time of a proposal in the shortest of many short rounds, which nothing else disturbed, microseconds. */
   readonly leastMicros: number;
@@ -40,7 +40,7 @@ export interface GrowthFigures {
 export interface CatchUpFigures {
   readonly entries: number;
   readonly messages: number;
-  /** Processor time of one entry, microseconds. */
+  /** CPU time of one entry, microseconds. */
   readonly raftMicros: number;
   readonly bareMicros: number;
 }
@@ -124,7 +124,7 @@ async function measureProposals(
 function proposeMany(run: Run, proposals: number, batch: number): ProposalCost {
   const heap = new HeapSpans();
   const cpu = process.threadCpuUsage();
-  // Short, so that the collector runs in few of them.
+  // Short, so that the garbage collector runs in few of them.
   const spanEvery = Math.ceil(50 / batch) * batch;
   for (let done = 0; done < proposals; done += batch) {
     for (let one = 0; one < batch; one += 1) run.group.propose(command);
@@ -218,7 +218,7 @@ class Costs {
   get median(): ProposalCost {
     return {
       micros: median(this.#all.map(({ micros }) => micros)),
-      // Where the collector ran in all spans of a round, it says nothing.
+      // Where the garbage collector ran in all spans of a round, it says nothing.
       bytes: median(this.#all.map(({ bytes }) => bytes).filter(Number.isFinite)),
     };
   }
@@ -247,7 +247,7 @@ function usedHeap(): number {
   return getHeapStatistics().used_heap_size;
 }
 
-/** Counts the pauses of the collector, which the event loop tells. */
+/** Counts the pauses of the garbage collector, which the event loop tells. */
 class Pauses implements Disposable {
   #count = 0;
   readonly #observer: PerformanceObserver;

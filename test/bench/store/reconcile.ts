@@ -24,13 +24,13 @@ export interface ReconcileFigures {
   readonly change: ChangeFigures;
   /** The same for the first tasks that fail in a process, which run in the interpreter. */
   readonly firstChange: ChangeFigures;
-  /** Processor time of counting one decision for Prometheus, microseconds; a change includes it. */
+  /** CPU time of counting one decision for Prometheus, microseconds; a change includes it. */
   readonly countUs: number;
 }
 
 /** What it costs that a task failed: to apply that, and all that the loop does about it, its replacement included. The mean of several. */
 export interface ChangeFigures {
-  /** Processor time, milliseconds. */
+  /** CPU time, milliseconds. */
   readonly ms: number;
   /** Sets that were applied, the failure's own among them. */
   readonly sets: number;

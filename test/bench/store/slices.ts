@@ -1,8 +1,8 @@
-// Times slices of work on the main thread, apart from the collector, whose pauses it counts beside.
+// Times slices of work on the main thread, apart from the garbage collector, whose pauses it counts beside.
 import { constants, performance, PerformanceObserver } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 
-/** What slices of one name took, milliseconds, without the collector's pauses within them. */
+/** What slices of one name took, milliseconds, without the garbage collector's pauses within them. */
 export interface SliceFigures {
   readonly count: number;
   readonly totalMs: number;
@@ -99,7 +99,7 @@ export class Slices implements Disposable {
     this.#slices.clear();
   }
 
-  /** Pauses of the collector within slices and between them, without those that the bench asks for. Known once the loop has turned. */
+  /** Pauses of the garbage collector within slices and between them, without those that the bench asks for. Known once the loop has turned. */
   pauses(): PauseFigures {
     const took = this.#pauses
       .filter(({ isForced }) => !isForced)
@@ -115,7 +115,7 @@ export class Slices implements Disposable {
     this.#observer.disconnect();
   }
 
-  /** The clock of a thread's processor time ticks too coarsely for short slices. */
+  /** The clock of a thread's CPU time ticks too coarsely for short slices. */
   #ownMs(slice: Slice): number {
     const wallMs = slice.endMs - slice.startMs;
     if (wallMs < tickMs) return wallMs;

@@ -1,4 +1,4 @@
-// Runs the bench of the store once, small; `SHOAL_BENCH=full` runs it with a million tasks. Only a collapse fails here.
+// Runs the bench of the store once, small; `SHOAL_BENCH=full` runs it with a million tasks. Only a gross regression fails the test.
 import { describe, expect, it } from 'vitest';
 import { describePlacement, measurePlacement } from './placement.ts';
 import { describeStore, measureStore } from './store.ts';

@@ -33,7 +33,7 @@ export interface WaitingBench {
 }
 
 export interface PhaseFigures {
-  /** Processor time of everything, milliseconds. */
+  /** CPU time of everything, milliseconds. */
   readonly cpuMs: number;
   /** Sets of the controllers. */
   readonly sets: number;

@@ -57,7 +57,7 @@ export interface RequestCase extends Common {
   readonly differences: readonly Difference[];
 }
 
-/** Waits for what comes to pass by itself. */
+/** A script step that polls until a command's output matches. */
 export interface WaitStep extends Common {
   readonly kind: 'wait';
   readonly pattern: RegExp;

@@ -72,7 +72,7 @@ export async function runCommand(
   return { code, stdout: stdout.trimEnd(), stderr: stderr.trimEnd() };
 }
 
-/** @returns what the command wrote. @throws with what it complained of unless it ended with 0 */
+/** @returns what the command wrote. @throws with its error output unless it exits with 0 */
 export function outputOf(result: CommandResult): string {
   if (result.code === 0) return result.stdout;
   throw new Error(`exit code ${String(result.code)}: ${result.stdout}\n${result.stderr}`);

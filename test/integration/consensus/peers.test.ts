@@ -104,7 +104,7 @@ class Hearer implements TransportHandler {
     this.#changed();
   }
 
-  /** Resolves once `condition` holds after something was heard. */
+  /** Resolves once `condition` holds. It is checked after each received message. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) {
       await new Promise<void>((resolve) => {

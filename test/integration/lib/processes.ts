@@ -42,7 +42,7 @@ export async function processesNaming(path: string): Promise<readonly number[]> 
   return found.flat();
 }
 
-/** When a process started, in ticks since the machine did: with its pid this names it for ever. Undefined when there is none. */
+/** When a process started, in ticks since the machine did: with its pid this names it forever. Undefined when there is none. */
 export async function startTicksOf(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${String(pid)}/stat`, 'utf8').catch(() => undefined);
   // The name of the program, in brackets, may hold anything.

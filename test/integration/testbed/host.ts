@@ -79,7 +79,7 @@ export class Host {
     return host;
   }
 
-  /** Starts the Shoal daemon, on whatever its data root holds, and waits until it answers. @param options further ones of the daemon */
+  /** Starts the Shoal daemon, on whatever its data root holds, and waits until it answers. @param options extra daemon flags */
   async startDaemon(options: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.node.start(options);
   }
@@ -166,7 +166,7 @@ export class Host {
     return await this.node.docker(this.#client, ...args);
   }
 
-  /** The same. @returns what it wrote. @throws with what it complained of unless it ended with 0 */
+  /** The same. @returns what it wrote. @throws with its error output unless it exits with 0 */
   async mustDocker(...args: readonly string[]): Promise<string> {
     const result = await this.docker(...args);
     try {

@@ -1,6 +1,6 @@
 import type { StringMap } from '../../../common/ports/engine-api.ts';
 
-/** How the process of a container behaves. Nothing set: it starts at once, runs for ever, and ends at once with 0 when asked to stop. */
+/** How the process of a container behaves. Nothing set: it starts at once, runs forever, and ends at once with 0 when asked to stop. */
 export interface FakeProgram {
   /** The start call fails with this, and the container stays `created` with the text as its error. */
   readonly startError?: { readonly statusCode: number; readonly message: string };

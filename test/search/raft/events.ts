@@ -67,7 +67,7 @@ export class EventMaker {
   #ofFollower({ id }: ScriptMember): Event[] {
     const { preVote, checkQuorum, electionTicks } = this.#scope.options;
     if (!this.#allows('timeouts')) return [];
-    // Where it matters how long a leader was not heard, time passes.
+    // Time passes only if the options depend on the time since the last message from the leader.
     const byTime = preVote || checkQuorum;
     const ticks = Array.from({ length: electionTicks }, (): Action => ({ kind: 'tick', id }));
     return [costing('timeouts', 0, ...(byTime ? ticks : [{ kind: 'campaign', id } as const]))];

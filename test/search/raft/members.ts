@@ -202,7 +202,7 @@ export class Members {
 
   #find(member: ScriptMember, event: Event, one: Message | undefined): Step {
     const group = new RaftGroup();
-    // In this group there is nobody else.
+    // This group contains only the one member.
     for (let id = 1; id <= member.id; id += 1) group.members.push(member);
     if (one !== undefined) group.messages.push(one);
     this.#watch.seen = [];

@@ -6,7 +6,7 @@ import { oneOf } from '../options.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** How long a call of a slow engine takes at most, virtual milliseconds. */
+/** How long a call of a slow engine takes at most, in virtual milliseconds. */
 const slowCallMs = 8000;
 
 type EngineFault =

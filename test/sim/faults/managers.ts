@@ -4,7 +4,7 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 import type { Begin, End } from './fault.ts';
 
-/** A thread that is always late runs for a moment every so often, virtual milliseconds. */
+/** A thread that is always late runs for a moment every so often, in virtual milliseconds. */
 const lateMsMin = 60;
 const lateMsMax = 400;
 const awakeMs = 1;

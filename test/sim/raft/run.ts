@@ -87,7 +87,7 @@ export class World implements ActionTarget {
 
   #calmRound(pace: Random): void {
     for (const { id } of this.group.members) {
-      // Members do not tick in step for ever.
+      // Members do not tick in step forever.
       if (pace.below(3) > 0) this.do({ kind: 'tick', id });
     }
     for (const { id } of this.group.members) this.#work(id);

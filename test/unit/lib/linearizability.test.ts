@@ -175,7 +175,7 @@ function outputOf(state: number, input: Input): Output {
   return input.kind === 'write' ? 'written' : input.from === state;
 }
 
-/** The history with the read at that place told what nobody ever wrote. */
+/** Returns the history with the read at that index changed to a value that was never written. */
 function withWrongRead(history: readonly Step[], at: number): Step[] {
   return history.map((step, place) =>
     place === at && step.returned !== undefined

@@ -1,4 +1,4 @@
-// Several managers of production code, from the founding to the death of most of them, on virtual time: every one answers, and what was
+// Several managers of production code, since cluster init to the death of most of them, on virtual time: every one answers, and what was
 // acknowledged is at all of them.
 import { describe, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';

@@ -68,7 +68,7 @@ afterEach(async () => {
   await group.end();
 });
 
-/** Lets time pass until `work` has come to something. */
+/** Advances virtual time until `work` settles. */
 async function run<Result>(work: Promise<Result>): Promise<Result> {
   let isDone = false;
   const noted = work.finally(() => (isDone = true));

@@ -20,7 +20,7 @@ import { ManagerGroup } from '../../lib/manager-group.ts';
 const names = ['name-a', 'name-b', 'name-c'];
 const clientCount = 6;
 const steps = 200;
-/** Longer than anything waits for an answer, virtual milliseconds. */
+/** Longer than anything waits for an answer, in virtual milliseconds. */
 const quietMs = 30_000;
 
 interface Client {

@@ -1,4 +1,4 @@
-/** The manager role put together, over consensus that is played by hand. */
+/** The manager role put together, over consensus that is scripted by the test. */
 import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
 import { expect, test } from 'vitest';
 

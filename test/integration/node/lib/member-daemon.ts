@@ -101,7 +101,7 @@ export class MemberDaemon implements AsyncDisposable {
 
   /**
    * Starts the daemon, again on the same data root, and waits until it answers.
-   * @param options further ones of the daemon
+   * @param options extra daemon flags
    */
   async start(options: Readonly<Record<string, string>> = {}): Promise<void> {
     const flags = {
@@ -128,7 +128,7 @@ export class MemberDaemon implements AsyncDisposable {
     });
   }
 
-  /** The machine has another address when the daemon starts again. @param options further ones of the daemon */
+  /** The machine has another address when the daemon starts again. @param options extra daemon flags */
   async move(address: string, options: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.end('SIGKILL');
     this.address = address;
@@ -171,7 +171,7 @@ export class MemberDaemon implements AsyncDisposable {
     return await runCommand([program, ...args], { SHOAL_HOST: `unix://${this.#socketPath}` });
   }
 
-  /** Founds a swarm. */
+  /** Initialises a swarm. */
   async init(): Promise<void> {
     const body = { ListenAddr: this.address, AdvertiseAddr: this.address, Spec: {} };
     const { status, json } = await this.ask('POST', '/swarm/init', body);

@@ -1,4 +1,4 @@
-// Shows that a virtual address which a service gives back is offered to services that were refused something.
+// Shows that a VIP released by one service is offered to services whose allocation failed.
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { createOp } from '../../../../manager/store/ops.ts';

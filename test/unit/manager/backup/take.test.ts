@@ -1,4 +1,4 @@
-// Managers of production code on virtual time: what a backup holds while the cluster goes on.
+// Shows what a backup holds while the cluster keeps changing, with real managers on virtual time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { loadBackupState } from '../../../../manager/backup/restore.ts';

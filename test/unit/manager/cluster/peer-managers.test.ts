@@ -1,4 +1,4 @@
-// What one manager tells its consensus of the others, and whether they answer it, over channels played by hand.
+// What one manager tells its consensus of the others, and whether they answer it, over channels scripted by the test.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';

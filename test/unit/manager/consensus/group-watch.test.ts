@@ -89,7 +89,7 @@ describe('a member whose thread is always late', () => {
     const [late = 0] = others(group, first);
     group.delay(late, lateMs);
     await group.clock.advance(5000);
-    // It hears the leader all the same, and leaves it alone.
+    // The member still receives the leader's heartbeats, so it does not campaign.
     expect(group.leader).toBe(first);
     group.crash(first);
     await group.clock.advanceUntil(() => (group.leader ?? first) !== first, 10 * electionMs);

@@ -1,5 +1,5 @@
-// Updates services through the control API over a real store: what is taken and given back, what is said of updates, and what
-// a rollback is.
+// Updates services through the control API over a real store: claims taken and released, the update
+// status, and rollbacks.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ControlApi } from '../../../../manager/controlapi/control-api.ts';
 import {

@@ -1,5 +1,5 @@
-// Nodes of two managers on virtual time: what one manager hears of the other's nodes over memory RPC, through cuts, deaths and changes of
-// leader. Both read one store, so only what is never replicated differs.
+// Tests the liveness exchange between two managers on virtual time, across partitions, crashes and
+// leader changes. Both read one store, so only unreplicated state differs.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServerCall } from '../../../../common/ports/rpc.ts';
 import { Capability } from '../../../../common/pure/capabilities.ts';

@@ -39,7 +39,7 @@ async function write(...texts: readonly string[]): Promise<void> {
   }
 }
 
-/** Node `two` at one manager, played by hand. */
+/** Node `two` at one manager, scripted by the test. */
 class HandPlayedNode {
   readonly orders: LogOrder[] = [];
   readonly #client: ReturnType<typeof logBrokerClient>;

@@ -80,7 +80,7 @@ test('the loop settles on what was asked for, whatever comes between', async () 
   await fc.assert(settles, { numRuns: 30 });
 }, 60_000);
 
-// -343508305: a task that was allocated again while an answer was lost held two more addresses for ever.
+// -343508305: a task that was allocated again while an answer was lost held two more addresses forever.
 test.each([-343508305])(
   'seed %i, which once failed, settles',
   async (seed) => {

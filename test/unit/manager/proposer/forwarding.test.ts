@@ -1,4 +1,4 @@
-// Sets of a manager that follows: on their way to a leader played by hand, through changes of leader, lost answers and refusals.
+// Sets of a manager that follows: on their way to a leader scripted by the test, through changes of leader, lost answers and refusals.
 import { describe, expect, it, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';

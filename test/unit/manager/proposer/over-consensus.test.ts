@@ -48,7 +48,7 @@ class Life {
     return outcome.kind;
   }
 
-  /** Lets time pass until `promise` is settled. */
+  /** Advances time until `promise` is settled. */
   async run<Value>(promise: Promise<Value>): Promise<Value> {
     let isOver = false;
     const end = (): void => {
@@ -78,7 +78,7 @@ describe('a member that crashes', () => {
       for (let n = 0; n < 10; n += 1) expect(await member.claim(`${life}-${n}`)).toBe('done');
       expect(member.proposer.view.claimCount('key')).toBe(10 * (life + 1));
       hash = stateHash(member.store);
-      // Consensus takes a snapshot of what it has heard to be applied.
+      // Consensus snapshots only the entries that were reported as applied.
       await member.clock.advance(limits.proposerReceiptMs);
       const snapshots = await disk.list('/raft/snap');
       expect(snapshots.length > 0).toBe('snapshotEntries' in changes);

@@ -1,4 +1,4 @@
-// The proposer against consensus played by hand: what it proposes, what it answers and when, and that nothing is left waiting.
+// The proposer against consensus scripted by the test: what it proposes, what it answers and when, and that nothing is left waiting.
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { decodeBatch, encodeBatch, newBatch } from '../../../../proto/gen/changeset.ts';

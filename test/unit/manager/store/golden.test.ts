@@ -26,7 +26,10 @@ function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex');
 }
 
-/** The state that entries come to. The last of them tells what the leader had made of those before. */
+/**
+ * Replays the entries into a store. The last entry holds the leader's checksum of the state before
+ * it.
+ */
 function replay(log: readonly string[]): Store {
   const store = new Store();
   const results = log.map((line, at) =>

@@ -39,7 +39,7 @@ test('each field of a task counts, and each in its own place', () => {
   const sums = names.map((name) => {
     const next = { ...task, [name]: another(name, task[name]) };
     const sum = changeSum(task, next);
-    // The way there, all at once, and back come to the same.
+    // Changing the fields one by one, all at once, or back again gives consistent checksums.
     expect((changeSum(undefined, task) + sum) | 0).toBe(changeSum(undefined, next));
     expect((sum + changeSum(next, task)) | 0).toBe(0);
     return sum;

@@ -96,7 +96,7 @@ function said(role: NodeRole, fields: Partial<SessionMessage> = {}): SessionMess
   return newSessionMessage({ node: newNode({ lifecycle }), clusterIncarnation: 1, ...fields });
 }
 
-/** Lets time pass in small steps, so that what takes real time, as keys do, comes about meanwhile. */
+/** Advances time in small steps, so that what takes real time, as keys do, comes about meanwhile. */
 async function until(look: () => boolean): Promise<void> {
   while (!look()) await clock.advance(1);
 }

@@ -1,4 +1,5 @@
-// Shows, on a disk that forgets, that the log gives back exactly what it acknowledged, and refuses what was not written.
+// Shows, on a disk that loses unsynced writes, that the log returns exactly what it acknowledged
+// and refuses anything else.
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
