@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { Capability } from '../../../../common/pure/capabilities.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
-import { reportedHostNetworks } from '../../../../node/daemon/host-networks.ts';
+import { hostNetworksOf } from '../../../../node/daemon/host-networks.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
 import { mergeEndpointsMessages } from '../../../../worker/agent/merge-endpoints.ts';
@@ -114,7 +114,7 @@ test("peers receive a node's other addresses, without those of the engine's brid
   const { client, endpoints } = await connect('one');
   const value = objects.newNodeTunnel({ address: '10.2.17.5/20' });
   await change(putValue('one', { kind: 'nodeTunnel', value }));
-  const hostNetworks = reportedHostNetworks({
+  const hostNetworks = hostNetworksOf({
     interfaces: {
       eth0: [{ address: '192.0.2.1' }],
       eth1: [{ address: '198.51.100.7' }],

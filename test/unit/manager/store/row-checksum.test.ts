@@ -39,7 +39,7 @@ test('each field of a task counts, and each in its own place', () => {
   const sums = names.map((name) => {
     const next = { ...task, [name]: another(name, task[name]) };
     const sum = changeSum(task, next);
-    // Changing the fields one by one, all at once, or back again gives consistent checksums.
+    // Checksums are additive: a change adds its difference, and reverting it cancels that.
     expect((changeSum(undefined, task) + sum) | 0).toBe(changeSum(undefined, next));
     expect((sum + changeSum(next, task)) | 0).toBe(0);
     return sum;
