@@ -15,6 +15,7 @@ import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
+import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
@@ -39,6 +40,9 @@ describe('jobs', () => {
 });
 describe('shoal explain and shoal timeline', () => {
   explainSteps(cluster);
+});
+describe('an HTTP route', () => {
+  routeSteps(cluster);
 });
 describe('drain and rebalance', () => {
   moveSteps(cluster);

@@ -28,16 +28,28 @@ export class Traffic implements AsyncDisposable {
   readonly #child: ChildProcess;
   #output = '';
 
-  /** @param perSecond requests a second, each on a connection of its own. */
+  /**
+   * @param perSecond requests a second, each on a connection of its own.
+   * @param routeHost the host name of an HTTP route. With it, the requests share keep-alive connections.
+   */
   constructor(
     engine: Pick<Dockerd, 'inside'>,
     port: number,
     perSecond = 50,
     address = '127.0.0.1',
+    routeHost = '',
   ) {
     const [program = '', ...prefix] = engine.inside;
     const script = join(import.meta.dirname, 'traffic', 'main.ts');
-    const args = [...prefix, process.execPath, script, String(port), String(perSecond), address];
+    const args = [
+      ...prefix,
+      process.execPath,
+      script,
+      String(port),
+      String(perSecond),
+      address,
+      routeHost,
+    ];
     this.#child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#child.stdout?.setEncoding('utf8');
     this.#child.stdout?.on('data', (chunk: string) => {

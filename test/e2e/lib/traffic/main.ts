@@ -1,14 +1,18 @@
 /**
- * Sends HTTP requests until its input ends: `main.ts PORT REQUESTS_PER_SECOND ADDRESS`.
+ * Sends HTTP requests until its input ends: `main.ts PORT REQUESTS_PER_SECOND ADDRESS [ROUTE_HOST]`.
  *
  * Writes one line of JSON for each request: `{"atMs":…,"replica":"…"}` or `{"atMs":…,"error":"…"}`. Every request has a
- * connection of its own and 5 s; a slow one does not hold up the next.
+ * connection of its own and 5 s; a slow one does not hold up the next. Requests for a route's host share keep-alive connections.
  */
-import { get } from 'node:http';
+import { Agent, get } from 'node:http';
 
 const port = Number(process.argv[2]);
 const periodMs = 1000 / Number(process.argv[3]);
 const host = process.argv[4];
+const routeHost = process.argv[5];
+const route = routeHost
+  ? { agent: new Agent({ keepAlive: true }), headers: { host: routeHost } }
+  : {};
 const limitMs = 5_000;
 
 let open = 0;
@@ -22,7 +26,7 @@ function ask(): void {
     open -= 1;
     if (isEnding && open === 0) process.exit(0);
   };
-  const call = get({ host, port, agent: false, timeout: limitMs }, (response) => {
+  const call = get({ host, port, agent: false, timeout: limitMs, ...route }, (response) => {
     let text = '';
     response.setEncoding('utf8');
     response.on('data', (chunk: string) => {
