@@ -10,6 +10,7 @@ import { count, number } from '../../model/format.ts';
 
 /** Requests cause no events, so the card asks again at this interval. */
 const pollMs = 5000;
+const problemsShown = 4;
 
 /** The service's HTTP route, with its requests, errors and latency summed over the nodes. */
 export function RouteCard({ serviceId }: { readonly serviceId: string }): VNode {
@@ -22,11 +23,13 @@ export function RouteCard({ serviceId }: { readonly serviceId: string }): VNode 
   const rate = useRate(traffic);
   return (
     <Card title="HTTP route">
-      {[...(error === undefined ? [] : [error]), ...(route?.Problems ?? [])].map((problem) => (
-        <p key={problem} class="notice warn">
-          {problem}
-        </p>
-      ))}
+      {[...(error === undefined ? [] : [error]), ...firstProblems(route?.Problems ?? [])].map(
+        (problem) => (
+          <p key={problem} class="notice warn">
+            {problem}
+          </p>
+        ),
+      )}
       {route && traffic && (
         <Facts
           rows={{
@@ -42,6 +45,15 @@ export function RouteCard({ serviceId }: { readonly serviceId: string }): VNode 
       )}
     </Card>
   );
+}
+
+function firstProblems(problems: readonly string[]): readonly string[] {
+  const hidden = problems.length - problemsShown;
+  if (hidden <= 1) return problems;
+  return [
+    ...problems.slice(0, problemsShown),
+    `${count(hidden, 'more problem')}: see shoal route inspect`,
+  ];
 }
 
 function share(errors: number, { Requests }: RouteTraffic): string {

@@ -70,6 +70,8 @@ afterEach(() => {
 
 afterAll(async () => {
   await browser?.[Symbol.asyncDispose]();
+  // Leaving ends the proxy.
+  await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
   await daemon[Symbol.asyncDispose]();
 });
 
@@ -192,6 +194,38 @@ test('the theme switch overrides the system, also after a reload', async () => {
   expect(await scheme()).toBe('dark');
   await page.getByRole('button', { name: 'light and dark' }).click();
   expect(await scheme()).toBe('light dark');
+});
+
+test("a routed service's page shows its address and follows its requests", async () => {
+  await daemon.ask('POST', '/shoal/route-settings', { HTTPPort: 24887 });
+  await create(
+    'shop',
+    {},
+    { Labels: { 'shoal.http.host': 'shop.test' }, Mode: { Replicated: { Replicas: 0 } } },
+  );
+  const route = await inspect('/shoal/routes/shop');
+  const LatencyBuckets = [{ UpperMs: 5, Count: 1000 }];
+  const Traffic = { ...route.Traffic, Nodes: 3, Requests: 1000, ServerErrors: 5, LatencyBuckets };
+  await page.route('**/shoal/routes/*', (request) =>
+    request.fulfill({ json: { ...route, Traffic } }),
+  );
+  await follow(page, 'Services');
+  await follow(page, 'shop');
+  for (const text of [
+    'http://shop.test:24887/',
+    'no healthy task',
+    '1,000 on 3 nodes',
+    '5 (0.5%)',
+    'p99 within 5 ms',
+  ])
+    await card('HTTP route').getByText(text).waitFor();
+  Traffic.Requests = 2000;
+  await card('HTTP route')
+    .getByText(/^[1-9][\d,.]* per second$/)
+    .waitFor();
+  expect(await axeViolations(page)).toEqual([]);
+  await follow(page, 'Overview');
+  await daemon.ask('DELETE', '/services/shop');
 });
 
 test('a quiet cluster causes no requests', async () => {
