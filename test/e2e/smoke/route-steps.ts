@@ -36,7 +36,7 @@ export function routeSteps(cluster: Cluster): void {
     const talk = [...client, cluster.bed.host(1).address, `${kind}.test`, 'one', 'two'];
     await expect
       .poll(() => runCommand([...outside, ...talk], {}), patiently)
-      .toMatchObject({ code: 0, stdout: 'ONE\nTWO\n' });
+      .toMatchObject({ code: 0, stdout: 'ONE\nTWO' });
   });
   test('shows the routes, and the requests of all nodes', () => checkReports(cluster));
   test('moves to the port of the settings', async () => {
