@@ -236,7 +236,9 @@ describe('the data plane', { timeout: 90_000 }, () => {
     await get(bed.outside, '10.99.0.2:8001');
     await apply({ put: [api(api2)] });
     expect(await counts()).toEqual([onOne + 4, onTwo + 2]);
-    expect(await one.connections(8000, 'udp')).toBeGreaterThan(0);
+    for (let round = 0; round < 2; round += 1) await askUdp(bed.outside, '10.99.0.1', 8001);
+    // Both datagrams have the same source port, so they are one flow.
+    expect(await one.connections(8001, 'udp')).toBe(1);
     expect(await one.networks.audit(signal)).toEqual({ failure: '', repairs: [] });
   });
 
