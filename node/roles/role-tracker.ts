@@ -155,7 +155,7 @@ export class RoleTracker {
       const renewed = await this.#renewUntilChanged(true, signal);
       if (renewed === 'expelled') throw new ShoalError('failedPrecondition', expelledText);
       if (renewed === 'needless') return false;
-      await this.#install(renewed);
+      await this.#installWithRetries(renewed, signal);
       return true;
     } finally {
       this.#step({ kind: 'rejoinEnded', certified: identity.current.role });
@@ -292,7 +292,7 @@ export class RoleTracker {
     }
   }
 
-  /** The cluster announces a role change only once, so a transient disk failure must not drop it. */
+  /** The cluster announces a role change or a new Raft id only once, so a transient disk failure must not drop it. */
   async #installWithRetries(credentials: Credentials, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#parts;
     for (;;) {

@@ -408,6 +408,19 @@ describe('a log', () => {
     expect(kept.current).toMatchObject({ raftId: 77, hasLog: false, nodeId });
   });
 
+  test('that is gone is replaced although the first write of the new Raft id fails', async () => {
+    await node();
+    managers.role = NodeRole.manager;
+    await kept.save();
+    disk.failOn({ operation: 'write', pathPart: 'identity', nth: 1 });
+    let outcome;
+    const note = (value) => (outcome = value);
+    void membership.rejoinIfLogLost(group.signal).then(note, note);
+    await until(() => outcome !== undefined);
+    expect(outcome).toBe(true);
+    expect(await new IdentityFile(disk, '/root/node').load()).toMatchObject({ raftId: 77 });
+  });
+
   test('that is gone with the only manager is an error that says what to do', async () => {
     await node({ managers: [{ nodeId, address: 'm1:2377', raftId: 1 }] });
     await expect(membership.rejoinIfLogLost(group.signal)).rejects.toMatchObject({
