@@ -49,6 +49,18 @@ export async function authorizeUpdate(
   return service.meta.id;
 }
 
+/**
+ * Checks that the caller may start a run of a job, which an update would start too.
+ * @returns the reference to run by, which names the service that was checked.
+ * @throws ShoalError `permissionDenied`
+ */
+export async function authorizeRun(api: ClusterApi, call: Call, ref: string): Promise<string> {
+  if (call.caller.role === 'admin') return ref;
+  const service = await api.getService(call.context, ref);
+  await authorizeSpec(api, call, service.spec);
+  return service.meta.id;
+}
+
 /** The engine would send the login to whichever registry the new image names. */
 function movesLogin({ spec, previousSpec }: ServiceView, next: ServiceSpec): boolean {
   const { image = '', registryAuth = '' } = next.task?.container ?? {};

@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { authorizeRun } from '../access/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
@@ -40,9 +41,12 @@ export function jobRoutes({ control }: ApiParts, lists: ListReplies): readonly R
       path: '/shoal/jobs/:id/run',
       role: 'operator',
       deadlineMs,
-      handle: async ({ context, params, request }) => {
+      handle: async (call) => {
+        const { context, params, request } = call;
         const replace = booleanParameter(request.query, 'replace');
-        const started = await control.cluster().runJob(context, params['id'] ?? '', { replace });
+        const api = control.cluster();
+        const ref = await authorizeRun(api, call, params['id'] ?? '');
+        const started = await api.runJob(context, ref, { replace });
         return jsonReply(201, { ID: started.id, Iteration: started.iteration });
       },
     },

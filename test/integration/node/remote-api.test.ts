@@ -199,6 +199,15 @@ test("an operator cannot borrow a privileged service's volume or a stored regist
   );
 });
 
+test('an operator runs a job only if it is unprivileged', async () => {
+  const job = { Mode: { ReplicatedJob: {} }, Labels: { 'shoal.cron.schedule': '@yearly' } };
+  await admin('POST', '/services/create', service('report', {}, {}, job));
+  await admin('POST', '/services/create', service('wipe', bind, {}, job));
+  expect((await operator('POST', '/shoal/jobs/report/run')).status).toBe(201);
+  expect((await operator('POST', '/shoal/jobs/wipe/run')).status).toBe(403);
+  expect((await admin('POST', '/shoal/jobs/wipe/run')).status).toBe(201);
+});
+
 test("an operator drains a node and cannot change the node's role", async () => {
   const [{ ID, Version, Spec }] = (await operator('GET', '/nodes')).json;
   const path = `/nodes/${ID}/update?version=${Version.Index}`;
