@@ -12,6 +12,14 @@ export function isPlain({ name }: Readonly<FakeContainer>): boolean {
   return name.startsWith(namePrefix);
 }
 
+/** The names of the node's plain containers that do not run. */
+export function stoppedPlainNames({ engine }: SimNode): string[] {
+  return engine
+    .containers()
+    .filter((container) => isPlain(container) && container.status !== 'running')
+    .map(({ name }) => name);
+}
+
 /** Does what the API does for `docker run --network`, in the background. A failure is only traced. */
 export function attachContainer(world: World, node: SimNode, network: string, id: string): void {
   const { daemon } = node;

@@ -16,6 +16,7 @@ export function unsettledNetworks(
   node: SimNode,
   view: StoreView,
   changing: ReadonlySet<string>,
+  stopped: readonly string[],
 ): string[] {
   const bridged = bridgedIds(node);
   const steady = view.networks().filter(({ id }) => !changing.has(id));
@@ -29,6 +30,9 @@ export function unsettledNetworks(
     const address = parseIpv4(line.split(' ')[1] ?? '') ?? 0;
     return !changingSubnets.some((subnet) => subnetContains(subnet, address));
   };
+  // A node drops the name of a stopped container while the reports of that container's node reach it.
+  const isCertain = (line: string): boolean =>
+    !stopped.some((name) => line.startsWith(`record ${name} `));
   const expected = [
     ...(bridged.length === 0 ? [] : peerLines(node, view)),
     ...local.flatMap((one) => routeLines(node, view, one)),
@@ -45,7 +49,11 @@ export function unsettledNetworks(
           (node.proxy.names !== undefined || servedOn(node, view, one).length > 0),
       )
       .flatMap((one) =>
-        differences(`N7: ${node.name}`, zoneLines(node, view, one), nameLines(view, one)),
+        differences(
+          `N7: ${node.name}`,
+          zoneLines(node, view, one).filter(isCertain),
+          nameLines(view, one).filter(isCertain),
+        ),
       ),
   ];
 }

@@ -22,6 +22,7 @@ import { taskIdOf } from '../container-hosts.ts';
 import { badImages } from '../images.ts';
 import { isPlain } from '../plain-containers.ts';
 import type { SimNode } from '../sim-node.ts';
+import { stoppedPlainNames } from '../plain-containers.ts';
 import type { World } from '../world.ts';
 import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';
@@ -52,12 +53,13 @@ export function findUnsettled(world: World): readonly string[] {
   ];
   if (problems.length > 0) return problems;
   const changing = changingNetworks(view);
+  const stopped = world.nodes.flatMap(stoppedPlainNames);
   return [
     ...unexplainedWait(world, view),
     ...world.nodes.flatMap((node) => [
       ...unsettledFiles(node, view),
       ...unsettledAttachments(node, view),
-      ...unsettledNetworks(node, view, changing),
+      ...unsettledNetworks(node, view, changing, stopped),
     ]),
   ];
 }

@@ -33,7 +33,7 @@ export class MoveRules {
   note(events: readonly StoreEvent[], term: number): void {
     for (const { table, before, after } of events) {
       if (table !== Table.tasks || before === undefined || after === undefined) continue;
-      if (before.move === undefined && after.move !== undefined) this.#terms.set(after.id, term);
+      if (before.move === undefined && after.move !== undefined) this.#checkBegin(after, term);
       if (before.move !== undefined && after.move === undefined) this.#seen('move cancelled');
       if (isServing(before) && after.desiredState === TaskState.shutdown)
         this.#checkStop(after, term);
@@ -51,6 +51,14 @@ export class MoveRules {
     if (table !== Table.nodes) return;
     put(this.#nodes, key, after);
     if (isDrained(after) && !isDrained(before)) this.#drainedAtMs.set(key, after?.updatedAtMs ?? 0);
+  }
+
+  /** T3 lets a slot run two tasks during a move, so no other service may be moved. */
+  #checkBegin(task: TaskRow, term: number): void {
+    this.#terms.set(task.id, term);
+    const service = this.#services.get(task.serviceId);
+    if (service !== undefined && isServing(task) && !mayRunExtra(service))
+      this.#complain('T12', `${task.id} is moved start-first though its service must stop first`);
   }
 
   #checkStop(task: TaskRow, term: number): void {
@@ -82,14 +90,18 @@ export class MoveRules {
   }
 }
 
-/** Simulated services have no mounts. A task of an older spec may be stopped by its update. */
-function isEligible({ current: { spec } }: ServiceRow, task: TaskRow): boolean {
+/** A task of an older spec may be stopped by its update. */
+function isEligible(service: ServiceRow, task: TaskRow): boolean {
+  return mayRunExtra(service) && isSameWork(task.revision.spec, service.current.spec);
+}
+
+/** Simulated services have no mounts. */
+function mayRunExtra({ current: { spec } }: ServiceRow): boolean {
   const mode = spec.mode?.mode;
   return (
     mode?.kind === 'replicated' &&
     (mode.value.replicas > 1 || spec.update?.order === UpdateOrder.startFirst) &&
-    spec.task?.restart?.condition !== RestartCondition.restartNone &&
-    isSameWork(task.revision.spec, spec)
+    spec.task?.restart?.condition !== RestartCondition.restartNone
   );
 }
 

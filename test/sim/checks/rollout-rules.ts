@@ -281,7 +281,11 @@ export class RolloutRules {
     }
     if (before !== undefined && before.delayMs > 0) this.#seen('restart waited for its delay');
     const hasWaited = waitedMs + slackMs >= oldTaskStopMs;
-    const isMove = rows.some(({ move, updatedAtMs }) => move && updatedAtMs === after.updatedAtMs);
+    // A move keeps the old task, or gives up a replacement that never got its node.
+    const isMove = rows.some(
+      (task) =>
+        task.move && task.updatedAtMs === after.updatedAtMs && (isWanted(task) || !isPlaced(task)),
+    );
     const isFirst = isMove || (after.byUpdate && orderOf(service) === UpdateOrder.startFirst);
     const old = rows.find((task) => task.id !== after.id && this.#isStopping(task));
     if (old === undefined) return;
@@ -350,8 +354,8 @@ export class RolloutRules {
   }
 
   /**
-   * Returns the slot's new task if the updater created it, not if a restart after a lost task
-   * brought the new spec.
+   * Returns the slot's new task if the updater created it, not if a move or a restart after a
+   * lost task brought the new spec.
    */
   #takenBy(service: ServiceRow, changes: readonly TaskChange[]): TaskRow | undefined {
     const made = changes.find(
@@ -363,9 +367,10 @@ export class RolloutRules {
         before !== undefined &&
         isWanted(before) &&
         after?.desiredState === TaskState.shutdown &&
-        (isTerminal(before) || !this.#mayStay(service, before)),
+        (isTerminal(before) || (before.nodeId !== '' && !this.#mayStay(service, before))),
     );
-    return isRestart ? undefined : made;
+    const isMove = changes.some(({ after }) => after?.move !== undefined && isWanted(after));
+    return isRestart || isMove ? undefined : made;
   }
 
   /** T7: at most `parallelism` slots are under way, each until its new task ran for the delay. */
