@@ -10,6 +10,7 @@ import { dependenciesOf, dependentsKey, stackLabel, type Dependency } from './de
 import type { StoreEvent } from './events.ts';
 import { hasJobCompleted, isJobSpec, latestRun } from './job.ts';
 import type { ServiceRow, TaskRow } from './rows.ts';
+import { isSameContainer } from './shared-task.ts';
 import { isPlaced } from './task-state.ts';
 import type { StoreView } from './view.ts';
 
@@ -78,14 +79,17 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
   return isDependent ? [...dependents, after] : dependents;
 }
 
-/** True when a task of the current task spec, or of a job's newest run, has been assigned to a node. */
+/** True when a task with the current spec's container, or of a job's newest run, has been assigned to a node. */
 function hasBegun(view: StoreView, service: ServiceRow): boolean {
+  // A restart delay shows that an earlier task ran, even if the history no longer has it.
+  const begun = view
+    .tasksOfService(service.id)
+    .filter((task) => isPlaced(task) || task.delayMs > 0);
   const run = latestRun(service);
-  const isCurrent = ({ jobIteration, revision }: TaskRow): boolean =>
-    run === undefined
-      ? revision.spec.task === service.current.spec.task || isRolledBack(service)
-      : jobIteration === run.iteration;
-  return view.tasksOfService(service.id).some((task) => isPlaced(task) && isCurrent(task));
+  if (run !== undefined) return begun.some(({ jobIteration }) => jobIteration === run.iteration);
+  const specs = new Set(begun.map(({ revision }) => revision.spec.task));
+  const { task } = service.current.spec;
+  return specs.values().some((spec) => isRolledBack(service) || isSameContainer(spec, task));
 }
 
 function isRolledBack({ lifecycle }: ServiceRow): boolean {

@@ -26,6 +26,7 @@ import {
 import { Freshness } from '../slot/freshness.ts';
 import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
+import { isInProgress } from '../slot/update-state.ts';
 import { isUnconfirmed, planMove, type MoveStep } from './plan-move.ts';
 
 /**
@@ -100,7 +101,10 @@ function draftOf({ view, service, slot }: Scope, step: MoveStep, now: DecideTime
   if (mark !== undefined)
     ops.push(putDesired(mark.task, { state: TaskState.running, move: mark.move }));
   if (create === true) {
-    const desired = { state: TaskState.running };
+    // A replacement that brings a new spec to the slot belongs to the update, which monitors it.
+    const isOutdated = mark !== undefined && new Freshness(view, service).isStale(mark.task);
+    const byUpdate = isOutdated && isInProgress(service.lifecycle);
+    const desired = { state: TaskState.running, byUpdate };
     ops.push(createTask({ id: placeholderId(0), service, slot, clusterMs, desired }));
   }
   const wanted = slot.tasks.filter(isWanted);

@@ -73,14 +73,17 @@ function canTakeOver(
 
 /**
  * Begins the move off a drained node. It creates one replacement, unless the slot has one. The
- * restart policy decides what happens if that fails.
+ * restart policy decides what happens if that fails. A replacement whose spec was rolled back does
+ * not count.
  */
-function drainStep({ view, slot }: MoveInput, old: TaskRow, now: DecideTime): MoveStep | undefined {
+function drainStep(input: MoveInput, old: TaskRow, now: DecideTime): MoveStep | undefined {
+  const { view, slot, freshness } = input;
   if (msKeptForDrain(view, old, now) === 0) return undefined;
   const begun = isDrainMove(old) ? old.move : undefined;
-  const create = !slot.tasks.some(
-    (task) => task !== old && (isWanted(task) || task.createdAtMs >= (begun?.sinceMs ?? Infinity)),
-  );
+  const wasTried = (task: TaskRow): boolean =>
+    task.createdAtMs >= (begun?.sinceMs ?? Infinity) &&
+    (freshness.isStale(old) || !freshness.isStale(task));
+  const create = !slot.tasks.some((task) => task !== old && (isWanted(task) || wasTried(task)));
   if (begun !== undefined && !create) return undefined;
   const move = begun ?? newTaskMove({ sinceMs: now.clusterMs });
   return { reason: 'node is drained', stop: [], mark: { task: old, move }, create };

@@ -57,16 +57,16 @@ export function planHistory(view: StoreView, slot: Slot, limit: number): readonl
 
 /**
  * Returns the tasks used to count restart attempts of the newest spec. They are kept even if an
- * undeletable task of another spec fills the history.
+ * undeletable task of another spec fills the history. A task that was moved is not an attempt.
  */
 function countedRows({ tasks }: Slot): ReadonlySet<TaskRow> {
   const newest = tasks.at(-1);
   const attemptsMax = newest?.revision.spec.task?.restart?.maxAttempts ?? 0;
   if (newest === undefined || attemptsMax === 0) return new Set();
   const { version } = newest.revision;
-  return new Set(
-    tasks.filter(({ revision }) => revision.version === version).slice(-attemptsMax - 1),
-  );
+  const isAttempt = (task: TaskRow): boolean =>
+    task.revision.version === version && task.move === undefined;
+  return new Set(tasks.filter(isAttempt).slice(-attemptsMax - 1));
 }
 
 /**

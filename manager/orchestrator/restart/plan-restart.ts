@@ -1,6 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
+import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -143,13 +144,27 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
   // stays.
   if (loss !== undefined && slot.nodeId !== '') return [];
   if (loss === undefined && !isTerminal(task)) {
-    return task.desiredState === TaskState.ready ? [{ kind: 'start', task }] : [];
+    if (task.desiredState !== TaskState.ready) return [];
+    const isNeedless = hasJobSlotCompleted(slot);
+    return [
+      isNeedless
+        ? { kind: 'restart', task, loss, replacement: undefined }
+        : { kind: 'start', task },
+    ];
   }
   const endedAtMs = loss === undefined ? task.appliedAtMs : now.clusterMs;
   const isReplaced =
     !isTakenOver(input, task) && canHold(view, slot) && shouldRestart(slot, task, endedAtMs);
   const replacement = isReplaced ? replacementOf(input, task, now) : undefined;
   return [{ kind: 'restart', task, loss, replacement }];
+}
+
+/** A job's task may complete while it is being stopped. Its waiting replacement must not run then. */
+function hasJobSlotCompleted({ tasks }: Slot): boolean {
+  return tasks.some(
+    ({ reportedState, revision }) =>
+      reportedState === TaskState.complete && isJobSpec(revision.spec),
+  );
 }
 
 /**

@@ -180,5 +180,7 @@ function reasonOf(step: Extract<RestartStep, { kind: 'restart' }>): string {
   if (step.loss === 'down') return 'node is down';
   if (step.loss === 'gone') return 'node is gone';
   if (step.loss === 'unfit') return 'node no longer meets constraints';
-  return step.task.reportedState === TaskState.complete ? 'task completed' : 'task failed';
+  // A task that has not ended is the needless replacement of a job's task that completed.
+  const hasFailed = isTerminal(step.task) && step.task.reportedState !== TaskState.complete;
+  return hasFailed ? 'task failed' : 'task completed';
 }

@@ -3,17 +3,15 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import {
   encodeEndpointSpec,
   encodePlacement,
-  encodeTaskSpec,
   newEndpointSpec,
   newPlacement,
   newTaskSpec,
-  type FileReference,
   type ServiceSpec,
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../store/constraint.ts';
-import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
+import { isSameContainer } from '../../store/shared-task.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from './described.ts';
 
@@ -85,7 +83,7 @@ function compare(before: ServiceSpec, after: ServiceSpec): Difference {
   }
   const [old, now] = [before.task ?? newTaskSpec(), after.task ?? newTaskSpec()];
   return {
-    isDirty: !isSameEndpoint || !equalBytes(workBytes(old), workBytes(now)),
+    isDirty: !isSameEndpoint || !isSameContainer(old, now),
     isElsewhere: !equalBytes(placementBytes(old), placementBytes(now)),
     isLogin: old.container?.registryAuth !== now.container?.registryAuth,
   };
@@ -97,26 +95,4 @@ function endpointBytes(spec: ServiceSpec): Uint8Array {
 
 function placementBytes(task: TaskSpec): Uint8Array {
   return encodePlacement(task.placement ?? newPlacement());
-}
-
-/**
- * Encodes the parts of a task spec that define its container: everything except placement and
- * registry credentials.
- */
-function workBytes(task: TaskSpec): Uint8Array {
-  const container = task.container && {
-    ...task.container,
-    registryAuth: '',
-    secrets: byTarget(task.container.secrets),
-    configs: byTarget(task.container.configs),
-  };
-  return encodeTaskSpec({ ...task, container, placement: undefined });
-}
-
-/**
- * Sorts secret or config references, because `docker stack deploy` sends them in a different order
- * each time.
- */
-function byTarget(references: readonly FileReference[]): readonly FileReference[] {
-  return references.toSorted((one, two) => compareText(one.target, two.target));
 }

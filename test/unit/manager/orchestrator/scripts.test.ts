@@ -33,6 +33,12 @@ describe('move', () => {
   test('a drain stops a task first where one more would not be safe', async () => {
     await runScript('move/stop-first.txt');
   });
+  test('a move does not reset the restart attempts', async () => {
+    await runScript('move/attempts.txt');
+  });
+  test('an update monitors the new spec that a drain brings to a slot', async () => {
+    await runScript('move/update.txt');
+  });
 });
 
 describe('rebalance', () => {
@@ -84,6 +90,9 @@ describe('depends-on', () => {
   test('a redeployed stack is updated in order', async () => {
     await runScript('depends-on/redeploy.txt');
   });
+  test('a failed job does not hold back a version that already runs', async () => {
+    await runScript('depends-on/replacements.txt');
+  });
 });
 
 describe('global', () => {
@@ -107,6 +116,9 @@ describe('job', () => {
   });
   test('an update starts a new run, and five runs are kept', async () => {
     await runScript('job/runs.txt');
+  });
+  test('a task that completes while it is stopped is not run again', async () => {
+    await runScript('job/drain.txt');
   });
 });
 
