@@ -111,32 +111,53 @@ function evenOut(spread: ServiceSpread, moves: Moves, accepts: (node: NodeRow) =
 
 /** Takes tasks from the fullest node, until none of its tasks has a better place, and so on. */
 function evenOutTotals(nodes: PlannedNodes, spreads: readonly ServiceSpread[], moves: Moves): void {
-  const open = new Map<NodeRow, ServiceSpread[]>();
+  const open = new Map<NodeRow, Targets[]>();
   for (const spread of spreads) {
-    for (const node of spread.sources) open.set(node, [...(open.get(node) ?? []), spread]);
+    const targets = lighterNodes(nodes, spread);
+    for (const node of spread.sources) open.set(node, [...(open.get(node) ?? []), targets]);
   }
   while (open.size > 0 && !moves.isFull) {
     const from = [...open.keys()].reduce((most, node) =>
       nodes.tasksOn(node.id) > nodes.tasksOn(most.id) ? node : most,
     );
-    const isMoved = open.get(from)?.some((one) => moves.add(one, lighterPlace(nodes, one, from)));
+    const isMoved = open
+      .get(from)
+      ?.some((targets) => moves.add(targets.spread, lighterPlace(nodes, targets, from)));
     if (isMoved !== true) open.delete(from);
   }
 }
 
+/** The nodes to which a task of one service could move to even out the total task counts. */
+interface Targets {
+  readonly spread: ServiceSpread;
+  readonly among: readonly NodeRow[];
+}
+
+/**
+ * Finds the nodes with room that have at least two tasks fewer than one of the service's nodes, so
+ * that the search for each task need not pass over all nodes. Later moves add no such node, because
+ * they take tasks only from the fullest.
+ */
+function lighterNodes(nodes: PlannedNodes, spread: ServiceSpread): Targets {
+  const most = [...spread.sources].reduce((max, { id }) => Math.max(max, nodes.tasksOn(id)), 0);
+  const among = nodes.rows.filter((node) => nodes.tasksOn(node.id) < most - 1 && spread.fits(node));
+  return { spread, among };
+}
+
 function lighterPlace(
   nodes: PlannedNodes,
-  spread: ServiceSpread,
+  { spread, among }: Targets,
   from: NodeRow,
 ): SpreadMove | undefined {
   const below = nodes.tasksOn(from.id) - 1;
   const accepts = (node: NodeRow): boolean => nodes.tasksOn(node.id) < below && spread.fits(node);
-  return spread.bestMove({ from, accepts });
+  return spread.bestMove({ from, among, accepts });
 }
 
 function wouldMove(nodes: PlannedNodes, spread: ServiceSpread): boolean {
   if (spread.bestMove({ accepts: (node) => spread.fits(node) }) !== undefined) return true;
-  return [...spread.sources].some((from) => lighterPlace(nodes, spread, from) !== undefined);
+  const targets = lighterNodes(nodes, spread);
+  return [...spread.sources].some((from) => lighterPlace(nodes, targets, from) !== undefined);
 }
 
 function whyStillUneven(spread: ServiceSpread): string | undefined {

@@ -57,6 +57,8 @@ export interface MoveSearch {
    * task counts.
    */
   readonly from?: NodeRow;
+  /** The nodes to search for a target. Default: all. */
+  readonly among?: readonly NodeRow[];
   /** The nodes that may receive the task. */
   readonly accepts: (node: NodeRow) => boolean;
 }
@@ -107,10 +109,10 @@ export class ServiceSpread {
   }
 
   /** Returns the move that gains most, or undefined if no move gains anything. */
-  bestMove({ from, accepts }: MoveSearch): SpreadMove | undefined {
+  bestMove({ from, among = this.#nodes.rows, accepts }: MoveSearch): SpreadMove | undefined {
     const sources = from === undefined ? this.sources : [from];
     const fullest = this.#bestOfLeaves(sources, -1, (node) => this.#movable.has(node));
-    const emptiest = this.#bestOfLeaves(this.#nodes.rows, 1, accepts);
+    const emptiest = this.#bestOfLeaves(among, 1, accepts);
     let best: { gains: readonly number[]; source: NodeRow; to: NodeRow } | undefined;
     for (const source of fullest) {
       for (const to of emptiest) {
