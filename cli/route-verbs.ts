@@ -17,6 +17,7 @@ export function addRouteVerbs(program: Command, { run, lazy }: VerbPorts): void 
   const route = program.command('route').description('show HTTP routes and change their settings');
   lazy.add(program, route, () => {
     addVerbs(route, run);
+    addSettingsVerbs(route, run);
   });
 }
 
@@ -42,6 +43,16 @@ function addVerbs(route: Command, run: RunBody): void {
       const { runRouteInspect } = await import('./commands/routes.ts');
       await run((context, signal) => runRouteInspect(context, { refs, flags }, signal));
     });
+}
+
+function addSettingsVerbs(route: Command, run: RunBody): void {
+  route
+    .command('ca')
+    .description('print the root certificate of the internal CA, for clients to trust')
+    .action(async () => {
+      const { runRouteCa } = await import('./commands/routes.ts');
+      await run(runRouteCa);
+    });
   route
     .command('config')
     .description('show the settings of all routes, or change those that are given')
@@ -53,6 +64,23 @@ function addVerbs(route: Command, run: RunBody): void {
       collect,
     )
     .addOption(choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off']))
+    .option(
+      '--acme-directory <url>',
+      'order certificates from this ACME CA and accept its terms, or "none"',
+    )
+    .addOption(
+      choiceOption(
+        '--acme-accept-terms <state>',
+        "without a directory, order from Let's Encrypt and accept its terms",
+        ['on', 'off'],
+      ),
+    )
+    .option('--acme-contact <address>', 'the e-mail address of the ACME account, or "none"')
+    .option(
+      '--acme-ca <file>',
+      'PEM roots to trust for the ACME directory instead of the public ones, or "none"',
+    )
+    .option('--acme-retry', 'repeat failed orders now')
     .addOption(jsonOption())
     .action(async (flags: RouteConfigFlags) => {
       const { runRouteConfig } = await import('./commands/routes.ts');

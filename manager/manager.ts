@@ -38,6 +38,8 @@ import { ControlApi } from './controlapi/control-api.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { EventBroker } from './events/port.ts';
 import { EventPublisher } from './events/publisher.ts';
+import type { HttpsPlatform } from './https/port.ts';
+import { RouteCertificates } from './https/route-certificates.ts';
 import { bootstrapSet } from './cluster/bootstrap.ts';
 import type { Bootstrap } from './cluster/bootstrap.ts';
 import { ControlLoop } from './loop/control-loop.ts';
@@ -82,6 +84,8 @@ export interface ManagerParts {
   readonly dialer: RpcDialer;
   readonly entropy: Entropy;
   readonly signer: NodeSigner;
+  /** Without it, HTTP routes get no certificates. */
+  readonly https?: HttpsPlatform;
   readonly calendar: Calendar;
   /**
    * The key file to re-encrypt when the unlock key changes. Absent if the manager's keys are not on
@@ -154,6 +158,7 @@ export class Manager implements AsyncDisposable {
   readonly #others: PeerManagers;
   readonly #membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
+  readonly #certificates: RouteCertificates | undefined;
   readonly #unlockKey: UnlockKeySync | undefined;
   /** Resolves once the store contains the cluster. */
   readonly #begun = Promise.withResolvers<void>();
@@ -194,7 +199,9 @@ export class Manager implements AsyncDisposable {
     const calls = this.#newCallBroker();
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls });
     this.streams = streams.serve.bind(streams);
+    this.#certificates = this.#newRouteCertificates(calls, newSetId);
     this.handlers = [
+      ...(this.#certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
       ...dispatcherHandlers(this.#dispatcher),
       ...logBrokerHandlers(this.#logs),
@@ -212,6 +219,7 @@ export class Manager implements AsyncDisposable {
     this.#unlockKey = this.#newUnlockKeySync();
     this.api = new ControlApi({
       unlockKey: this.#unlockKey,
+      certificates: this.#certificates,
       proposer: this.#proposer,
       logs: this.#logs,
       calls,
@@ -450,7 +458,7 @@ export class Manager implements AsyncDisposable {
   }
 
   /**
-   * Runs the leader's failure detector and membership changes. Both wait for the log replay,
+   * Runs the leader's failure detector, membership changes and certificate orders. They wait for the log replay,
    * because this manager may win an election before its store is complete.
    */
   async #leadNodes(term: number, signal: AbortSignal): Promise<void> {
@@ -458,6 +466,7 @@ export class Manager implements AsyncDisposable {
     await using group = new TaskGroup(signal);
     group.spawn('liveness', (inner) => this.#dispatcher.lead(term, inner));
     group.spawn('membership', (inner) => this.#membership.lead(term, inner));
+    group.spawn('certificates', async (inner) => await this.#certificates?.lead(term, inner));
     await group.settle();
   }
 
@@ -546,6 +555,20 @@ export class Manager implements AsyncDisposable {
       managerOf: (id) =>
         this.#others.channelTo(this.#dispatcher.remoteSessions.managerOf(id) ?? ''),
       sessionSignal: (sessionId, call) => this.#dispatcher.sessionSignal(sessionId, call),
+    });
+  }
+
+  #newRouteCertificates(calls: CallBroker, newSetId: () => SetId): RouteCertificates | undefined {
+    const { https: platform } = this.#parts;
+    if (platform === undefined) return undefined;
+    return new RouteCertificates({
+      ...this.#parts,
+      platform,
+      proposer: this.#proposer,
+      subscribe: (handler, replaced) => this.#subscribe(handler, replaced),
+      sessionSignal: (sessionId, call) => this.#dispatcher.sessionSignal(sessionId, call),
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+      newSetId,
     });
   }
 

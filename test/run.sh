@@ -43,7 +43,7 @@ missing_packages() {
   [ "$tier" = quick ] || long_only="$long_only wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump"
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
-    promtool=prometheus $long_only; do
+    promtool=prometheus pebble=pebble $long_only; do
     command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
   done
   # The static busybox becomes the images of the tests, which have no C library.

@@ -14,9 +14,11 @@ import type { Random } from '../common/pure/random.ts';
 import type { SessionMessage } from '../proto/gen/dispatcher.ts';
 import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
+import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import { Agent } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
+import { CertificateFollower } from './agent/certificate-follower.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
 import { StreamServer } from './agent/stream-server.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
@@ -30,7 +32,7 @@ import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
-import type { PublishedPorts, ServiceNames } from './proxy/port.ts';
+import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 
@@ -58,6 +60,7 @@ export interface WorkerParts {
   readonly peerSockets?: PeerSockets | undefined;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
+  readonly routeCertificates?: RouteCertificates | undefined;
   readonly disk: Disk;
   readonly files: TaskFiles;
   /** The worker's directory under the data root. */
@@ -140,7 +143,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    calls: newCallServer(parts, ports, streams),
+    ...newSessionServers(parts, ports, streams),
     connect: parts.connect,
     describe: (description) => {
       const described = parts.describe(description);
@@ -154,15 +157,21 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
-function newCallServer(
+function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
   streams: StreamServer,
-): CallServer | undefined {
-  const { callHandlers, publishedPorts, clock, log } = parts;
-  if (callHandlers === undefined) return undefined;
-  const reports = routeReportsHandlers(routeReports(publishedPorts, () => ports.failures));
-  return new CallServer({ streams, handlers: [...callHandlers, ...reports], clock, log });
+): { readonly calls?: CallServer; readonly certificates?: CertificateFollower | undefined } {
+  const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
+  if (callHandlers === undefined) return {};
+  const servesHost = (host: string): boolean => ports.servesHost(host);
+  const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
+  const handlers = [
+    ...callHandlers,
+    ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
+    ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
+  ];
+  return { calls: new CallServer({ streams, handlers, clock, log }), certificates };
 }
 
 function newDataPlane(

@@ -1,7 +1,8 @@
 /** The verbs of `shoal route`. */
-import { type Json, listAt } from '../render/json-fields.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { type Json, listAt, textAt } from '../render/json-fields.ts';
 import { renderRoute, renderRouteList, renderRouteSettings } from '../render/routes.ts';
-import { type CommandContext, usageError } from './context.ts';
+import { CliError, type CommandContext, usageError } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
 import { apiPath, printJson } from './resources.ts';
 
@@ -15,6 +16,11 @@ export interface RouteConfigFlags {
   readonly httpsPort?: string;
   readonly trustedProxies?: readonly string[];
   readonly accessLog?: string;
+  readonly acmeDirectory?: string;
+  readonly acmeAcceptTerms?: string;
+  readonly acmeContact?: string;
+  readonly acmeCa?: string;
+  readonly acmeRetry?: boolean;
   readonly json?: boolean;
 }
 
@@ -53,6 +59,12 @@ export async function runRouteConfig(
       ?.flatMap((list) => list.split(/[\s,]+/))
       .filter((range) => range !== '' && range !== 'none'),
     AccessLog: flags.accessLog === undefined ? undefined : flags.accessLog === 'on',
+    ACMEDirectory: noneAsEmpty(flags.acmeDirectory),
+    ACMEAcceptTerms:
+      flags.acmeAcceptTerms === undefined ? undefined : flags.acmeAcceptTerms === 'on',
+    ACMEContact: noneAsEmpty(flags.acmeContact),
+    ACMETrustedCA: await readRoots(context, flags.acmeCa, signal),
+    ACMERetry: flags.acmeRetry,
   };
   const path = '/shoal/route-settings';
   const settings = Object.values(body).some((value) => value !== undefined)
@@ -60,6 +72,33 @@ export async function runRouteConfig(
     : await context.api.call({ method: 'GET', path }, signal);
   if (flags.json === true) printJson(context, settings);
   else context.out(renderRouteSettings(settings));
+}
+
+/** `route ca`: prints the root of the internal CA. */
+export async function runRouteCa(context: CommandContext, signal: AbortSignal): Promise<void> {
+  const answer = await context.api.call({ method: 'GET', path: '/shoal/route-ca' }, signal);
+  context.out(textAt(answer, 'Root'));
+}
+
+function noneAsEmpty(text: string | undefined): string | undefined {
+  return text === 'none' ? '' : text;
+}
+
+async function readRoots(
+  context: CommandContext,
+  path: string | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (path === undefined || path === 'none') return noneAsEmpty(path);
+  const refusal = (reason: string): CliError =>
+    usageError(`cannot read the file of --acme-ca: ${reason}`);
+  const bytes = await context
+    .readFile(path, limits.certificatePemBytes, signal)
+    .catch((error: unknown) => {
+      throw error instanceof CliError ? refusal(error.message) : error;
+    });
+  if (bytes.length === 0) throw refusal('it is empty');
+  return new TextDecoder().decode(bytes);
 }
 
 function portOf(flag: string, text: string | undefined): number | undefined {

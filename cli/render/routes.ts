@@ -42,11 +42,24 @@ export function renderRoute(route: Json): string {
     ['Task port', `${countAt(route, 'Port')} (${textAt(route, 'Protocol')})`],
     ['Sticky', textAt(route, 'Sticky')],
     ['TLS', textAt(route, 'TLS')],
+    ...listAt(route, 'Certificates').map((one) => ['Certificate', certificateText(one)] as const),
     ['Healthy tasks', countAt(route, 'Tasks')],
     ['Requests', `${countAt(traffic, 'Requests')} (${errors})`],
     ['Latency', latency],
     ...textsAt(route, 'Problems').map((problem) => ['Problem', problem] as const),
   ]);
+}
+
+function certificateText(certificate: Json): string {
+  const part = (words: string, name: string): string[] =>
+    textAt(certificate, name) === '' ? [] : [`${words} ${textAt(certificate, name)}`];
+  const hasFailed = textAt(certificate, 'FailedAt') !== '';
+  return [
+    `${textAt(certificate, 'Host')}: ${textAt(certificate, 'State')}`,
+    ...part('expires', 'ExpiresAt'),
+    ...part('last failure', 'FailedAt'),
+    ...part(hasFailed ? 'next attempt' : 'renewal', 'NextAttemptAt'),
+  ].join(', ');
 }
 
 /** The text of `route config`. */
@@ -56,6 +69,9 @@ export function renderRouteSettings(settings: Json): string {
     ['HTTPS port', countAt(settings, 'HTTPSPort')],
     ['Trusted proxies', textsAt(settings, 'TrustedProxies').join(', ') || 'none'],
     ['Access log', isTrueAt(settings, 'AccessLog') ? 'on' : 'off'],
+    ['ACME directory', textAt(settings, 'ACMEDirectoryInUse') || 'none'],
+    ['ACME contact', textAt(settings, 'ACMEContact') || 'none'],
+    ['ACME trusted CA', textAt(settings, 'ACMETrustedCA') === '' ? 'public roots' : 'custom'],
   ]);
 }
 

@@ -1,6 +1,13 @@
-import type { RouteSettings } from '../../proto/gen/specs.ts';
+import type { AcmeSettings, RouteSettings } from '../../proto/gen/specs.ts';
 import type { RouteDetails, RouteSummary } from '../../proto/http/routes.ts';
 import type { RequestContext } from './api-call.ts';
+
+/** The ACME settings that a request changes. An empty text clears a setting, and `retry` ends the backoff of failed orders. */
+export type AcmeChange = Partial<Omit<AcmeSettings, 'generation'>> & { readonly retry?: boolean };
+
+export type RouteSettingsChange = Partial<Omit<RouteSettings, 'acme'>> & {
+  readonly acme?: AcmeChange;
+};
 
 /** HTTP routes and their settings. Lookups and errors are as `ClusterApi` describes them. */
 export interface RouteApi {
@@ -10,5 +17,7 @@ export interface RouteApi {
   /** Returns the settings with the default ports filled in. */
   settings(context: RequestContext): Promise<RouteSettings>;
   /** Changes the given settings, keeps the others, and returns all like `settings`. Fails with `invalidArgument` for a bad value. */
-  updateSettings(context: RequestContext, changed: Partial<RouteSettings>): Promise<RouteSettings>;
+  updateSettings(context: RequestContext, changed: RouteSettingsChange): Promise<RouteSettings>;
+  /** Returns the root of the internal CA in PEM. Fails with `notFound` until a route has needed that CA. */
+  internalRoot(context: RequestContext): Promise<string>;
 }

@@ -89,6 +89,24 @@ export const limits = {
   trustedProxies: 256,
   /** Time that `shoal route inspect` waits for each node's report. */
   routeReportMs: 2_000,
+  /** Bytes of PEM in a route's TLS secret, in the ACME server's trusted CA, or in one response of an ACME server. */
+  certificatePemBytes: 65_536,
+  /** Certificates that the leader orders or signs at the same time. */
+  certificateOrders: 4,
+  /** Delay after the first failed attempt to get a certificate. It doubles with each further one. Let's Encrypt allows five an hour. */
+  certificateRetryFirstMs: 120_000,
+  /** Longest delay between attempts to get a certificate, unless the CA asks for more. */
+  certificateRetryMaxMs: 21_600_000,
+  /** Longest delay that an ACME server can ask for with `Retry-After`. */
+  acmeRetryAfterMaxMs: 604_800_000,
+  /** How long the managers keep an ACME certificate that no route needs, so that redeploying a stack orders no new one. */
+  certificateUnusedMs: 86_400_000,
+  /** Deadline of one request to an ACME server. */
+  acmeRequestMs: 30_000,
+  /** Deadline of one attempt to complete an ACME order. */
+  acmeAttemptMs: 300_000,
+  /** How long an ACME order waits for a node to confirm that it answers the challenge. */
+  acmeChallengeMs: 60_000,
   /** Networks of one service. */
   serviceNetworks: 100,
   /**

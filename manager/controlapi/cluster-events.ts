@@ -77,6 +77,7 @@ function describe(
     case Table.authorities:
     case Table.attachments:
     case Table.apiTokens:
+    case Table.certificates:
       return undefined;
   }
 }

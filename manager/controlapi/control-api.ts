@@ -38,6 +38,7 @@ import type { TimelineReport } from '../../proto/http/timeline.ts';
 import { explainService } from '../plan/explain/explain-service.ts';
 import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../calls/call-broker.ts';
+import type { RouteCertificates } from '../https/route-certificates.ts';
 import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
@@ -62,6 +63,7 @@ import {
 } from './service.ts';
 import { MoveControl } from './move-control.ts';
 import { RouteControl } from './route-control.ts';
+import { checkRouteSecret } from './route-secret.ts';
 import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
@@ -101,6 +103,7 @@ export interface ControlApiParts extends ManagersSeen {
    * demotion.
    */
   readonly changes?: StoreChanges;
+  readonly certificates?: RouteCertificates | undefined;
   readonly timeline: () => readonly TimelineLine[];
   readonly wallMs: () => number;
   readonly newSetId: () => SetId;
@@ -225,7 +228,9 @@ export class ControlApi implements ClusterApi {
         nowMs: view.clusterMs,
         current: undefined,
       });
-      return createServiceChange(view, serviceId, spec);
+      const change = createServiceChange(view, serviceId, spec);
+      checkRouteSecret(view, this.#parts.certificates?.secrets, spec);
+      return change;
     });
     return { id, warnings: [...serviceLabelWarnings(spec), ...newJobWarnings(spec)] };
   }
@@ -263,6 +268,7 @@ export class ControlApi implements ClusterApi {
       if (update.kind === 'spec') {
         const { spec: current } = findService(view, ref).current;
         checkCron(spec, { calendar: this.#parts.calendar, nowMs: view.clusterMs, current });
+        checkRouteSecret(view, this.#parts.certificates?.secrets, spec, current);
       }
       return change;
     });

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../common/ports/api-call.ts';
-import type { RouteApi } from '../../common/ports/route-api.ts';
+import type { RouteApi, RouteSettingsChange } from '../../common/ports/route-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
@@ -9,6 +9,8 @@ import { newReportRouteRequest, type NodeRouteReport } from '../../proto/gen/rou
 import { newRouteSettings, type RouteSettings } from '../../proto/gen/specs.ts';
 import type { RouteDetails, RouteSummary } from '../../proto/http/routes.ts';
 import { routeReportsClient } from '../../proto/rpc/routes.ts';
+import { internalCaId, stateOf } from '../https/records.ts';
+import type { RouteCertificates } from '../https/route-certificates.ts';
 import { putOp } from '../store/ops.ts';
 import { routeSettingsOf, withDefaultPorts } from '../store/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -26,21 +28,26 @@ interface NodeAnswer {
   readonly problems: readonly string[];
 }
 
+interface RouteParts extends SubmitParts {
+  readonly certificates?: RouteCertificates | undefined;
+}
+
 /** The use cases of HTTP routes on one manager. */
 export class RouteControl implements RouteApi {
-  readonly #parts: SubmitParts;
+  readonly #parts: RouteParts;
   readonly #channelTo: (nodeId: string) => RpcChannel;
 
-  constructor(parts: SubmitParts, channelTo: (nodeId: string) => RpcChannel) {
+  constructor(parts: RouteParts, channelTo: (nodeId: string) => RpcChannel) {
     this.#parts = parts;
     this.#channelTo = channelTo;
   }
 
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
     const view = await this.#freshView(context);
+    const certificates = this.#parts.certificates?.statuses();
     return view.servicesWithRoutes().flatMap((row) => {
       const { route } = row.current.spec;
-      return route === undefined ? [] : routeSummary(view, row, route);
+      return route === undefined ? [] : routeSummary(view, row, route, certificates);
     });
   }
 
@@ -52,7 +59,7 @@ export class RouteControl implements RouteApi {
       const fields = { kind: 'route', ref };
       throw new ShoalError('notFound', `service ${name} has no route`, { fields });
     }
-    const summary = routeSummary(view, row, route);
+    const summary = routeSummary(view, row, route, this.#parts.certificates?.statuses());
     const URLs = routeUrls(route, routeSettingsOf(view));
     const nodes = view.nodes().filter(({ status }) => status.state !== NodeState.nodeDown);
     const answers = await Promise.all(nodes.map((node) => this.#ask(node, row.id, context.signal)));
@@ -68,8 +75,21 @@ export class RouteControl implements RouteApi {
     return routeSettingsOf(await this.#freshView(context));
   }
 
-  updateSettings(context: RequestContext, changed: Partial<RouteSettings>): Promise<RouteSettings> {
-    return submitChange(this.#parts, context, (view) => settingsChange(view, changed));
+  updateSettings(context: RequestContext, changed: RouteSettingsChange): Promise<RouteSettings> {
+    return submitChange(this.#parts, context, (view) => {
+      const before = view.cluster()?.spec.routes?.acme;
+      const acme = changed.acme && this.#parts.certificates?.changeSettings(before, changed.acme);
+      return settingsChange(view, { ...changed, acme: acme ?? before });
+    });
+  }
+
+  async internalRoot(context: RequestContext): Promise<string> {
+    const { chainPem } = stateOf(await this.#freshView(context), internalCaId);
+    if (chainPem !== '') return chainPem;
+    throw new ShoalError(
+      'notFound',
+      'there is no internal CA yet: the first route with shoal.http.tls=internal creates it',
+    );
   }
 
   async #ask({ id, status }: NodeRow, serviceId: string, signal: AbortSignal): Promise<NodeAnswer> {

@@ -1,14 +1,22 @@
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeRouteReport } from '../../proto/gen/routes.ts';
 import { RouteTls, type HttpRoute, type RouteSettings } from '../../proto/gen/specs.ts';
-import type { RouteSummary, RouteTraffic } from '../../proto/http/routes.ts';
+import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../proto/http/routes.ts';
 import { endpointSetOf } from '../dispatcher/endpoint-set.ts';
+import { certificateProblems } from '../https/status.ts';
 import { tlsLabelValue } from '../store/route-labels.ts';
 import { routeOwner } from '../store/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-export function routeSummary(view: StoreView, row: ServiceRow, route: HttpRoute): RouteSummary {
+export function routeSummary(
+  view: StoreView,
+  row: ServiceRow,
+  route: HttpRoute,
+  certificates?: ReadonlyMap<string, RouteCertificate>,
+): RouteSummary {
+  const tlsHosts = route.tls === RouteTls.off ? [] : route.hosts;
+  const Certificates = tlsHosts.flatMap((host) => certificates?.get(host) ?? []);
   const tasks = endpointSetOf(view, row.id, view.revision)?.endpoints.length ?? 0;
   const taken = route.hosts.flatMap((host) => {
     const owner = routeOwner(view, host, route.path);
@@ -28,7 +36,12 @@ export function routeSummary(view: StoreView, row: ServiceRow, route: HttpRoute)
     Sticky: route.sticky ? 'cookie' : 'none',
     TLS: tlsLabelValue(route),
     Tasks: tasks,
-    Problems: [...taken, ...(isIdle ? ['no healthy task: requests get 503'] : [])],
+    Certificates,
+    Problems: [
+      ...taken,
+      ...(isIdle ? ['no healthy task: requests get 503'] : []),
+      ...certificateProblems(Certificates),
+    ],
   };
 }
 

@@ -4,10 +4,11 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { fileKinds, fileReferences, type FileKind } from '../../common/pure/file-references.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import type { HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
 import { reasonWith } from '../plan/timeline/reasons.ts';
 import { configBucket, secretBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, putOp, readBucket, readOf, take } from '../store/ops.ts';
+import { RouteLabel, routeLabelError } from '../store/route-labels.ts';
 import type { SecretRow } from '../store/tables/secrets.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
@@ -149,7 +150,7 @@ export function removeSecretChange(view: StoreView, kind: FileKind, ref: string)
  */
 export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
   const references = fileReferences(spec.task?.container);
-  return fileKinds.flatMap((kind) => {
+  const fileReads = fileKinds.flatMap((kind) => {
     const reads = new Map<string, Read>();
     const missing: string[] = [];
     for (const { id, name } of references.filter((reference) => reference.kind === kind)) {
@@ -163,6 +164,14 @@ export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
       fields: { field: referenceField[kind] },
     });
   });
+  return [...fileReads, ...routeSecretReads(view, spec.route)];
+}
+
+function routeSecretReads(view: StoreView, route: HttpRoute | undefined): Read[] {
+  if (route === undefined || route.tlsSecretId === '') return [];
+  const row = view.row(Table.secrets, route.tlsSecretId);
+  if (row !== undefined) return [existenceRead('secret', row)];
+  throw routeLabelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} was removed`);
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 import { routeClaims, routeOwner } from '../store/routes.ts';
 import type { StoreView } from '../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from './route-ports.ts';
+import { withSecretId } from './route-secret.ts';
 import type { SpecChange } from './service-ports.ts';
 
 /**
@@ -23,7 +24,7 @@ import type { SpecChange } from './service-ports.ts';
  */
 export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
   if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels))
-    return { ...spec, route: current.route };
+    return { ...spec, route: withSecretId(view, current.route) };
   const route = parseRouteLabels(spec.labels);
   if (route !== undefined && isJobSpec(spec))
     throw routeLabelError(`label ${RouteLabel.host} cannot be used with a job`);
@@ -33,7 +34,7 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
       `label ${RouteLabel.host} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,
     );
   }
-  return { ...spec, route };
+  return { ...spec, route: withSecretId(view, route) };
 }
 
 /**

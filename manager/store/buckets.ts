@@ -45,11 +45,12 @@ export function configBucket(id: string): string {
 }
 
 /** The buckets of the networks, secrets and configs that `spec` names. */
-export function referencesOf({ task }: ServiceSpec): readonly string[] {
+export function referencesOf({ task, route }: ServiceSpec): readonly string[] {
   return [
     ...(task?.networks ?? []).map(({ target }) => networkBucket(target)),
     ...(task?.container?.secrets ?? []).map(({ id }) => secretBucket(id)),
     ...(task?.container?.configs ?? []).map(({ id }) => configBucket(id)),
+    ...(route?.tlsSecretId ? [secretBucket(route.tlsSecretId)] : []),
   ];
 }
 

@@ -4,6 +4,7 @@ import type { BaseRow, FacetDescription, TableDescription } from './table-descri
 import { apiTokens } from './tables/api-tokens.ts';
 import { attachments } from './tables/attachments.ts';
 import { authorities } from './tables/authorities.ts';
+import { certificates } from './tables/certificates.ts';
 import { clusters } from './tables/clusters.ts';
 import { networks } from './tables/networks.ts';
 import { nodes } from './tables/nodes.ts';
@@ -23,6 +24,7 @@ interface Registry {
   readonly configs: typeof configs;
   readonly attachments: typeof attachments;
   readonly apiTokens: typeof apiTokens;
+  readonly certificates: typeof certificates;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -37,6 +39,7 @@ const registry: Registry = {
   configs,
   attachments,
   apiTokens,
+  certificates,
   services,
   tasks,
 };

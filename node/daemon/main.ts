@@ -131,11 +131,10 @@ async function serve(
   const entropy = new NodeEntropy();
   const clock = new NodeClock();
   const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
-  const net = new NodeNet();
+  const [net, disk] = [new NodeNet(), new NodeDisk()];
   await using root = await DataRoot.open(config.dataRoot);
   const proxy = newProxyClient(root.paths.proxy, { net, clock, random: random.fork('proxy'), log });
   await using engine = new EngineClient(config.engineSocket);
-  const disk = new NodeDisk();
   const room = new DiskWatch({ disk, clock, log, path: root.path });
   const counted = newMetrics(proxy, clock);
   const commands = new ProcessCommands(process.env['PATH']);
@@ -147,6 +146,7 @@ async function serve(
     paths: root.paths,
     room,
     serviceNames: proxy,
+    routeCertificates: proxy,
     nets: new GrpcNets(counted),
     callHandlers: doctor.handlers,
     entropy,

@@ -14,6 +14,7 @@ import { driverOptions } from '../../manager/consensus/options.ts';
 import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.ts';
 import type { TransportConfig } from '../../manager/consensus/transport/config.ts';
 import type { EventBroker } from '../../manager/events/port.ts';
+import { nodeHttpsPlatform } from '../../manager/https/platform/node-https-platform.ts';
 import { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../roles/identity.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
@@ -173,6 +174,7 @@ function transportConfig(identity: Identity): TransportConfig {
 
 function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Manager {
   const { identity, clock, entropy, log } = parts;
+  const signer = new ThreadSigner();
   return new Manager({
     nodeId: identity.nodeId,
     raftId: identity.raftId,
@@ -180,7 +182,8 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     knownManagers: identity.managers,
     dialer: parts.net.dialer,
     entropy,
-    signer: new ThreadSigner(),
+    signer,
+    https: nodeHttpsPlatform(signer),
     calendar: systemCalendar,
     keyFile: parts.keyFile,
     removedFromCluster: parts.removed,

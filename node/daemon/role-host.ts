@@ -15,7 +15,7 @@ import type { EventBroker } from '../../manager/events/port.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
-import type { PublishedPorts, ServiceNames } from '../../worker/proxy/port.ts';
+import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
@@ -51,6 +51,7 @@ export interface RoleHostParts {
   readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
+  readonly routeCertificates?: RouteCertificates | undefined;
   /** The RPCs that managers may call on this node. */
   readonly callHandlers?: readonly RpcHandler[] | undefined;
   /** The byte streams that other nodes may open to this node. */
@@ -101,6 +102,7 @@ export async function startHostWorker(
     metrics: parts.metrics,
     publishedPorts: parts.publishedPorts,
     serviceNames: parts.serviceNames,
+    routeCertificates: parts.routeCertificates,
     disk,
     files: new TmpfsFiles(nodeId),
     directory: paths.worker,

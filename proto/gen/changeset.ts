@@ -4,6 +4,8 @@ import {
   type Attachment,
   type Authority,
   type AuthorityKeys,
+  type Certificate,
+  type CertificateState,
   type Cluster,
   type ClusterLifecycle,
   Facet,
@@ -17,6 +19,8 @@ import {
   readAttachment,
   readAuthority,
   readAuthorityKeys,
+  readCertificate,
+  readCertificateState,
   readCluster,
   readClusterLifecycle,
   readNetwork,
@@ -56,6 +60,8 @@ import {
   writeAttachment,
   writeAuthority,
   writeAuthorityKeys,
+  writeCertificate,
+  writeCertificateState,
   writeCluster,
   writeClusterLifecycle,
   writeNetwork,
@@ -502,7 +508,8 @@ export type CreateObject =
   | { readonly kind: 'secret'; readonly value: Secret }
   | { readonly kind: 'config'; readonly value: Secret }
   | { readonly kind: 'attachment'; readonly value: Attachment }
-  | { readonly kind: 'apiToken'; readonly value: ApiToken };
+  | { readonly kind: 'apiToken'; readonly value: ApiToken }
+  | { readonly kind: 'certificate'; readonly value: Certificate };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -592,13 +599,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'certificate': {
+      const mark = writer.begin(98);
+      writeCertificate(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -665,6 +678,12 @@ export function readCreate(reader: Reader): Create {
       case 82: {
         const outerEnd = reader.enter('apiToken');
         value.object = { kind: 'apiToken', value: readApiToken(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 98: {
+        const outerEnd = reader.enter('certificate');
+        value.object = { kind: 'certificate', value: readCertificate(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -758,7 +777,8 @@ export type PutValue =
   | { readonly kind: 'attachmentSpec'; readonly value: AttachmentSpec }
   | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress }
   | { readonly kind: 'serviceJob'; readonly value: ServiceJob }
-  | { readonly kind: 'serviceRebalance'; readonly value: ServiceRebalance };
+  | { readonly kind: 'serviceRebalance'; readonly value: ServiceRebalance }
+  | { readonly kind: 'certificateState'; readonly value: CertificateState };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -936,13 +956,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'certificateState': {
+      const mark = writer.begin(322);
+      writeCertificateState(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1099,6 +1125,12 @@ export function readPut(reader: Reader): Put {
       case 274: {
         const outerEnd = reader.enter('serviceRebalance');
         value.value = { kind: 'serviceRebalance', value: readServiceRebalance(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 322: {
+        const outerEnd = reader.enter('certificateState');
+        value.value = { kind: 'certificateState', value: readCertificateState(reader) };
         reader.leave(outerEnd);
         break;
       }

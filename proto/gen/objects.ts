@@ -47,6 +47,7 @@ export const Table = {
   configs: 8,
   attachments: 9,
   apiTokens: 10,
+  certificates: 12,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -75,6 +76,8 @@ export function tableName(table: number): string {
       return 'attachments';
     case 10:
       return 'apiTokens';
+    case 12:
+      return 'certificates';
     default:
       return String(table);
   }
@@ -2045,6 +2048,366 @@ export function readApiToken(reader: Reader): ApiToken {
       }
       default:
         unknown = reader.skip(tag, apiTokenFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The certificate of one host name of the HTTP routes, the key of the ACME account, or the internal CA. */
+export interface Certificate {
+  /** `host/<name>`, `acme-account` or `internal-ca`. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  /** The lifecycle facet. */
+  readonly state: CertificateState | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Certificate of `fields`, with defaults for the rest. */
+export function newCertificate(fields: Partial<Certificate> = {}): Certificate {
+  const value: Certificate = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    state: fields.state,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCertificate(value: Certificate): Uint8Array {
+  const writer = new Writer();
+  writeCertificate(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCertificate(bytes: Uint8Array): Certificate {
+  return readCertificate(new Reader(bytes, 'Certificate'));
+}
+
+export function writeCertificate(writer: Writer, value: Certificate): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Certificate.createdAtMs');
+  if (value.state !== undefined) {
+    const mark = writer.begin(26);
+    writeCertificateState(writer, value.state);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const certificateFields: readonly number[] = [1, 2, 3];
+
+export function readCertificate(reader: Reader): Certificate {
+  const value: Draft<Certificate> = {
+    id: '',
+    createdAtMs: 0,
+    state: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('state');
+        value.state = readCertificateState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, certificateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CertificateState {
+  /** The leaf certificate followed by its intermediates. Empty until the first is issued. */
+  readonly chainPem: string;
+  readonly keyPkcs8: Uint8Array;
+  /** `internal`, or the URL of the ACME directory that issued the certificate. */
+  readonly issuer: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** The ACME order in progress. A new leader continues it. */
+  readonly order: AcmeOrder | undefined;
+  /** Absent when the last attempt succeeded. */
+  readonly failure: CertificateFailure | undefined;
+  /** When the last route that needed the certificate went; 0 while one needs it. */
+  readonly unusedSinceMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CertificateState of `fields`, with defaults for the rest. */
+export function newCertificateState(fields: Partial<CertificateState> = {}): CertificateState {
+  const value: CertificateState = {
+    chainPem: fields.chainPem ?? '',
+    keyPkcs8: fields.keyPkcs8 ?? noBytes,
+    issuer: fields.issuer ?? '',
+    notBeforeMs: fields.notBeforeMs ?? 0,
+    notAfterMs: fields.notAfterMs ?? 0,
+    order: fields.order,
+    failure: fields.failure,
+    unusedSinceMs: fields.unusedSinceMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCertificateState(value: CertificateState): Uint8Array {
+  const writer = new Writer();
+  writeCertificateState(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCertificateState(bytes: Uint8Array): CertificateState {
+  return readCertificateState(new Reader(bytes, 'CertificateState'));
+}
+
+export function writeCertificateState(writer: Writer, value: CertificateState): void {
+  if (value.chainPem !== '') writer.string(10, value.chainPem);
+  if (value.keyPkcs8.length > 0) writer.bytes(18, value.keyPkcs8);
+  if (value.issuer !== '') writer.string(26, value.issuer);
+  if (value.notBeforeMs !== 0) writer.uint64(32, value.notBeforeMs, 'CertificateState.notBeforeMs');
+  if (value.notAfterMs !== 0) writer.uint64(40, value.notAfterMs, 'CertificateState.notAfterMs');
+  if (value.order !== undefined) {
+    const mark = writer.begin(50);
+    writeAcmeOrder(writer, value.order);
+    writer.finish(mark);
+  }
+  if (value.failure !== undefined) {
+    const mark = writer.begin(58);
+    writeCertificateFailure(writer, value.failure);
+    writer.finish(mark);
+  }
+  if (value.unusedSinceMs !== 0) writer.uint64(64, value.unusedSinceMs, 'CertificateState.unusedSinceMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const certificateStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function readCertificateState(reader: Reader): CertificateState {
+  const value: Draft<CertificateState> = {
+    chainPem: '',
+    keyPkcs8: noBytes,
+    issuer: '',
+    notBeforeMs: 0,
+    notAfterMs: 0,
+    order: undefined,
+    failure: undefined,
+    unusedSinceMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.chainPem = reader.string('chainPem');
+        break;
+      case 18:
+        value.keyPkcs8 = reader.bytes('keyPkcs8');
+        break;
+      case 26:
+        value.issuer = reader.string('issuer');
+        break;
+      case 32:
+        value.notBeforeMs = reader.uint64('notBeforeMs');
+        break;
+      case 40:
+        value.notAfterMs = reader.uint64('notAfterMs');
+        break;
+      case 50: {
+        const outerEnd = reader.enter('order');
+        value.order = readAcmeOrder(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('failure');
+        value.failure = readCertificateFailure(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 64:
+        value.unusedSinceMs = reader.uint64('unusedSinceMs');
+        break;
+      default:
+        unknown = reader.skip(tag, certificateStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface AcmeOrder {
+  readonly directory: string;
+  readonly url: string;
+  /** The key of the certificate that is ordered. */
+  readonly keyPkcs8: Uint8Array;
+  /** The HTTP-01 challenge that every node answers. Empty until the CA has named it. */
+  readonly token: string;
+  readonly keyAuthorization: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AcmeOrder of `fields`, with defaults for the rest. */
+export function newAcmeOrder(fields: Partial<AcmeOrder> = {}): AcmeOrder {
+  const value: AcmeOrder = {
+    directory: fields.directory ?? '',
+    url: fields.url ?? '',
+    keyPkcs8: fields.keyPkcs8 ?? noBytes,
+    token: fields.token ?? '',
+    keyAuthorization: fields.keyAuthorization ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAcmeOrder(value: AcmeOrder): Uint8Array {
+  const writer = new Writer();
+  writeAcmeOrder(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAcmeOrder(bytes: Uint8Array): AcmeOrder {
+  return readAcmeOrder(new Reader(bytes, 'AcmeOrder'));
+}
+
+export function writeAcmeOrder(writer: Writer, value: AcmeOrder): void {
+  if (value.directory !== '') writer.string(10, value.directory);
+  if (value.url !== '') writer.string(18, value.url);
+  if (value.keyPkcs8.length > 0) writer.bytes(26, value.keyPkcs8);
+  if (value.token !== '') writer.string(34, value.token);
+  if (value.keyAuthorization !== '') writer.string(42, value.keyAuthorization);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const acmeOrderFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readAcmeOrder(reader: Reader): AcmeOrder {
+  const value: Draft<AcmeOrder> = {
+    directory: '',
+    url: '',
+    keyPkcs8: noBytes,
+    token: '',
+    keyAuthorization: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.directory = reader.string('directory');
+        break;
+      case 18:
+        value.url = reader.string('url');
+        break;
+      case 26:
+        value.keyPkcs8 = reader.bytes('keyPkcs8');
+        break;
+      case 34:
+        value.token = reader.string('token');
+        break;
+      case 42:
+        value.keyAuthorization = reader.string('keyAuthorization');
+        break;
+      default:
+        unknown = reader.skip(tag, acmeOrderFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CertificateFailure {
+  readonly message: string;
+  readonly atMs: number;
+  /** The number of failed attempts in a row. */
+  readonly count: number;
+  readonly nextAttemptMs: number;
+  /** The issuer and the generation of the ACME settings that were tried. With others, the next attempt starts at once. */
+  readonly scope: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CertificateFailure of `fields`, with defaults for the rest. */
+export function newCertificateFailure(fields: Partial<CertificateFailure> = {}): CertificateFailure {
+  const value: CertificateFailure = {
+    message: fields.message ?? '',
+    atMs: fields.atMs ?? 0,
+    count: fields.count ?? 0,
+    nextAttemptMs: fields.nextAttemptMs ?? 0,
+    scope: fields.scope ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCertificateFailure(value: CertificateFailure): Uint8Array {
+  const writer = new Writer();
+  writeCertificateFailure(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCertificateFailure(bytes: Uint8Array): CertificateFailure {
+  return readCertificateFailure(new Reader(bytes, 'CertificateFailure'));
+}
+
+export function writeCertificateFailure(writer: Writer, value: CertificateFailure): void {
+  if (value.message !== '') writer.string(10, value.message);
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'CertificateFailure.atMs');
+  if (value.count !== 0) writer.uint32(24, value.count, 'CertificateFailure.count');
+  if (value.nextAttemptMs !== 0) writer.uint64(32, value.nextAttemptMs, 'CertificateFailure.nextAttemptMs');
+  if (value.scope !== '') writer.string(42, value.scope);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const certificateFailureFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readCertificateFailure(reader: Reader): CertificateFailure {
+  const value: Draft<CertificateFailure> = {
+    message: '',
+    atMs: 0,
+    count: 0,
+    nextAttemptMs: 0,
+    scope: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.message = reader.string('message');
+        break;
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 24:
+        value.count = reader.uint32('count');
+        break;
+      case 32:
+        value.nextAttemptMs = reader.uint64('nextAttemptMs');
+        break;
+      case 42:
+        value.scope = reader.string('scope');
+        break;
+      default:
+        unknown = reader.skip(tag, certificateFailureFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

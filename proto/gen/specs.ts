@@ -391,6 +391,7 @@ export interface RouteSettings {
   /** IP addresses or CIDR ranges of the clients whose `Forwarded` and `X-Forwarded-*` headers are believed. */
   readonly trustedProxies: readonly string[];
   readonly accessLog: boolean;
+  readonly acme: AcmeSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -402,6 +403,7 @@ export function newRouteSettings(fields: Partial<RouteSettings> = {}): RouteSett
     httpsPort: fields.httpsPort ?? 0,
     trustedProxies: fields.trustedProxies ?? noItems,
     accessLog: fields.accessLog ?? false,
+    acme: fields.acme,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -423,10 +425,15 @@ export function writeRouteSettings(writer: Writer, value: RouteSettings): void {
   if (value.httpsPort !== 0) writer.uint32(16, value.httpsPort, 'RouteSettings.httpsPort');
   for (const item of value.trustedProxies) writer.string(26, item);
   if (value.accessLog) writer.bool(32, value.accessLog);
+  if (value.acme !== undefined) {
+    const mark = writer.begin(42);
+    writeAcmeSettings(writer, value.acme);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const routeSettingsFields: readonly number[] = [1, 2, 3, 4];
+const routeSettingsFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readRouteSettings(reader: Reader): RouteSettings {
   const value: Draft<RouteSettings> = {
@@ -434,6 +441,7 @@ export function readRouteSettings(reader: Reader): RouteSettings {
     httpsPort: 0,
     trustedProxies: noItems,
     accessLog: false,
+    acme: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -451,8 +459,99 @@ export function readRouteSettings(reader: Reader): RouteSettings {
       case 32:
         value.accessLog = reader.bool('accessLog');
         break;
+      case 42: {
+        const outerEnd = reader.enter('acme');
+        value.acme = readAcmeSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, routeSettingsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The CA that issues the certificates of routes with `shoal.http.tls=auto`. */
+export interface AcmeSettings {
+  /** The URL of the ACME directory. Empty means Let's Encrypt if `accepts_terms` is true, and no CA otherwise. */
+  readonly directory: string;
+  readonly acceptsTerms: boolean;
+  /** An e-mail address. */
+  readonly contact: string;
+  /** The roots that the directory's own certificate must lead to. Empty means the public roots. */
+  readonly trustedCaPem: string;
+  /** Increases with every change and every requested retry, which ends the backoff of failed orders. */
+  readonly generation: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AcmeSettings of `fields`, with defaults for the rest. */
+export function newAcmeSettings(fields: Partial<AcmeSettings> = {}): AcmeSettings {
+  const value: AcmeSettings = {
+    directory: fields.directory ?? '',
+    acceptsTerms: fields.acceptsTerms ?? false,
+    contact: fields.contact ?? '',
+    trustedCaPem: fields.trustedCaPem ?? '',
+    generation: fields.generation ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAcmeSettings(value: AcmeSettings): Uint8Array {
+  const writer = new Writer();
+  writeAcmeSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAcmeSettings(bytes: Uint8Array): AcmeSettings {
+  return readAcmeSettings(new Reader(bytes, 'AcmeSettings'));
+}
+
+export function writeAcmeSettings(writer: Writer, value: AcmeSettings): void {
+  if (value.directory !== '') writer.string(10, value.directory);
+  if (value.acceptsTerms) writer.bool(16, value.acceptsTerms);
+  if (value.contact !== '') writer.string(26, value.contact);
+  if (value.trustedCaPem !== '') writer.string(34, value.trustedCaPem);
+  if (value.generation !== 0) writer.uint32(40, value.generation, 'AcmeSettings.generation');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const acmeSettingsFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readAcmeSettings(reader: Reader): AcmeSettings {
+  const value: Draft<AcmeSettings> = {
+    directory: '',
+    acceptsTerms: false,
+    contact: '',
+    trustedCaPem: '',
+    generation: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.directory = reader.string('directory');
+        break;
+      case 16:
+        value.acceptsTerms = reader.bool('acceptsTerms');
+        break;
+      case 26:
+        value.contact = reader.string('contact');
+        break;
+      case 34:
+        value.trustedCaPem = reader.string('trustedCaPem');
+        break;
+      case 40:
+        value.generation = reader.uint32('generation');
+        break;
+      default:
+        unknown = reader.skip(tag, acmeSettingsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1145,6 +1244,8 @@ export interface HttpRoute {
   readonly tls: RouteTls;
   /** With `SECRET`, the name of the secret that holds the certificate and its key. */
   readonly tlsSecret: string;
+  /** The id of that secret, which cannot be removed while the route exists. */
+  readonly tlsSecretId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1160,6 +1261,7 @@ export function newHttpRoute(fields: Partial<HttpRoute> = {}): HttpRoute {
     sticky: fields.sticky ?? false,
     tls: fields.tls ?? RouteTls.off,
     tlsSecret: fields.tlsSecret ?? '',
+    tlsSecretId: fields.tlsSecretId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1185,10 +1287,11 @@ export function writeHttpRoute(writer: Writer, value: HttpRoute): void {
   if (value.sticky) writer.bool(48, value.sticky);
   if (value.tls !== RouteTls.off) writer.int32(56, value.tls, 'HttpRoute.tls');
   if (value.tlsSecret !== '') writer.string(66, value.tlsSecret);
+  if (value.tlsSecretId !== '') writer.string(74, value.tlsSecretId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readHttpRoute(reader: Reader): HttpRoute {
   const value: Draft<HttpRoute> = {
@@ -1200,6 +1303,7 @@ export function readHttpRoute(reader: Reader): HttpRoute {
     sticky: false,
     tls: RouteTls.off,
     tlsSecret: '',
+    tlsSecretId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1228,6 +1332,9 @@ export function readHttpRoute(reader: Reader): HttpRoute {
         break;
       case 66:
         value.tlsSecret = reader.string('tlsSecret');
+        break;
+      case 74:
+        value.tlsSecretId = reader.string('tlsSecretId');
         break;
       default:
         unknown = reader.skip(tag, httpRouteFields, unknown);

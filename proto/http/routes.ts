@@ -13,8 +13,28 @@ export interface RouteSummary {
   readonly TLS: string;
   /** The number of healthy tasks that take requests. */
   readonly Tasks: number;
+  /** One for each host, with TLS. */
+  readonly Certificates: readonly RouteCertificate[];
   /** Why the route, or a part of it, is not served. */
   readonly Problems: readonly string[];
+}
+
+/** The certificate of one host. Times are in RFC 3339. */
+export interface RouteCertificate {
+  readonly Host: string;
+  /** The `shoal.http.tls` that applies to the host. Another route of the same host may have set it. */
+  readonly Source: string;
+  /** `pending` and `failed` mean that there is no certificate. One whose renewal fails stays `valid`, with an `Error`. */
+  readonly State: 'pending' | 'failed' | 'valid' | 'expired';
+  /** `internal`, or the URL of the ACME directory. */
+  readonly Issuer?: string;
+  readonly ExpiresAt?: string;
+  /** When the leader renews the certificate, or tries again after a failure. */
+  readonly NextAttemptAt?: string;
+  readonly Error?: string;
+  readonly FailedAt?: string;
+  /** The number of failed attempts in a row. */
+  readonly Failures?: number;
 }
 
 /** The body of `GET /shoal/routes/{service}`. Its `Problems` include those of each node. */

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
 import * as attachments from '../../proto/gen/attachments.ts';
 import * as calls from '../../proto/gen/calls.ts';
+import * as certificates from '../../proto/gen/certificates.ts';
 import * as changeset from '../../proto/gen/changeset.ts';
 import * as diagnosis from '../../proto/gen/diagnosis.ts';
 import * as dispatcher from '../../proto/gen/dispatcher.ts';
@@ -45,6 +46,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...attachments,
   ...calls,
   ...streams,
+  ...certificates,
   ...changeset,
   ...diagnosis,
   ...dispatcher,

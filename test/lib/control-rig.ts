@@ -68,7 +68,7 @@ export class ControlRig {
   refusal: ShoalError | undefined;
   /** Ids of managers that do not answer. */
   readonly silent = new Set<string>();
-  readonly api: ControlApi = new ControlApi({
+  readonly parts: ControlApiParts = {
     ca: noCa,
     calendar: systemCalendar,
     proposer: this.proposer,
@@ -82,7 +82,8 @@ export class ControlRig {
     newSetId: this.proposer.newSetId,
     newServiceId: () => asId<'service'>(this.ids.shift() ?? 'none left'),
     refusal: () => this.refusal,
-  });
+  };
+  readonly api: ControlApi = new ControlApi(this.parts);
 
   async create(wanted: ServiceSpec): Promise<string> {
     return (await this.api.createService(context, wanted)).id;

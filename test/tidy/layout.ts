@@ -50,13 +50,20 @@ const managerRow = [
   'manager/backup',
   'manager/events',
 ];
-const managerShell = [...managerRow, 'manager/controlapi', 'manager/cluster', 'manager'];
+const managerShell = [
+  ...managerRow,
+  'manager/https',
+  'manager/controlapi',
+  'manager/cluster',
+  'manager',
+];
 const managerAll = ['manager/raft', ...managerPure, 'manager/controlapi/validate', ...managerShell];
 const managerEdge = [
   'manager/consensus/transport',
   'manager/consensus/thread',
   'manager/ca/signer',
   'manager/events/nats',
+  'manager/https/platform',
 ];
 const workerPure = ['worker/task', 'worker/routing'];
 const workerRow = [
@@ -118,7 +125,9 @@ function manager(): Folder[] {
     }),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
+    folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),
     folder('shell', 'manager/controlapi', [
+      'manager/https',
       ...shared,
       ...managerPure,
       'manager/controlapi/validate',

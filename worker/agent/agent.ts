@@ -81,6 +81,8 @@ export interface AgentParts {
   readonly logs?: SessionServer;
   /** Serves the managers' calls to this node. */
   readonly calls?: SessionServer | undefined;
+  /** Receives the certificates of HTTP routes. */
+  readonly certificates?: SessionServer | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
   /**
@@ -377,6 +379,7 @@ export class Agent implements AsyncDisposable {
       probes: () => this.#parts.deadBackends?.probeReport,
       ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
       calls: this.#parts.calls,
+      certificates: this.#parts.certificates,
       opened: (open) => {
         this.#session = session;
         this.attachments?.sessionOpened(channel, open);

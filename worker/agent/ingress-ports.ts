@@ -5,7 +5,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
-import type { PortFailure } from '../../proto/gen/node.ts';
+import type { PortFailure, ProxyHttp } from '../../proto/gen/node.ts';
 import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
@@ -35,6 +35,7 @@ export class IngressPorts implements EndpointServer {
   #version = 0;
   #sets: readonly EndpointSet[] = [];
   #routeSettings: RouteSettings | undefined;
+  #confirmedHttp: ProxyHttp | undefined;
   /**
    * The proxy's last acknowledged state: the ids of the tasks omitted as unreachable, and the ports
    * that it failed to bind.
@@ -72,6 +73,12 @@ export class IngressPorts implements EndpointServer {
     this.#routeSettings = routeSettings;
     await this.#serial.run(() => this.#send(signal), signal);
     this.#changed.notify();
+  }
+
+  /** True when the proxy has confirmed a route for `host`, and listens on the HTTP port. */
+  servesHost(host: string): boolean {
+    if (this.#failures.some(({ protocol }) => protocol === 'http')) return false;
+    return this.#confirmedHttp?.routes.some(({ hosts }) => hosts.includes(host)) === true;
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {
@@ -127,6 +134,7 @@ export class IngressPorts implements EndpointServer {
     const { proxy, kernel } = this.#parts;
     const { sets, http, unreachable, refused } = this.#share();
     const { failures } = await proxy.apply(this.#version, sets, signal, http);
+    this.#confirmedHttp = http;
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };
     this.#noteFailures([...refused, ...failures]);
     await kernel.setBoundPorts(boundPorts(sets, failures), signal);

@@ -96,6 +96,8 @@ export interface SessionParts {
   readonly logs?: SessionServer;
   /** Serves the manager's calls to this node. */
   readonly calls?: SessionServer | undefined;
+  /** Receives the certificates of HTTP routes. */
+  readonly certificates?: SessionServer | undefined;
   /** Called when the manager has accepted the session. `signal` aborts when the session ends. */
   readonly opened: (signal: AbortSignal) => void;
 }
@@ -192,8 +194,8 @@ export class Session {
     group.spawn('acknowledgements', (signal) => this.#sendAcknowledgements(signal));
     group.spawn('descriptions', (signal) => this.#sendDescriptions(signal));
     group.spawn('reports', (signal) => this.#sendReports(signal));
-    const { logs, calls, channel } = this.#parts;
-    for (const [name, server] of Object.entries({ logs, calls })) {
+    const { logs, calls, certificates, channel } = this.#parts;
+    for (const [name, server] of Object.entries({ logs, calls, certificates })) {
       if (server === undefined) continue;
       group.spawn(name, (signal) =>
         this.#keepStream(signal, () => server.serve(channel, this.#sessionId, signal)),

@@ -49,6 +49,10 @@ export class ThreadSigner implements NodeSigner {
     return (await this.#run({ kind: 'newSelfSigned', template })) as Issuer;
   }
 
+  async signingRequest(host: string, keyPkcs8: Uint8Array): Promise<Uint8Array> {
+    return (await this.#run({ kind: 'signingRequest', host, keyPkcs8 })) as Uint8Array;
+  }
+
   async #run(job: SigningJob): Promise<SigningResult> {
     // Yield first: starting a thread takes several time slices, and the caller's slice has just
     // applied the node's join.

@@ -1,5 +1,10 @@
 import 'reflect-metadata';
-import { createPrivateKey, webcrypto, X509Certificate as PlatformCertificate } from 'node:crypto';
+import {
+  createPrivateKey,
+  createPublicKey,
+  webcrypto,
+  X509Certificate as PlatformCertificate,
+} from 'node:crypto';
 import { isIP } from 'node:net';
 
 import * as x509 from '@peculiar/x509';
@@ -100,6 +105,18 @@ export class X509Signer implements CertificateSigner, NodeSigner {
     const keys = await this.newKeyPair();
     const certificateDer = await this.selfSign(template, keys);
     return { certificateDer, privateKeyPkcs8: keys.privateKeyPkcs8 };
+  }
+
+  /** Returns a PKCS #10 request in DER. Its subject is empty, because a common name cannot hold every host name. */
+  async signingRequest(host: string, keyPkcs8: Uint8Array): Promise<Uint8Array> {
+    const key = createPrivateKey({ key: Buffer.from(keyPkcs8), format: 'der', type: 'pkcs8' });
+    const spki = createPublicKey(key).export({ type: 'spki', format: 'der' });
+    const request = await x509.Pkcs10CertificateRequestGenerator.create({
+      keys: { privateKey: await importPrivate(keyPkcs8), publicKey: await importPublicKey(spki) },
+      signingAlgorithm: { name: curve.name, hash: 'SHA-256' },
+      extensions: [new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: host }], true)],
+    });
+    return new Uint8Array(request.rawData);
   }
 }
 

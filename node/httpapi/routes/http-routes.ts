@@ -25,6 +25,9 @@ export function httpRouteRoutes({ control }: ApiParts): readonly Route[] {
     route('GET', '/shoal/routes/:id', (routes, { context, params }) =>
       routes.inspect(context, params['id'] ?? ''),
     ),
+    route('GET', '/shoal/route-ca', async (routes, { context }) => ({
+      Root: await routes.internalRoot(context),
+    })),
     route('GET', '/shoal/route-settings', async (routes, { context }) =>
       writeRouteSettings(await routes.settings(context)),
     ),

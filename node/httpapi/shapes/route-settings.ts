@@ -1,21 +1,40 @@
-import type { RouteSettings } from '../../../proto/gen/specs.ts';
+import type { AcmeChange, RouteSettingsChange } from '../../../common/ports/route-api.ts';
+import { directoryOf } from '../../../manager/https/acme-settings.ts';
+import { newAcmeSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 
 /** Reads the settings that a request changes. A missing field keeps its value. */
-export function readRouteSettings(fields: JsonFields): Partial<RouteSettings> {
+export function readRouteSettings(fields: JsonFields): RouteSettingsChange {
   return {
     ...(fields.has('HTTPPort') && { httpPort: fields.count32('HTTPPort') }),
     ...(fields.has('HTTPSPort') && { httpsPort: fields.count32('HTTPSPort') }),
     ...(fields.has('TrustedProxies') && { trustedProxies: fields.texts('TrustedProxies') }),
     ...(fields.has('AccessLog') && { accessLog: fields.flag('AccessLog') }),
+    acme: readAcmeChange(fields),
+  };
+}
+
+function readAcmeChange(fields: JsonFields): AcmeChange {
+  return {
+    ...(fields.has('ACMEDirectory') && { directory: fields.text('ACMEDirectory') }),
+    ...(fields.has('ACMEAcceptTerms') && { acceptsTerms: fields.flag('ACMEAcceptTerms') }),
+    ...(fields.has('ACMEContact') && { contact: fields.text('ACMEContact') }),
+    ...(fields.has('ACMETrustedCA') && { trustedCaPem: fields.text('ACMETrustedCA') }),
+    retry: fields.flag('ACMERetry'),
   };
 }
 
 export function writeRouteSettings(settings: RouteSettings): object {
+  const { acme = newAcmeSettings() } = settings;
   return {
     HTTPPort: settings.httpPort,
     HTTPSPort: settings.httpsPort,
     TrustedProxies: settings.trustedProxies,
     AccessLog: settings.accessLog,
+    ACMEDirectory: acme.directory,
+    ACMEDirectoryInUse: directoryOf(acme),
+    ACMEAcceptTerms: acme.acceptsTerms,
+    ACMEContact: acme.contact,
+    ACMETrustedCA: acme.trustedCaPem,
   };
 }

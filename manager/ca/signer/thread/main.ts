@@ -13,6 +13,8 @@ async function answer({ id, job }: SigningRequest): Promise<SigningAnswer> {
   try {
     if (job.kind === 'newSelfSigned')
       return { id, result: await signer.newSelfSigned(job.template) };
+    if (job.kind === 'signingRequest')
+      return { id, result: await signer.signingRequest(job.host, job.keyPkcs8) };
     if (job.kind === 'nextRoot') return { id, result: await signer.nextRoot(job.request) };
     return { id, result: await signer.sign(job.template, job.publicKeySpki, job.issuer) };
   } catch (error) {

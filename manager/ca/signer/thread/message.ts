@@ -9,6 +9,7 @@ export type SigningJob =
       readonly issuer: Issuer;
     }
   | { readonly kind: 'newSelfSigned'; readonly template: CertificateTemplate }
+  | { readonly kind: 'signingRequest'; readonly host: string; readonly keyPkcs8: Uint8Array }
   | { readonly kind: 'nextRoot'; readonly request: NextRootRequest };
 
 export type SigningResult = Uint8Array | Issuer | NextRoot | string;

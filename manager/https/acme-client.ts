@@ -1,0 +1,133 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { encodeBase64 } from '../../common/pure/base64.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { encodeUtf8 } from '../../common/pure/utf8.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import type { AcmeSettings } from '../../proto/gen/specs.ts';
+import {
+  AcmeError,
+  bodyOf,
+  listOf,
+  problemText,
+  retryAfterMs,
+  urlOf,
+  type AcmeObject,
+} from './acme-messages.ts';
+import { directoryOf } from './acme-settings.ts';
+import type { HttpsPlatform, HttpsRequest, HttpsResponse } from './port.ts';
+
+/** How often a request is sent while the server rejects its nonce. */
+const nonceAttempts = 10;
+
+interface AcmeClientParts {
+  readonly platform: HttpsPlatform;
+  readonly clock: Clock;
+  readonly settings: AcmeSettings;
+  readonly accountKeyPkcs8: Uint8Array;
+  readonly signal: AbortSignal;
+}
+
+/** Sends signed requests to an ACME server (RFC 8555, section 6), one at a time. Its methods throw AcmeError. */
+export class AcmeClient {
+  readonly #parts: AcmeClientParts;
+  #directory: AcmeObject = {};
+  #accountUrl: string | undefined;
+  #nonce: string | undefined;
+
+  constructor(parts: AcmeClientParts) {
+    this.#parts = parts;
+  }
+
+  /** Reads the directory and finds the account of the key. The server creates the account if it has none. */
+  async logIn(): Promise<void> {
+    const { settings } = this.#parts;
+    const url = directoryOf(settings);
+    this.#directory = bodyOf(this.#accepted(url, await this.#send({ method: 'GET', url })));
+    const contact = settings.contact === '' ? [] : [`mailto:${settings.contact}`];
+    const account = await this.post(this.endpoint('newAccount'), {
+      termsOfServiceAgreed: true,
+      contact,
+    });
+    this.#accountUrl = urlOf(account.headers['location'], 'the account');
+    // Some CAs keep no contact addresses, and leave the field out.
+    const known = bodyOf(account)['contact'];
+    const isNew = account.status === 201;
+    if (!isNew && listOf(known).join() !== contact.join())
+      await this.post(this.#accountUrl, { contact });
+  }
+
+  endpoint(name: 'newNonce' | 'newAccount' | 'newOrder'): string {
+    return urlOf(this.#directory[name], `${name}: check the URL of the ACME directory`);
+  }
+
+  /** Returns the response to an HTTP-01 challenge. */
+  keyAuthorization(token: string): string {
+    const { platform, accountKeyPkcs8 } = this.#parts;
+    const jwk = JSON.stringify(platform.publicJwk(accountKeyPkcs8));
+    return `${token}.${base64Url(platform.signer.sha256(encodeUtf8(jwk)))}`;
+  }
+
+  /** Without a payload, the request reads the resource. */
+  async post(url: string, payload?: object): Promise<HttpsResponse> {
+    for (let attempt = 1; ; attempt += 1) {
+      if (this.#nonce === undefined) {
+        const nonceUrl = this.endpoint('newNonce');
+        this.#accepted(nonceUrl, await this.#send({ method: 'HEAD', url: nonceUrl }));
+      }
+      const response = await this.#send({ method: 'POST', url, body: this.#jws(url, payload) });
+      const isStale =
+        response.status >= 400 && problemText(bodyOf(response)).startsWith('badNonce');
+      if (!isStale || attempt === nonceAttempts) return this.#accepted(url, response);
+    }
+  }
+
+  #jws(url: string, content: object | undefined): string {
+    const { platform, accountKeyPkcs8 } = this.#parts;
+    const kid = this.#accountUrl;
+    const signer = kid === undefined ? { jwk: platform.publicJwk(accountKeyPkcs8) } : { kid };
+    const header = encodeJson({ alg: 'ES256', nonce: this.#nonce, url, ...signer });
+    const payload = content === undefined ? '' : encodeJson(content);
+    const signature = base64Url(platform.signJws(accountKeyPkcs8, `${header}.${payload}`));
+    return JSON.stringify({ protected: header, payload, signature });
+  }
+
+  async #send(request: Omit<HttpsRequest, 'trustedCaPem'>): Promise<HttpsResponse> {
+    const { platform, clock, settings, signal } = this.#parts;
+    const deadline = { clock, durationMs: limits.acmeRequestMs, signal };
+    const response = await withDeadline(deadline, async (inner) => {
+      try {
+        return await platform.request({ ...request, trustedCaPem: settings.trustedCaPem }, inner);
+      } catch (error) {
+        signal.throwIfAborted();
+        const cause = inner.aborted ? 'no response in time' : causeOf(error);
+        throw new AcmeError(`cannot reach ${request.url}: ${cause}`, { isTransient: true });
+      }
+    });
+    this.#nonce = response.headers['replay-nonce'];
+    return response;
+  }
+
+  #accepted(url: string, response: HttpsResponse): HttpsResponse {
+    const { status } = response;
+    if (status >= 200 && status < 300) return response;
+    const problem = problemText(bodyOf(response));
+    throw new AcmeError(`${url} answered ${status}${problem === '' ? '' : `: ${problem}`}`, {
+      isTransient: status >= 500 || status === 429,
+      retryAfterMs: retryAfterMs(response, this.#parts.clock.wallMs()),
+    });
+  }
+}
+
+export function base64Url(bytes: Uint8Array): string {
+  return encodeBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+function encodeJson(value: object): string {
+  return base64Url(encodeUtf8(JSON.stringify(value)));
+}
+
+/** A connection that failed on several addresses has one error for each, and no message of its own. */
+function causeOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(causeOf).join(', ');
+  return error instanceof Error ? error.message : String(error);
+}

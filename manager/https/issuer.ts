@@ -1,0 +1,148 @@
+import { isShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import { acmeSettingsOf } from './acme-settings.ts';
+import { attemptCertificate, type AttemptParts } from './attempt.ts';
+import { hostId, internalIssuer, storedHosts } from './records.ts';
+import { deletionMs, goalOf, nextAttemptMs, type Goal } from './schedule.ts';
+import { certificateSources } from './sources.ts';
+
+/** The longest time between passes over the hosts. Due times are wall times, which can jump. */
+const passMs = 60_000;
+
+interface IssuerParts extends AttemptParts {
+  /** Calls `wake` after each change that `affectsCertificates`, and returns a function that stops that. */
+  readonly watch: (wake: () => void) => () => void;
+}
+
+/** The next piece of work for a host. */
+interface Step {
+  readonly dueMs: number;
+  /** True if it talks to an ACME server, which can take minutes. */
+  readonly isOrder: boolean;
+  readonly run: (signal: AbortSignal) => Promise<void>;
+}
+
+interface Running {
+  readonly scope: string | undefined;
+  readonly isOrder: boolean;
+  readonly cancel: AbortController;
+}
+
+/** The leader's job that issues, renews and deletes the certificates of routes. It runs at most one step for each host at a time. */
+export class CertificateIssuer {
+  readonly #parts: IssuerParts;
+  readonly #running = new Map<string, Running>();
+  readonly #wakeup = new Wakeup();
+
+  constructor(parts: IssuerParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, watch } = this.#parts;
+    await using group = new TaskGroup(signal);
+    const stopWatching = watch(() => {
+      this.#wakeup.notify();
+    });
+    try {
+      while (!group.signal.aborted) {
+        const deadline = { clock, durationMs: this.#pass(group), signal: group.signal };
+        await withDeadline(deadline, (inner) => this.#wakeup.wait(inner));
+      }
+    } finally {
+      stopWatching();
+    }
+  }
+
+  /** Starts the steps that are due and cancels those that are outdated. Returns the delay until the next pass. */
+  #pass(group: TaskGroup): number {
+    const view = this.#parts.view();
+    const wallMs = this.#parts.clock.wallMs();
+    const sources = certificateSources(view);
+    const settings = acmeSettingsOf(view);
+    let delayMs = passMs;
+    for (const host of new Set([
+      ...sources.keys(),
+      ...storedHosts(view),
+      ...this.#running.keys(),
+    ])) {
+      const goal = goalOf(sources.get(host), settings);
+      const running = this.#running.get(host);
+      if (running !== undefined) {
+        if (running.scope !== goal?.scope) running.cancel.abort();
+        continue;
+      }
+      const step = goal === undefined ? this.#cleanUpStep(host) : this.#issueStep(host, goal);
+      if (step === undefined) continue;
+      if (step.dueMs > wallMs) delayMs = Math.min(delayMs, step.dueMs - wallMs);
+      else if (this.#hasRoomFor(step)) this.#start(group, host, goal?.scope, step);
+    }
+    return delayMs;
+  }
+
+  /** Orders have their own share, so that a slow CA delays nothing else. */
+  #hasRoomFor({ isOrder }: Step): boolean {
+    const alike = [...this.#running.values()].filter((running) => running.isOrder === isOrder);
+    return alike.length < limits.certificateOrders;
+  }
+
+  #issueStep(host: string, goal: Goal): Step {
+    const { records } = this.#parts;
+    const state = records.get(hostId(host));
+    if (state.unusedSinceMs !== 0) {
+      return quickStep(0, (signal) =>
+        records.update(hostId(host), { unusedSinceMs: 0 }, 'certificate in use again', signal),
+      );
+    }
+    return {
+      dueMs: nextAttemptMs(state, goal),
+      isOrder: goal.issuer !== internalIssuer,
+      run: (signal) => attemptCertificate(this.#parts, { host, ...goal }, signal),
+    };
+  }
+
+  #cleanUpStep(host: string): Step | undefined {
+    const { records, clock } = this.#parts;
+    const id = hostId(host);
+    if (!records.has(id)) return undefined;
+    const dueMs = deletionMs(records.get(id));
+    if (dueMs !== Infinity) return quickStep(dueMs, (signal) => records.delete(id, signal));
+    const unused = { unusedSinceMs: Math.floor(clock.wallMs()), order: undefined };
+    return quickStep(0, (signal) => records.update(id, unused, 'certificate unused', signal));
+  }
+
+  #start(group: TaskGroup, host: string, scope: string | undefined, step: Step): void {
+    const cancel = new AbortController();
+    this.#running.set(host, { scope, isOrder: step.isOrder, cancel });
+    group.spawn(host, async (outer) => {
+      const signal = AbortSignal.any([outer, cancel.signal]);
+      try {
+        await this.#runStep(host, step, signal);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+      } finally {
+        this.#running.delete(host);
+        this.#wakeup.notify();
+      }
+    });
+  }
+
+  async #runStep(host: string, step: Step, signal: AbortSignal): Promise<void> {
+    try {
+      await step.run(signal);
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      // The store takes no writes, so the backoff has to be kept here.
+      this.#parts.log.at('warn', 'cannot store the state of a certificate', { host, error });
+      await this.#parts.clock.sleep(limits.certificateRetryFirstMs, signal);
+    }
+  }
+}
+
+function quickStep(dueMs: number, run: Step['run']): Step {
+  return { dueMs, isOrder: false, run };
+}

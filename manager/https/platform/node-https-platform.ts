@@ -1,0 +1,107 @@
+import {
+  createPrivateKey,
+  generateKeyPairSync,
+  sign,
+  X509Certificate,
+  type KeyObject,
+} from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { createSecureContext } from 'node:tls';
+
+import { limits } from '../../../common/pure/limits.ts';
+import type {
+  CertificateFacts,
+  HttpsPlatform,
+  HttpsRequest,
+  HttpsResponse,
+  RouteSigner,
+} from '../port.ts';
+
+export function nodeHttpsPlatform(signer: RouteSigner): HttpsPlatform {
+  return {
+    signer,
+    readPair,
+    request,
+    isCertificate: (pem) => attempt(() => new X509Certificate(pem)) !== undefined,
+    newKeyPair() {
+      const { privateKey, publicKey } = generateKeyPairSync('ec', {
+        namedCurve: 'P-256',
+        privateKeyEncoding: { type: 'pkcs8', format: 'der' },
+        publicKeyEncoding: { type: 'spki', format: 'der' },
+      });
+      return {
+        privateKeyPkcs8: new Uint8Array(privateKey),
+        publicKeySpki: new Uint8Array(publicKey),
+      };
+    },
+    publicJwk(keyPkcs8) {
+      const { crv = '', kty = '', x = '', y = '' } = keyOf(keyPkcs8).export({ format: 'jwk' });
+      return { crv, kty, x, y };
+    },
+    signJws: (keyPkcs8, input) =>
+      sign('sha256', Buffer.from(input), { key: keyOf(keyPkcs8), dsaEncoding: 'ieee-p1363' }),
+  };
+}
+
+function keyOf(pkcs8: Uint8Array): KeyObject {
+  return createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
+}
+
+function readPair(chainPem: string, keyPem: string): CertificateFacts | string {
+  const leaf = attempt(() => new X509Certificate(chainPem));
+  if (leaf === undefined) return 'the first certificate is damaged';
+  const key = attempt(() => createPrivateKey(keyPem));
+  if (key === undefined) return 'the private key is damaged';
+  if (!leaf.checkPrivateKey(key)) return 'the private key does not belong to the first certificate';
+  try {
+    createSecureContext({ cert: chainPem, key: keyPem });
+  } catch (error) {
+    return `TLS cannot use the certificate: ${error instanceof Error ? error.message : ''}`;
+  }
+  const names = leaf.subjectAltName?.toLowerCase().split(', ') ?? [];
+  return {
+    notBeforeMs: leaf.validFromDate.getTime(),
+    notAfterMs: leaf.validToDate.getTime(),
+    covers: (host) =>
+      names.includes(`dns:${host}`) || names.includes(`dns:${host.replace(/^[^.]+/, '*')}`),
+  };
+}
+
+function attempt<Value>(parse: () => Value): Value | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined;
+  }
+}
+
+async function request(given: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse> {
+  const { method, url, body, trustedCaPem } = given;
+  const https = await import('node:https');
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const headers = {
+      'user-agent': 'shoal',
+      ...(body !== undefined && { 'content-type': 'application/jose+json' }),
+    };
+    const trust = trustedCaPem === '' ? {} : { ca: trustedCaPem };
+    https
+      .request(url, { method, headers, signal, agent: false, ...trust }, resolve)
+      .on('error', reject)
+      .end(body);
+  });
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > limits.certificatePemBytes) throw new Error('the response is too large');
+    chunks.push(chunk);
+  }
+  const headers = Object.entries(response.headersDistinct).map(
+    ([name, values]) => [name, values?.[0]] as const,
+  );
+  return {
+    status: response.statusCode ?? 0,
+    headers: Object.fromEntries(headers),
+    body: Buffer.concat(chunks).toString(),
+  };
+}

@@ -1,0 +1,102 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Log } from '../../common/ports/log.ts';
+import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
+import type { AcmeChange } from '../../common/ports/route-api.ts';
+import type { RpcChannel, RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import type { NodeId, SetId } from '../../common/pure/ids.ts';
+import { newAcmeSettings, type AcmeSettings } from '../../proto/gen/specs.ts';
+import type { RouteCertificate } from '../../proto/http/routes.ts';
+import { certificateFeedHandlers } from '../../proto/rpc/certificates.ts';
+import type { ProposerPort } from '../proposer/port.ts';
+import type { StoreEvent } from '../store/events.ts';
+import type { StoreView } from '../store/view.ts';
+import { changeAcmeSettings } from './acme-settings.ts';
+import { challengeBarrier } from './challenge-barrier.ts';
+import { CertificateFeed } from './feed.ts';
+import { CertificateIssuer } from './issuer.ts';
+import { certificateSamples } from './metrics.ts';
+import type { HttpsPlatform } from './port.ts';
+import { CertificateRecords } from './records.ts';
+import { SecretCertificates } from './secret-certificate.ts';
+import { affectsCertificates } from './sources.ts';
+import { certificateStatuses } from './status.ts';
+
+const barrierRetryMs = 1000;
+
+export interface RouteCertificatesParts {
+  readonly platform: HttpsPlatform;
+  readonly proposer: ProposerPort;
+  /** Calls `handler` with the events of each applied entry, and `replaced` when a snapshot replaces the store. */
+  readonly subscribe: (
+    handler: (events: readonly StoreEvent[]) => void,
+    replaced: () => void,
+  ) => () => void;
+  readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
+  readonly channelTo: (nodeId: NodeId) => RpcChannel;
+  readonly newSetId: () => SetId;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics?: Metrics;
+}
+
+/** The certificates of HTTP routes on one manager. Every manager delivers and describes them, and the leader issues them. */
+export class RouteCertificates {
+  readonly handlers: readonly RpcHandler[];
+  readonly secrets: SecretCertificates;
+  readonly #parts: RouteCertificatesParts;
+
+  constructor(parts: RouteCertificatesParts) {
+    this.#parts = parts;
+    this.secrets = new SecretCertificates(parts.platform);
+    this.handlers = certificateFeedHandlers(
+      new CertificateFeed({ ...parts, secrets: this.secrets, watch: (wake) => this.#watch(wake) }),
+    );
+  }
+
+  /** Describes the certificates by host. */
+  statuses(): ReadonlyMap<string, RouteCertificate> {
+    const { proposer, clock } = this.#parts;
+    return certificateStatuses(proposer.view, this.secrets, clock.wallMs());
+  }
+
+  /** See `changeAcmeSettings`. */
+  changeSettings(before: AcmeSettings | undefined, change: AcmeChange): AcmeSettings {
+    return changeAcmeSettings(before ?? newAcmeSettings(), change, this.#parts.platform);
+  }
+
+  /** Issues certificates and exports their metrics as the leader of `term`, until `signal` aborts. */
+  async lead(term: number, signal: AbortSignal): Promise<void> {
+    const { proposer, newSetId, metrics = noMetrics } = this.#parts;
+    await this.#catchUp(signal);
+    const view = (): StoreView => proposer.view;
+    const issuer = new CertificateIssuer({
+      ...this.#parts,
+      view,
+      records: new CertificateRecords(proposer, newSetId, term),
+      awaitChallenge: challengeBarrier({ ...this.#parts, view }),
+      watch: (wake) => this.#watch(wake),
+    });
+    const endMetrics = metrics.collector(() => [...certificateSamples(this.statuses().values())]);
+    await issuer.run(signal).finally(endMetrics);
+  }
+
+  /** Waits until the store holds the orders and failures of the previous leader. */
+  async #catchUp(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        await this.#parts.proposer.barrier(signal);
+        return;
+      } catch (error) {
+        if (!isShoalError(error)) throw error;
+        await this.#parts.clock.sleep(barrierRetryMs, signal);
+      }
+    }
+  }
+
+  #watch(wake: () => void): () => void {
+    return this.#parts.subscribe((events) => {
+      if (events.some(affectsCertificates)) wake();
+    }, wake);
+  }
+}

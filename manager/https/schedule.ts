@@ -1,0 +1,75 @@
+// Decides when the leader next works on the certificate of a host. Everything that the decision needs is stored.
+import { backoffMs } from '../../common/pure/backoff.ts';
+import { limits } from '../../common/pure/limits.ts';
+import {
+  newCertificateFailure,
+  type CertificateFailure,
+  type CertificateState,
+} from '../../proto/gen/objects.ts';
+import { RouteTls, type AcmeSettings } from '../../proto/gen/specs.ts';
+import { directoryOf } from './acme-settings.ts';
+import { internalIssuer } from './records.ts';
+import type { CertificateSource } from './sources.ts';
+
+const retries = { firstMs: limits.certificateRetryFirstMs, maxMs: limits.certificateRetryMaxMs };
+const messageChars = 1000;
+
+/** The CA from which a host should have its certificate. */
+export interface Goal {
+  /** As `CertificateState.issuer`. Empty while no ACME directory is chosen. */
+  readonly issuer: string;
+  /** As `CertificateFailure.scope`. */
+  readonly scope: string;
+}
+
+/** Returns undefined if the leader does not issue the host's certificate. */
+export function goalOf(
+  source: CertificateSource | undefined,
+  settings: AcmeSettings,
+): Goal | undefined {
+  if (source?.tls === RouteTls.internal) return { issuer: internalIssuer, scope: internalIssuer };
+  if (source?.tls !== RouteTls.auto) return undefined;
+  const issuer = directoryOf(settings);
+  return { issuer, scope: `${issuer} ${settings.generation}` };
+}
+
+/** A certificate is renewed after two thirds of its lifetime. */
+export function renewalMs(life: Pick<CertificateState, 'notBeforeMs' | 'notAfterMs'>): number {
+  return Math.floor(life.notAfterMs - (life.notAfterMs - life.notBeforeMs) / 3);
+}
+
+/** Returns the wall time of the next attempt, which may be in the past, or infinity if there is no CA to ask. */
+export function nextAttemptMs(state: CertificateState, { issuer, scope }: Goal): number {
+  if (issuer === '') return Infinity;
+  const neededMs = state.issuer === issuer ? renewalMs(state) : 0;
+  return Math.max(neededMs, state.failure?.scope === scope ? state.failure.nextAttemptMs : 0);
+}
+
+/** Returns the wall time at which the row of a host without a route is deleted. Only what an ACME server has seen is worth keeping. */
+export function deletionMs({ issuer, failure, unusedSinceMs }: CertificateState): number {
+  if (failure === undefined && (issuer === '' || issuer === internalIssuer)) return 0;
+  return unusedSinceMs === 0 ? Infinity : unusedSinceMs + limits.certificateUnusedMs;
+}
+
+interface FailedAttempt {
+  readonly scope: string;
+  readonly message: string;
+  readonly atMs: number;
+  /** The delay that the CA asked for; 0 if none. */
+  readonly retryAfterMs: number;
+}
+
+export function nextFailure(
+  before: CertificateFailure | undefined,
+  { scope, message, atMs, retryAfterMs }: FailedAttempt,
+): CertificateFailure {
+  const earlier = before?.scope === scope ? before.count : 0;
+  const askedMs = Math.min(retryAfterMs, limits.acmeRetryAfterMaxMs);
+  return newCertificateFailure({
+    scope,
+    message: message.slice(0, messageChars),
+    atMs,
+    count: earlier + 1,
+    nextAttemptMs: Math.ceil(atMs + Math.max(backoffMs(retries, earlier), askedMs)),
+  });
+}

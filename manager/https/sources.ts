@@ -1,0 +1,33 @@
+import { Table } from '../../proto/gen/objects.ts';
+import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+import type { StoreEvent } from '../store/events.ts';
+import { servedRoute } from '../store/routes.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** Where the certificate of a host comes from. */
+export type CertificateSource = Pick<HttpRoute, 'tls' | 'tlsSecret'>;
+
+const precedence: readonly RouteTls[] = [RouteTls.secret, RouteTls.auto, RouteTls.internal];
+
+/**
+ * Returns the source of every host that a route serves over TLS. A host has one certificate, so if its routes disagree, a secret wins over
+ * `auto`, `auto` wins over `internal`, and then the lower service id wins.
+ */
+export function certificateSources(view: StoreView): ReadonlyMap<string, CertificateSource> {
+  const routes = view.servicesWithRoutes().flatMap((row) => servedRoute(view, row) ?? []);
+  const sources = new Map<string, CertificateSource>();
+  for (const tls of precedence) {
+    for (const route of routes.filter((each) => each.tls === tls))
+      for (const host of route.hosts) if (!sources.has(host)) sources.set(host, route);
+  }
+  return sources;
+}
+
+/** True if an event can change which certificates are needed or served. */
+export function affectsCertificates({ table, before, after }: StoreEvent): boolean {
+  if (table === Table.services) {
+    const hasRoute = (before?.current.spec.route ?? after?.current.spec.route) !== undefined;
+    return hasRoute && before?.current !== after?.current;
+  }
+  return table === Table.certificates || table === Table.clusters || table === Table.secrets;
+}
