@@ -262,3 +262,25 @@ tests:
           - exp_labels: { severity: warning, host: m1, kind: nft }
             exp_annotations:
               summary: Something keeps changing the nft state of m1.
+
+  - name: a lasting problem of a route's certificate alerts, and so does its expiry
+    interval: 1m
+    input_series:
+      - series: shoal_http_certificate_problem{domain="failing.test"}
+        values: 1x70
+      - series: shoal_http_certificate_problem{domain="new.test"}
+        values: 1x5 0x65
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="new.test"}
+        values: 7776000x70
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="old.test"}
+        values: 86400x70
+    alert_rule_test:
+      - alertname: ShoalRouteCertificate
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { severity: warning, domain: failing.test }
+            exp_annotations:
+              summary: The certificate of failing.test has a problem or expires soon. Run shoal route ls.
+          - exp_labels: { severity: warning, domain: old.test }
+            exp_annotations:
+              summary: The certificate of old.test has a problem or expires soon. Run shoal route ls.

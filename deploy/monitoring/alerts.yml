@@ -128,3 +128,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A published port cannot be bound on {{ $labels.host }}. Run shoal doctor.
+
+      - alert: ShoalRouteCertificate
+        expr: >-
+          max without (instance, host) (shoal_http_certificate_problem) > 0
+          or max without (instance, host) (shoal_http_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.domain }} has a problem or expires soon. Run shoal route ls.

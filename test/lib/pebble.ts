@@ -29,7 +29,6 @@ export class Pebble implements AsyncDisposable {
   rootFile = '';
   #output = '';
   #folder = '';
-  #dnsControl = '';
   readonly #inside: readonly string[];
   readonly #children: ChildProcess[] = [];
 
@@ -53,9 +52,9 @@ export class Pebble implements AsyncDisposable {
     return this.#output.split('Added order').length - 1;
   }
 
-  /** Changes the address of every host name. */
-  async resolveTo(ip: string): Promise<void> {
-    await this.#curl('-d', JSON.stringify({ ip }), `http://${this.#dnsControl}/set-default-ipv4`);
+  /** The number of certificates that were issued. */
+  get certificates(): number {
+    return this.#output.split('Issued certificate').length - 1;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -72,7 +71,6 @@ export class Pebble implements AsyncDisposable {
     const [acme, management, dns = '', dnsControl = ''] = ports.map((port) => `${address}:${port}`);
     const { chainPem, keyPem } = await selfSignedPem([address]);
     this.directory = `https://${acme}/dir`;
-    this.#dnsControl = dnsControl;
     this.serverPem = chainPem;
     this.serverFile = await this.#write('server.pem', chainPem);
     const pebble = {
@@ -88,7 +86,11 @@ export class Pebble implements AsyncDisposable {
     const config = await this.#write('pebble.json', JSON.stringify({ pebble }));
     this.#spawn('pebble', '-config', config, '-dnsserver', dns, '-strict');
     const patiently = { timeout: 30_000, interval: 100 };
-    await vi.waitFor(() => this.resolveTo(target.address), patiently);
+    const ip = JSON.stringify({ ip: target.address });
+    await vi.waitFor(
+      () => this.#curl('-d', ip, `http://${dnsControl}/set-default-ipv4`),
+      patiently,
+    );
     await vi.waitFor(() => this.#curl(this.directory), patiently);
     this.rootPem = await vi.waitFor(() => this.#curl(`https://${management}/roots/0`), patiently);
     this.rootFile = await this.#write('root.pem', this.rootPem);

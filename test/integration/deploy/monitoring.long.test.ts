@@ -152,6 +152,11 @@ test('every query of the dashboard has data', async () => {
 });
 
 test('every metric that an alert reads exists', async () => {
+  await shoal('route config --http-port 24932 --https-port 24933');
+  await shoal(
+    'service update -d --label-add shoal.http.host=door.test --label-add shoal.http.tls=internal door',
+  );
+  await expectValues('shoal_http_certificate_problem', 'domain', { 'door.test': 0 });
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];
   expect(await remote.get('label/__name__/values')).toEqual(expect.arrayContaining(names));

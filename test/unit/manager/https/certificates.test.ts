@@ -51,7 +51,7 @@ describe('shoal.http.tls=internal', () => {
     const { ExpiresAt, NextAttemptAt } = rig.status('shop.test');
     expect((Date.parse(ExpiresAt) - Date.parse(NextAttemptAt)) / dayMs).toBeCloseTo(30, 1);
     const samples = await [...rig.collectors][0]();
-    expect(samples.map(({ spec, labels, value }) => [spec.name, labels.host, value])).toEqual([
+    expect(samples.map(({ spec, labels, value }) => [spec.name, labels.domain, value])).toEqual([
       ['shoal_http_certificate_problem', 'shop.test', 0],
       [
         'shoal_http_certificate_expiry_timestamp_seconds',
