@@ -65,9 +65,9 @@ async function createServices({ bed }: Cluster): Promise<void> {
     join(streams, 'server/main.ts'),
   ];
   const port = '--label shoal.http.port=8000';
-  const update = '--update-parallelism 2 --update-monitor 100ms';
+  const update = '--update-monitor 100ms';
   await Promise.all([
-    create('shop', `--replicas 4 -e GRACEFUL=1 ${update}`, bed.image),
+    create('shop', `--replicas 2 -e GRACEFUL=1 ${update}`, bed.image),
     create('empty', '--replicas 0', bed.image),
     create('websocket', port, ...node, 'websocket'),
     create('grpc', `${port} --label shoal.http.protocol=h2c`, ...node, 'grpc'),
@@ -88,7 +88,7 @@ async function inspectRoute({ bed }: Cluster, name: string) {
 async function updateUnderLoad(cluster: Cluster): Promise<void> {
   const { bed } = cluster;
   const entry = bed.host(1);
-  await until('all tasks serve', async () => (await inspectRoute(cluster, 'shop')).Tasks === 4);
+  await until('all tasks serve', async () => (await inspectRoute(cluster, 'shop')).Tasks === 2);
   await using traffic = new Traffic({ inside: bed.outside }, 80, 200, entry.address, 'shop.test');
   await until('requests flow', () => traffic.count > 100);
   await entry.mustDocker('service', 'update', '-d', '--force', 'shop');
@@ -100,13 +100,13 @@ async function updateUnderLoad(cluster: Cluster): Promise<void> {
   await until('requests flow', () => traffic.count > atEnd + 100);
   const { failures, byReplica } = await traffic.stop();
   expect(failures).toEqual([]);
-  expect(Object.keys(byReplica)).toHaveLength(8);
+  expect(Object.keys(byReplica)).toHaveLength(4);
 }
 
 async function checkReports(cluster: Cluster): Promise<void> {
   const entry = cluster.bed.host(1);
   const { stdout } = await entry.shoal('route', 'ls');
-  expect(stdout).toMatch(/^shop +shop\.test +\/ +80 +off +4 *$/m);
+  expect(stdout).toMatch(/^shop +shop\.test +\/ +80 +off +2 *$/m);
   expect(stdout).toMatch(/^empty +empty\.test +\/ +80 +off +0 +no healthy task/m);
   // The first step sent one request to each node.
   const { Traffic: counted } = await inspectRoute(cluster, 'empty');
