@@ -8,6 +8,7 @@ import {
   Table,
   type CertificateState,
 } from '../../proto/gen/objects.ts';
+import { reasonWith } from '../plan/timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { createOp, deleteOp, putOp, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
@@ -77,7 +78,7 @@ export class CertificateRecords {
     if (this.has(id)) return this.get(id);
     const value = newCertificate({ id, state: newCertificateState(await create()) });
     try {
-      await this.#submit(id, createOp({ kind: 'certificate', value }), `${id} created`, signal);
+      await this.#submit(id, createOp({ kind: 'certificate', value }), 'key created', signal);
     } catch (error) {
       if (!this.has(id)) throw error;
     }
@@ -95,7 +96,7 @@ export class CertificateRecords {
         id: this.#newSetId(),
         term: this.#term,
         actor: { kind: 'controller', name: 'certificates' },
-        reason,
+        reason: reasonWith(reason, id.replace(hostPrefix, '')),
         traceId: '',
         reads: [readOf({ table: Table.certificates, key: id, facet: Facet.row }, version)],
         claims: [],

@@ -35,7 +35,7 @@ export function goalOf(
 
 /** A certificate is renewed after two thirds of its lifetime. */
 export function renewalMs(life: Pick<CertificateState, 'notBeforeMs' | 'notAfterMs'>): number {
-  return Math.floor(life.notAfterMs - (life.notAfterMs - life.notBeforeMs) / 3);
+  return life.notAfterMs - 1000 * Math.floor((life.notAfterMs - life.notBeforeMs) / 3000);
 }
 
 /** Returns the wall time of the next attempt, which may be in the past, or infinity if there is no CA to ask. */

@@ -32,7 +32,7 @@ function curl(node: Host, name: string, rootFile: string, ...rest: string[]) {
 async function expectHttps(name: string, rootFile: string, nodes = cluster.bed.hosts) {
   for (const node of nodes) {
     const get = async () => (await curl(node, name, rootFile, `https://${name}/`)).stderr;
-    await expect.poll(get, patiently).toBe('200 HTTP/2\n');
+    await expect.poll(get, patiently).toBe('200 HTTP/2');
   }
 }
 
@@ -76,7 +76,7 @@ test('a route with tls=auto waits for a CA, then answers over HTTPS on every nod
   await expectHttps('shop.test', pebble.rootFile);
   expect(await inspect()).toMatch(/^Certificate: +shop.test: valid, expires \S+, renewal \S+$/m);
   const plain = await curl(manager, 'shop.test', pebble.rootFile, 'http://shop.test/');
-  expect(plain.stderr).toBe('308 HTTP/1.1\n');
+  expect(plain.stderr).toBe('308 HTTP/1.1');
 });
 
 test('a rolling update under HTTP/2 load fails no request', async () => {
@@ -95,8 +95,8 @@ test('a rolling update under HTTP/2 load fails no request', async () => {
     for (let isLast = false; !isLast;) {
       isLast = !state.isUpdating;
       const { stdout, stderr } = await curl(node, 'shop.test', pebble.rootFile, ...batch);
-      for (const line of stderr.trim().split('\n')) results.add(line);
-      for (const line of stdout.trim().split('\n')) replicas.add(line);
+      for (const line of stderr.split('\n')) results.add(line);
+      for (const line of stdout.split('\n')) replicas.add(line);
     }
   };
   const loads = Promise.all([load(entry), load(cluster.bed.host(4))]);
@@ -149,7 +149,7 @@ test('the internal CA signs a wildcard under the root that it prints', async () 
   await createService('apps', '*.apps.test', 'internal');
   await until('the CA exists', async () => (await manager.shoal('route', 'ca')).code === 0);
   const { stdout: root } = await manager.shoal('route', 'ca');
-  expect(root.trim()).not.toBe(await manager.mustDocker('swarm', 'ca'));
+  expect(root).not.toBe(await manager.mustDocker('swarm', 'ca'));
   await expectHttps('a.apps.test', await saved('internal.pem', root));
 });
 

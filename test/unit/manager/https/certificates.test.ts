@@ -89,7 +89,7 @@ describe('shoal.http.tls=internal', () => {
       store.timeline(),
       rig.log.lines,
     ]);
-    expect(shown).toContain('certificate issued');
+    expect(shown).toContain('certificate issued: shop.test');
     expect(shown).not.toMatch(/PRIVATE|pkcs8/i);
     expect(shown).not.toContain(keyLine);
   });
@@ -222,7 +222,7 @@ describe('shoal.http.tls=auto', () => {
     await rig.lead();
     await failures(rig, 1);
     const marks = () =>
-      rig.proposer.requests.filter(({ reason }) => reason === 'certificate unused');
+      rig.proposer.requests.filter(({ reason }) => reason.includes('unused'));
     await rig.api.removeService(context, 'shop');
     await until(() => marks().length === 1);
     await rig.create('shop', 'shop.test', 'auto');
