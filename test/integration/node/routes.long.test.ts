@@ -39,13 +39,27 @@ test("the settings change by flag, and survive Docker's swarm update", async () 
   const { Version, Spec } = (await daemon.ask('GET', '/swarm')).json;
   const updated = await daemon.ask('POST', `/swarm/update?version=${Version.Index}`, Spec);
   expect(updated.status).toBe(200);
-  expect((await config('--access-log', 'on')).stdout).toBe(
+  expect((await config('--access-log', 'on')).stdout).toContain(
     `HTTP port:       ${httpPort}\nHTTPS port:      443\nTrusted proxies: 10.0.0.0/8, ::1\nAccess log:      on`,
   );
   const cleared = await config('--trusted-proxies', 'none', '--json');
   expect(JSON.parse(cleared.stdout)).toMatchObject({ TrustedProxies: [], AccessLog: true });
   expect((await config('--https-port', '0')).stderr).toContain('invalid --https-port "0"');
   expect((await config('--trusted-proxies', 'lb')).stderr).toContain('invalid trusted proxy "lb"');
+});
+
+test('the ACME settings change by flag, and a bad one changes nothing', async () => {
+  const directory = 'https://127.0.0.1:1/dir';
+  await config('--acme-directory', directory, '--acme-contact', 'me@shop.test');
+  expect((await config('--acme-directory', 'ca.test')).stderr).toContain('an https:// URL');
+  expect((await config('--acme-ca', import.meta.filename)).stderr).toContain('certificates in PEM');
+  expect((await config('--acme-ca', import.meta.dirname)).stderr).toContain('file of --acme-ca');
+  expect((await config('--acme-retry')).stdout).toContain(
+    `ACME directory:  ${directory}\nACME contact:    me@shop.test\nACME trusted CA: public roots`,
+  );
+  const cleared = await config('--acme-directory', 'none', '--acme-contact', 'none', '--json');
+  expect(JSON.parse(cleared.stdout)).toMatchObject({ ACMEDirectoryInUse: '', ACMEContact: '' });
+  expect((await daemon.shoal('route', 'ca')).stderr).toContain('there is no internal CA yet');
 });
 
 test('a bad or taken route is refused with its label', async () => {

@@ -221,8 +221,7 @@ describe('shoal.http.tls=auto', () => {
     await using rig = await start();
     await rig.lead();
     await failures(rig, 1);
-    const marks = () =>
-      rig.proposer.requests.filter(({ reason }) => reason.includes('unused'));
+    const marks = () => rig.proposer.requests.filter(({ reason }) => reason.includes('unused'));
     await rig.api.removeService(context, 'shop');
     await until(() => marks().length === 1);
     await rig.create('shop', 'shop.test', 'auto');
