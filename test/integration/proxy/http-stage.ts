@@ -160,3 +160,16 @@ export const describeRequest: RequestListener = (incoming, response) => {
     () => response.destroy(),
   );
 };
+
+/** Encodes one HTTP/2 frame. */
+export function frame(
+  type: number,
+  flags: number,
+  streamId: number,
+  payload: readonly number[],
+): Buffer {
+  const bytes = Buffer.from([0, 0, 0, type, flags, 0, 0, 0, 0, ...payload]);
+  bytes.writeUIntBE(payload.length, 0, 3);
+  bytes.writeUInt32BE(streamId, 5);
+  return bytes;
+}

@@ -12,8 +12,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { constants, type ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../../common/pure/limits.ts';
 import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
@@ -21,6 +23,7 @@ import { connectTo, startBackends } from '../../lib/sockets.ts';
 import {
   askHttp2,
   describeRequest,
+  frame,
   HttpStage,
   never,
   startH2cTasks,
@@ -193,6 +196,59 @@ describe('an h2c task', () => {
   });
 });
 
+describe('an h2c task that ends a response abruptly', () => {
+  const [data, headers, reset, settings, goAway] = [0, 1, 3, 4, 7];
+  /** Status 200 in HPACK, without a Content-Length. */
+  const ok = frame(headers, 4, 1, [0x88]);
+  const half = frame(data, 0, 1, [...Buffer.from('half')]);
+
+  /** Starts a task that sends the proxy's first stream to `answer`, as a raw socket. */
+  const startRawTask = (answer: (socket: Socket) => void) =>
+    startBackends(1, (socket) => {
+      let received = '';
+      socket.write(frame(settings, 0, 0, []));
+      socket.on('data', function untilRequest(chunk: Buffer) {
+        received += chunk.toString('latin1');
+        // The type, flags and stream of the first HEADERS frame.
+        if (!['\x04', '\x05'].some((flags) => received.includes(`\x01${flags}\0\0\0\x01`))) return;
+        socket.off('data', untilRequest);
+        answer(socket);
+      });
+    });
+
+  it('does not pass a reset with NO_ERROR off as the end of the body', async () => {
+    await using tasks = await startRawTask((socket) =>
+      socket.write(Buffer.concat([ok, half, frame(reset, 0, 1, [0, 0, 0, 0])])),
+    );
+    await stage.route([routeTo('web.test', tasks, { h2c: true })]);
+    await expect(stage.ask('web.test')).rejects.toThrow(/aborted|ECONNRESET|hang up/);
+  });
+
+  it('has a complete response delivered to a slow client after its connection has closed', async () => {
+    const piece = frame(data, 0, 1, [...Buffer.alloc(15_000, 'x')]);
+    const closed = Promise.withResolvers();
+    await using tasks = await startRawTask((socket) => {
+      socket.on('close', closed.resolve);
+      socket.end(Buffer.concat([ok, ...Array(8).fill(piece), frame(data, 1, 1, [])]));
+    });
+    await stage.route([routeTo('web.test', tasks, { h2c: true })]);
+    const session = stage.http2();
+    await promisify(session.settings.bind(session))({ initialWindowSize: 1_000 });
+    const stream = session.request(web);
+    await closed.promise;
+    expect(Buffer.concat(await stream.toArray()).length).toBe(120_000);
+  });
+
+  it('does not get a POST again after a GOAWAY that admits it may have processed it', async () => {
+    await using tasks = await startRawTask((socket) =>
+      socket.write(frame(goAway, 0, 0, [0, 0, 0, 1, 0, 0, 0, constants.NGHTTP2_REFUSED_STREAM])),
+    );
+    await stage.route([routeTo('web.test', tasks, { h2c: true })]);
+    expect((await stage.ask('web.test', { method: 'POST', body: 'order' })).status).toBe(502);
+    expect(tasks.backends[0]?.accepted()).toBe(1);
+  });
+});
+
 describe('a client that breaks the rules of HTTP/2 (N47)', () => {
   const [headers, reset, settings, ping, continuation] = [1, 3, 4, 6, 9];
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
@@ -257,13 +313,6 @@ describe('a client that breaks the rules of HTTP/2 (N47)', () => {
     expect(tasks.backends[0]?.accepted()).toBe(0);
   });
 });
-
-function frame(type: number, flags: number, streamId: number, payload: readonly number[]): Buffer {
-  const bytes = Buffer.from([0, 0, 0, type, flags, 0, 0, 0, 0, ...payload]);
-  bytes.writeUIntBE(payload.length, 0, 3);
-  bytes.writeUInt32BE(streamId, 5);
-  return bytes;
-}
 
 /** Writes until the stream stops taking data, or 16 MB. Returns the bytes written. A slow machine only makes it stop earlier. */
 async function writeUntilStalled(stream: Writable): Promise<number> {

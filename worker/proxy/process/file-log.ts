@@ -1,4 +1,4 @@
-import { appendFileSync, renameSync, statSync } from 'node:fs';
+import { appendFileSync, existsSync, renameSync, statSync } from 'node:fs';
 import type { Log, LogFields, LogLevel } from '../../../common/ports/log.ts';
 import { limits } from '../../../common/pure/limits.ts';
 
@@ -17,9 +17,9 @@ export class LogFile {
   append(line: string): void {
     try {
       if (this.#bytes > this.#bytesMax) {
-        // The count restarts first, so that logging continues if somebody has deleted the file.
+        // The count restarts first, so that logging continues if the file cannot be renamed.
         this.#bytes = 0;
-        renameSync(this.#path, `${this.#path}.1`);
+        if (existsSync(this.#path)) renameSync(this.#path, `${this.#path}.1`);
       }
       appendFileSync(this.#path, line, { mode: 0o600 });
       this.#bytes += line.length;

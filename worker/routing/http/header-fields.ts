@@ -23,7 +23,9 @@ export interface HeaderFields {
 
 /** RFC 9110, section 5. This excludes folded lines, white space before the colon and control characters. */
 const fieldLines = /(?:[!#$%&'*+.^_`|~\w-]+:[\t -~\x80-\xff]*\r\n)*/y;
-const forwardingName = /^(?:forwarded$|x[-_]forwarded[-_]|x[-_]real[-_]ip$)/;
+/** CGI-style servers such as PHP read other punctuation in a name like a hyphen. */
+const forwardingName = /^(?:forwarded$|x[\W_]forwarded[\W_]|x[\W_]real[\W_]ip$)/;
+const plainName = /^[a-z\d-]+$/;
 const noOptions: readonly string[] = [];
 const keepAliveOption: readonly string[] = ['keep-alive'];
 
@@ -129,8 +131,8 @@ function interpret(fields: HeaderFields, name: string, value: string): string | 
       fields.acceptsTrailers ||= withOptions(noOptions, value).includes('trailers');
       return undefined;
     default:
-      // A name with an underscore is dropped, because CGI-style servers read it like the one with a hyphen.
-      if (forwardingName.test(name) && !name.includes('_')) addForwarding(fields, name, value);
+      // A name with other punctuation is dropped even from a trusted proxy, which may have passed it on unchecked.
+      if (forwardingName.test(name) && plainName.test(name)) addForwarding(fields, name, value);
       return undefined;
   }
 }

@@ -23,7 +23,12 @@ export function lenientPath(path: string): string | undefined {
     )
     .replaceAll('\\', '/');
   if (dotSegment.test(decoded)) return undefined;
-  return decoded.replaceAll(/;[^/]*/g, '').replaceAll(/\/{2,}/g, '/');
+  return withoutParameters(decoded).replaceAll(/\/{2,}/g, '/');
+}
+
+/** Removes the `;parameters` of each segment. */
+export function withoutParameters(path: string): string {
+  return path.replaceAll(/;[^/]*/g, '');
 }
 
 /** True when `prefix`, which has no trailing slash, consists of the first whole segments of `path`. */

@@ -4,7 +4,7 @@ import { CertificateTable } from './certificate-table.ts';
 import { originOf, type Origin, type Peer } from './forwarded.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import type { RequestHead } from './request-head.ts';
-import { lenientPath, pathOf } from './request-path.ts';
+import { lenientPath, pathOf, withoutParameters } from './request-path.ts';
 import { RouteTable, type Route } from './route-table.ts';
 import { TrustedProxies } from './trusted-proxies.ts';
 
@@ -52,7 +52,7 @@ export class Router {
     if (lenient === undefined) return answer(refusal(400, 'dot segment or bad escape in the path'));
     const route = this.#table.match(host, path, 'prefix');
     // Otherwise `/%61dmin` would reach the service of `/`, which might serve it as `/admin`.
-    if (lenient !== path && this.#table.match(host, lenient, 'lenientPrefix') !== route)
+    if (lenient !== path && this.#isAmbiguous(host, path, route))
       return answer(refusal(400, 'the path is ambiguous between two routes'));
     if (route === undefined) return answer(refusal(404, 'no route for this host and path'));
     const stripped = route.config.stripPath ? route.prefix : '';
@@ -72,6 +72,13 @@ export class Router {
   currentBackends({ route, request }: Forward): readonly Backend[] {
     const current = this.#table.match(request.host, pathOf(request.target), 'prefix');
     return current?.config.serviceId === route.config.serviceId ? current.backends : [];
+  }
+
+  /** True if a lenient server reads `path` as another route's. Servlet containers remove the parameters before they decode, and others after. */
+  #isAmbiguous(host: string, path: string, route: Route | undefined): boolean {
+    return [path, withoutParameters(path)].some(
+      (form) => this.#table.match(host, lenientPath(form) ?? form, 'lenientPrefix') !== route,
+    );
   }
 
   #answerBeforeRouting(request: RequestHead, path: string, peer: Peer): LocalResponse | undefined {

@@ -11,6 +11,9 @@ export class H2cAttempt implements Attempt {
   #stream: ClientHttp2Stream | undefined;
   #owner: AttemptOwner | undefined;
   #hasResponse = false;
+  /** True once the task has ended the response with END_STREAM. Some of it may still be unread. */
+  #hasWholeResponse = false;
+  #hasSessionFailed = false;
   #responseTrailers = '';
 
   /** @param onClosed called once, when the stream has closed or could not be opened. */
@@ -61,7 +64,7 @@ export class H2cAttempt implements Attempt {
   }
 
   pause(): void {
-    this.#stream?.pause();
+    if (!this.#hasWholeResponse) this.#stream?.pause();
   }
 
   resume(): void {
@@ -100,17 +103,28 @@ export class H2cAttempt implements Attempt {
       if (trailers === undefined) this.#fail('invalid');
       else this.#responseTrailers = trailers;
     });
+    onEndStream(stream, () => {
+      this.#hasWholeResponse = true;
+      // Node discards unread data when the connection closes. The rest is at most one flow-control window.
+      if (this.#hasResponse) stream.resume();
+    });
     stream.on('end', () => {
-      // Node also ends the body of a stream that was reset.
-      if (this.#hasResponse && !stream.rstCode) this.#complete(stream);
-      else this.#fail(failureOf(stream));
+      if (this.#hasResponse && this.#hasWholeResponse) this.#complete(stream);
+      else this.#fail(this.#failureOf(stream));
     });
     stream.on('drain', () => this.#owner?.backendDrained());
-    stream.on('error', () => undefined);
+    stream.on('error', ({ code }: NodeJS.ErrnoException) => {
+      this.#hasSessionFailed = code === 'ERR_HTTP2_SESSION_ERROR';
+    });
     stream.on('close', () => {
-      this.#fail(failureOf(stream));
+      this.#fail(this.#failureOf(stream));
       this.#onClosed();
     });
+  }
+
+  /** Node copies the code of a GOAWAY to all streams, including those that the task has processed. */
+  #failureOf({ rstCode }: ClientHttp2Stream): AttemptFailure {
+    return rstCode === refusedStreamCode && !this.#hasSessionFailed ? 'unprocessed' : 'broken';
   }
 
   #complete(stream: ClientHttp2Stream): void {
@@ -128,6 +142,14 @@ export class H2cAttempt implements Attempt {
   }
 }
 
-function failureOf({ rstCode }: ClientHttp2Stream): AttemptFailure {
-  return rstCode === refusedStreamCode ? 'unprocessed' : 'broken';
+/**
+ * Calls `listener` when the peer ends the stream with END_STREAM. Node has no event for that: `end` also follows a reset with NO_ERROR. The two
+ * differ only in whether the stream is still open when its end is pushed.
+ */
+function onEndStream(stream: ClientHttp2Stream, listener: () => void): void {
+  const push = stream.push.bind(stream);
+  stream.push = (chunk: unknown, encoding?: BufferEncoding): boolean => {
+    if (chunk === null && !stream.closed) listener();
+    return push(chunk, encoding);
+  };
 }

@@ -133,6 +133,8 @@ describe('a request', () => {
       'Forwarded',
       'X-Real-IP',
       'Content_Length',
+      'X.Forwarded.For',
+      'X-Real~IP',
     ];
     await stage.send(head('GET /', ...names.map((name) => `${name}: forged`)));
     expect(stage.task.text).toBe(
@@ -159,6 +161,7 @@ describe('a request', () => {
     '//admin',
     '/%61dmin',
     '/admin;x',
+    '/;x%2fy/admin',
     '/admin%2fx',
     '/%c0%ae%c0%ae/',
     '/%00',
