@@ -1,7 +1,7 @@
 // Reads a process's CPU time and memory from the kernel, and formats them for benchmarks.
 import { readdir, readFile } from 'node:fs/promises';
 
-/** CPU of all threads of a process so far, in microseconds. Threads that have ended are not in it. */
+/** CPU time of a process so far, in microseconds. Threads that have exited are not counted. */
 export async function cpuMicros(pid: number): Promise<number> {
   let nanos = 0;
   for (const thread of await readdir(`/proc/${String(pid)}/task`)) {

@@ -1,10 +1,11 @@
 /**
- * Time from nothing to N running containers through the executor, as a ratio to the same creates and starts straight on the same engine,
- * with the same concurrency, in the same run.
+ * Measures the time to start N containers through the executor, as a ratio to the same create and
+ * start calls made directly on the engine at the same concurrency.
  *
- * The executor does per task what the agent asks of it: look, prepare, look, start, look, with its events followed.
- * Rounds alternate and the medians are compared, since the machine is not ours alone. `SHOAL_BENCH=full` measures N = 20 and 60 in
- * more rounds; otherwise one small round shows that it works.
+ * For each task the executor does what the agent asks of it: inspect, prepare, inspect, start,
+ * inspect, while following events. Rounds alternate and the medians are compared, because the
+ * machine is shared. `SHOAL_BENCH=full` measures N = 20 and 60 in more rounds; otherwise one small
+ * round runs.
  */
 import { describe, expect, it } from 'vitest';
 import { NodeClock } from '../../common/platform/clock.ts';
@@ -88,7 +89,7 @@ function assignments(round: string, count: number): readonly Assignment[] {
   return Array.from({ length: count }, (_, index) => assignmentOf(round, index));
 }
 
-/** Milliseconds until all run; they are removed afterwards. */
+/** Returns the milliseconds until all containers of a round run, and then removes them. */
 async function oneRound(
   executor: DockerExecutor,
   tasks: readonly Assignment[],

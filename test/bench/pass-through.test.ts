@@ -1,9 +1,10 @@
 /**
- * Requests a second and megabytes a second through a daemon against the engine's own socket, in one run, turn by turn, and the CPU that the
- * daemon takes for each. Beside it goes a bare loop on Node's sockets that understands no HTTP: the floor.
+ * Measures requests and megabytes per second through a daemon against the engine's own socket, in
+ * alternating rounds, and the daemon's CPU for each. A bare Node proxy that parses no HTTP shows
+ * the lowest possible cost.
  *
- * The aims are 0.3 of the requests, 0.7 of the megabytes down and 0.5 up. `SHOAL_BENCH=full` measures longer. Results are in
- * docs/benchmarks.md.
+ * The targets are 0.3 of the engine's request rate, 0.7 of its download rate and 0.5 of its upload
+ * rate. `SHOAL_BENCH=full` measures longer. Results are in docs/benchmarks.md.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +33,7 @@ let engine: Dockerd;
 let node: ShoalNode;
 let memory: string;
 let bare: ChildProcess;
-/** What is compared: a socket, and who serves it. */
+/** The contenders: each is a unix socket and the process that serves it. */
 let sides: readonly { readonly name: string; readonly path: string; readonly pid: number }[];
 
 beforeAll(async () => {
@@ -68,7 +69,7 @@ describe('pass-through', () => {
   });
 
   it('megabytes a second up', async () => {
-    // Onto a file system in memory, since it is not the disk that is looked at.
+    // Upload to a tmpfs, so that the disk is not measured.
     const path = '/containers/box/archive?path=/memory';
     await compare('MB/s up', (socketPath) => transfer(socketPath, `PUT ${path}`, megabytes));
   });
@@ -106,7 +107,7 @@ async function compare(
       const [started, cpuBefore] = [performance.now(), await cpuOf(pid)];
       const rate = await measure(path);
       const seconds = (performance.now() - started) / 1000;
-      // The first round warms all up.
+      // The first round only warms up the contenders.
       if (round === 0) continue;
       rates[index]?.push(rate);
       costs[index]?.push(((await cpuOf(pid)) - cpuBefore) / (rate * seconds));
@@ -120,12 +121,12 @@ async function compare(
     const ratio = (rate / engineRate).toFixed(2);
     console.log(`${what}, ${name}: ${rate.toFixed(0)}, ratio ${ratio}${cost}`);
   }
-  // Far below the aims, so that only a real loss fails on a busy machine; CPU says more than rates there.
+  // The bound is far below the targets, so that only a real regression fails on a busy machine.
   expect(shoalRate / engineRate).toBeGreaterThan(0.05);
   expect(shoalCost).toBeLessThan(20 * bareCost);
 }
 
-/** CPU of a process so far in microseconds; of none it is none. */
+/** CPU time of a process so far in microseconds; 0 for a contender without a process. */
 async function cpuOf(pid: number): Promise<number> {
   return pid === 0 ? 0 : await cpuMicros(pid);
 }
@@ -163,7 +164,10 @@ function isWhole(text: string): boolean {
     : text.length >= head + 4 + Number(length);
 }
 
-/** Sends an archive with one file of `size` mebibytes, or nothing, and reads the answer to its end. @returns megabytes a second */
+/**
+ * Makes an API call, optionally uploading an archive with one file of `size` MiB, and reads the
+ * whole response. @returns megabytes per second
+ */
 async function transfer(socketPath: string, call: string, size: number): Promise<number> {
   const socket = net.connect(socketPath);
   const started = performance.now();
@@ -195,7 +199,7 @@ async function pour(socket: net.Socket, size: number): Promise<void> {
   socket.write(Buffer.alloc(2 * tarBlockBytes));
 }
 
-/** The head of a file in an archive of the form ustar. */
+/** Builds the ustar header of one file in a tar archive. */
 function tarHead(name: string, size: number): Buffer {
   const head = Buffer.alloc(tarBlockBytes);
   head.write(name);

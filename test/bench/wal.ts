@@ -12,13 +12,13 @@ import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.
 import { NonceSource } from '../../manager/consensus/wal/cipher.ts';
 import { WriteAheadLog } from '../../manager/consensus/wal/log.ts';
 
-/** Entries a second of one way to write, for one number of concurrent writers. */
+/** Entries per second of each way to write the log, for one number of concurrent writers. */
 export interface WalFigures {
   readonly writers: number;
-  /** Each loop writes the bytes of one entry a writer to a pre-filled file and syncs. */
+  /** The baseline rate: a loop that writes one entry per writer to a pre-filled file and syncs. */
   readonly bare: number;
   readonly log: number;
-  /** Through the port and the thread, outcomes awaited. */
+  /** The rate through the consensus port and thread, waiting for each proposal's outcome. */
   readonly thread: number;
 }
 
@@ -53,7 +53,7 @@ export async function measureWal(writers: number, durationMs: number): Promise<W
 }
 
 interface Contender {
-  /** Writes for so long; gives the number of entries that were durable. */
+  /** Appends for `durationMs`, and returns the number of entries that became durable. */
   run(durationMs: number): Promise<number>;
   close(): Promise<void>;
 }
@@ -153,7 +153,7 @@ async function makeThread(directory: string, writers: number): Promise<Contender
   };
 }
 
-/** So many loops, each with one append under way. */
+/** Runs concurrent writers, each with one append in flight. */
 async function runWriters(
   writers: number,
   durationMs: number,

@@ -61,13 +61,13 @@ async function askAll(): Promise<readonly Answered[]> {
   return [...before.answers, ...inside.answers];
 }
 
-/** What an engine says of an image. */
+/** The engine's response to an image lookup (`/distribution`). */
 const distribution = {
   Descriptor: { mediaType: 'application/vnd.oci.image.index.v1+json', digest: 'sha256:0', size: 7 },
   Platforms: [{ architecture: 'amd64', os: 'linux' }],
 };
 
-/** Requests that are refused. */
+/** API requests that must get an error response. */
 const refusedCalls: readonly (readonly [string, string])[] = [
   ['POST', '/networks/create'],
   ['DELETE', '/networks/ingress'],

@@ -12,7 +12,7 @@ let rig: ApiRig;
 
 beforeEach(() => {
   rig = new ApiRig();
-  // Requests without a version keep the fields that came after the engine's.
+  // Requests without an API version keep the fields that are newer than the engine's version.
   rig.api.engine.version = '1.41';
 });
 

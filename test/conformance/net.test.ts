@@ -18,7 +18,7 @@ const never = new AbortController().signal;
 interface World extends AsyncDisposable {
   readonly net: Net;
   readonly address: Address;
-  /** Lets things happen until `condition` holds. */
+  /** Runs the real or virtual network until `condition` holds. */
   until(condition: () => boolean): Promise<void>;
 }
 
@@ -66,7 +66,7 @@ function handleNet(): Net {
   return new HandleNet(handles, new NodeNet());
 }
 
-/** Two ends of one connection. */
+/** Opens a connection and returns both of its ends. */
 async function connect(world: World): Promise<readonly [StreamPeer, StreamPeer]> {
   const accepted: ByteStream[] = [];
   const listener = await world.net.listen(world.address, (stream) => accepted.push(stream));

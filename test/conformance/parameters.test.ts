@@ -26,7 +26,7 @@ function filter(path: string, filters: object, says: string, status = 200): Case
 const node = { Role: 'manager', Availability: 'active' };
 const noFlag = 'strconv.ParseBool: parsing \\"maybe\\": invalid syntax';
 
-/** One case or more for each parameter, by route and name. */
+/** The test cases of each query parameter, by route and parameter name. */
 const cases: Readonly<Record<string, readonly Case[]>> = {
   'POST /swarm/leave force': [
     { target: '/swarm/leave', status: 503, says: 'Use `--force` to ignore this message' },
@@ -127,7 +127,10 @@ const cases: Readonly<Record<string, readonly Case[]>> = {
   ...logCases('tasks', 'old'),
 };
 
-/** What the streams hold is shown with real tasks; here, that each parameter is read. */
+/**
+ * Cases that show that each logs parameter is read. Other tests check the log content with real
+ * tasks.
+ */
 function logCases(kind: string, id: string): Readonly<Record<string, readonly Case[]>> {
   const path = `/${kind}/${id}/logs`;
   const no = {

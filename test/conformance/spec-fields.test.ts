@@ -32,7 +32,7 @@ const minimal: JsonObject = {
   TaskTemplate: { ContainerSpec: { Image: 'nginx:1' } },
 };
 
-/** A spec in which nothing but `path` is unusual. */
+/** Builds a minimal valid spec with `value` at the field `path`. */
 function specWith(path: string, value: JsonValue): JsonValue {
   return withValue(basisOf(path), stepsOf(path), value);
 }
@@ -76,7 +76,7 @@ function basisOf(path: string): JsonValue {
   return minimal;
 }
 
-/** A cluster that has what the samples refer to. */
+/** Creates a cluster with the objects to which the sample field values refer. */
 function furnishedRig(): ApiRig {
   const rig = new ApiRig();
   const value = newSecret({ id: 'id', spec: newSecretSpec({ name: 'name' }) });
@@ -126,11 +126,14 @@ describe('a field of a service', () => {
   });
 });
 
-/** Of the template, what is not for the container: the scheduler, the loop, the allocator or the manager take it, or the agent writes files by it. */
+/**
+ * Task template fields that never reach the container's create call. The manager uses them, or the
+ * agent writes files from them.
+ */
 const notForTheContainer =
   /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Networks|Resources\.Reservations)\b|StopGracePeriod|Isolation|\.(?:Secrets|Configs)\./;
 
-/** What the container of a spec is made of. */
+/** Returns the container configuration that the engine receives for a service spec. */
 function containerOf(spec: JsonValue): JsonValue {
   const { task } = readServiceSpec(new JsonFields(spec));
   const assignment = newAssignment({

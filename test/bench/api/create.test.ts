@@ -64,7 +64,7 @@ it('creating a service costs little more than to be asked for it', async () => {
   expect(manager).toBeLessThan(10 * bare);
 });
 
-/** Asks for so many services over some connections, each with one request under way at a time. */
+/** Creates `count` services over several connections, each with one request in flight. */
 async function create(path: string, count: number): Promise<void> {
   let left = count;
   const connection = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 /**
- * Measures how long a verb of the installed client takes, against `node -e 0` and against a bare request, in the same run.
- * The aim is at most twice `node -e 0`, and the request. Only a gross regression fails the test; `SHOAL_BENCH=full` holds it to the aim.
+ * Measures how long a command of the installed client takes, against `node -e 0` and against a bare
+ * request, in the same run. The target is at most twice `node -e 0`, plus the request. Only a gross
+ * regression fails the test; `SHOAL_BENCH=full` enforces the target.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,14 +19,17 @@ const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 60 : 12;
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** A program that asks what the verb asks, with what Node.js itself has, and prints what came. */
+/**
+ * The baseline: a script that sends the command's request with plain Node.js and prints the
+ * response.
+ */
 const request = `
 const { request } = process.getBuiltinModule('node:http');
 const options = { socketPath: process.argv[2], path: '/services?status=true', servername: '' };
 request(options, (answer) => answer.pipe(process.stdout)).end();
 `;
 
-/** An installed package: the launcher, the bundle, and the Node.js that runs this. */
+/** Installs the package into `folder`: the launcher, the bundle, and the running Node.js binary. */
 async function install(folder: string): Promise<string> {
   const file = join(folder, 'package', 'build', 'cli', 'shoal.cjs');
   await mkdir(join(folder, 'package', 'cli'), { recursive: true });

@@ -8,20 +8,25 @@ import { basename, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { isMainThread, threadName } from 'node:worker_threads';
 
-/** A loop that was held up, as one line of JSON. */
+/** One event-loop stall, logged as a line of JSON. */
 export interface Stall {
-  /** `slice`: one callback of the event loop with all ticks and promises that follow from it. `turn`: all slices that a timer had to wait for. */
+  /**
+   * A `slice` is one event-loop callback with the ticks and promises that follow it. A `turn` is
+   * all slices that delayed one timer.
+   */
   readonly kind: 'turn' | 'slice';
-  /** Since the epoch. */
+  /** Wall time of the stall, in milliseconds since the epoch. */
   readonly atMs: number;
-  /** On the clock of the garbage collector's events, in microseconds: when it began to be held up, and until when. */
+  /** Start and end of the stall, in microseconds on the clock of the garbage collection trace. */
   readonly fromUs: number;
   readonly toUs: number;
-  /** CPU time of the thread meanwhile. */
+  /** CPU time of the thread during the stall, in milliseconds. */
   readonly cpuMs: number;
 }
 
-/** Names the folder for the files; without it nothing is noted. */
+/**
+ * The environment variable that names the folder for stall logs. If it is unset, the probe is off.
+ */
 export const probeVariable = 'SHOAL_BENCH_BUSY';
 
 /** The signal that makes a daemon flush its garbage collection trace. */
@@ -29,12 +34,17 @@ export const flushSignal = 'SIGUSR2';
 
 const tickMs = 2;
 const notedMs = 5;
-/** What only the event loop calls back, never other code. */
+/**
+ * Async resource types that only the event loop calls, so that each callback begins a new slice.
+ */
 const sliceBeginners = new Set(['Timeout', 'Immediate', 'MessagePort', 'HTTPServerAsyncResource']);
 
 type Note = (kind: Stall['kind'], tookMs: number, cpuMs: number) => void;
 
-/** Notes stalls of the thread that calls it in `<directory>/<thread id>`, and its id in `<directory>/<name>`. */
+/**
+ * Logs the calling thread's stalls to `<directory>/<thread id>`, and writes its id to
+ * `<directory>/<name>`.
+ */
 function probe(directory: string, name: string): void {
   const thread = basename(readlinkSync('/proc/thread-self'));
   writeFileSync(join(directory, name), thread);
@@ -77,7 +87,7 @@ export function watchSlices(note: Note): () => void {
   };
 }
 
-/** Gives the time since it was asked last, and how much of it this thread had a processor. */
+/** Returns a function that reports the wall time and the thread's CPU time since its last call. */
 function stopwatch(): () => { readonly tookMs: number; readonly cpuMs: number } {
   let last = { atMs: performance.now(), cpuMs: threadCpuMs() };
   return () => {
@@ -95,7 +105,7 @@ export function threadCpuMs(): number {
 
 /** Enables garbage collection tracing on all threads, including incremental steps. */
 async function traceCollector(): Promise<void> {
-  // There is none for other threads, and importing it fails there.
+  // `node:trace_events` exists only on the main thread; importing it in a worker thread fails.
   const { createTracing } = await import('node:trace_events');
   const tracing = createTracing({ categories: ['disabled-by-default-v8.gc'] });
   tracing.enable();

@@ -15,17 +15,20 @@ import type { Standstill } from './machine-probe.ts';
  * paused.
  */
 interface BusyThread {
-  /** How late its event loop was: what it did itself, the garbage collector, and what the machine did meanwhile. */
+  /** Total event-loop delay: Shoal's work, garbage collection and other load on the machine. */
   readonly lateMs: number;
-  /** The product's own work alone: CPU time of the thread without the garbage collector's. */
+  /** Shoal's own work in a stall: the thread's CPU time minus garbage collection. */
   readonly ownMs: number;
-  /** What the garbage collector did on the thread within one time, in pauses and small steps. */
+  /** Garbage collection time on the thread within one stall, in pauses and incremental steps. */
   readonly collectorMs: number;
-  /** `ownMs` where the trace has lost the end of the garbage collector's work, which then counts as the product's. */
+  /**
+   * Like `ownMs`, for stalls whose trace lost the end of a garbage collection, which then counts as
+   * Shoal's work.
+   */
   readonly mixedMs: number;
 }
 
-/** The longest times of one daemon. */
+/** The longest event-loop stalls of one daemon's threads. */
 export interface BusyDaemon {
   readonly name: string;
   readonly mainSlice: BusyThread;
@@ -33,17 +36,17 @@ export interface BusyDaemon {
   readonly consensus: BusyThread;
 }
 
-/** What may explain a stall. */
+/** Outside causes of event-loop stalls: garbage collections and pauses of the machine. */
 interface Circumstances {
   readonly works: readonly CollectorWork[];
-  /** By processor. */
+  /** The pauses of the machine, one list per CPU. */
   readonly standstills: readonly (readonly Standstill[])[];
 }
 
-/** A daemon writes down within this time what its collector has done. */
+/** Milliseconds that a daemon needs to flush its garbage collection trace. */
 const flushMs = 1000;
 
-/** Notes how long the threads of every daemon that starts from now on are busy at a time. */
+/** Records the event-loop stalls of every daemon that starts after the watch is created. */
 export class BusyWatch implements AsyncDisposable {
   readonly #directory: string;
   readonly #optionsBefore = process.env['NODE_OPTIONS'];
@@ -62,7 +65,7 @@ export class BusyWatch implements AsyncDisposable {
   static async begin(): Promise<BusyWatch> {
     const watch = new BusyWatch(await mkdtemp(join(tmpdir(), 'shoal-busy-')));
     const probe = join(import.meta.dirname, 'busy-probe.ts');
-    // Node puts in process id and number of the file.
+    // Node fills in the process id and the file number in this trace file pattern.
     const traces = join(watch.#directory, '${pid}-trace-${rotation}');
     process.env[probeVariable] = watch.#directory;
     process.env['NODE_OPTIONS'] = [
@@ -75,7 +78,10 @@ export class BusyWatch implements AsyncDisposable {
     return watch;
   }
 
-  /** The figures of both threads of some daemons since `sinceMs` of the epoch; 0 for one that was never late by 5 ms. */
+  /**
+   * Returns the longest stalls of each host's main and consensus threads since the wall time
+   * `sinceMs`. Stalls under 5 ms count as 0.
+   */
   async measure(hosts: readonly Host[], sinceMs: number): Promise<readonly BusyDaemon[]> {
     // Exclude the work that this measurement itself causes in the daemons.
     const untilMs = Date.now();
@@ -135,7 +141,7 @@ function standstillsPath(directory: string, cpu: number): string {
   return join(directory, `machine-${String(cpu)}`);
 }
 
-/** One value of JSON a line; none where nothing was noted. */
+/** Reads a file with one JSON value per line. A missing file has no values. */
 async function readLines<Value>(path: string): Promise<readonly Value[]> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const lines = text.split('\n').filter((line) => line !== '');

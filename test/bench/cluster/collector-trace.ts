@@ -1,23 +1,31 @@
 import { createReadStream } from 'node:fs';
 
-/** What the garbage collector did on one thread without a break, in microseconds of its own clock. */
+/**
+ * One uninterrupted span of garbage collection on a thread, in microseconds of the trace's clock.
+ */
 export interface CollectorWork {
   readonly fromUs: number;
   readonly toUs: number;
   readonly cpuUs: number;
-  /** Node writes its events out whenever it has 65,536, and those that are under way then never get their duration. */
+  /**
+   * True if the span's end is unknown: Node flushes its trace every 65,536 events, and events in
+   * progress then get no duration.
+   */
   readonly isEndLost: boolean;
 }
 
-/** An event of the garbage collector with a duration, as Node writes it. */
+/** Matches a garbage collection event with a duration in Node's trace file. */
 const eventPattern =
   /"tid":(\d+),"ts":(\d+),"tts":\d+,"ph":"X","cat":"[^"]*","name":"V8\.GC([^"]*)","dur":(\d+),"tdur":(\d+)/g;
-/** Pauses and steps of marking, none of which is over within a microsecond. */
+/** Trace events for collection pauses and marking steps, which always last over a microsecond. */
 const lasting = new Set(['_SCAVENGER', '_MARK_COMPACTOR', '_MC_INCREMENTAL']);
-/** More than one event takes. */
+/** Upper bound for the length of one trace event, in characters. */
 const eventChars = 1000;
 
-/** Reads what Node's trace at `path` says of the garbage collector, by thread, in order. Events lie within one another: the outermost count. */
+/**
+ * Reads the garbage collection spans from Node's trace file at `path`, by thread and in order. Of
+ * nested events only the outermost counts.
+ */
 export async function readCollectorTrace(
   path: string,
 ): Promise<ReadonlyMap<number, readonly CollectorWork[]>> {

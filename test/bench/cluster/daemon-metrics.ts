@@ -22,7 +22,7 @@ export async function metricsOf(host: Host): Promise<ReadonlyMap<string, number>
   );
 }
 
-/** Tasks in the store of a host's daemon. */
+/** Returns the number of tasks in the store of the host's daemon. */
 export async function tasksIn(host: Host): Promise<number> {
   return (await metricsOf(host)).get('shoal_store_rows{table="tasks"}') ?? 0;
 }

@@ -35,7 +35,7 @@ export class EtcdCluster implements AsyncDisposable {
     const directory = await mkdtemp(join(tmpdir(), 'shoal-etcd-'));
     const members = hosts.map((host) => {
       const { name, address } = host;
-      // A socket of etcd has the name of a host and a port, in the folder that etcd runs in.
+      // etcd names a unix socket `host:port` and creates it in its working directory.
       const socketPath = join(directory, `${name}:2379`);
       return { name, host, peer: `http://${address}:2380`, socketPath };
     });

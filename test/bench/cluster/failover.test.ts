@@ -1,9 +1,10 @@
 /**
- * From the loss of the leader to the first write that another manager accepts, of three on a testbed of real hosts: its process killed, and its
- * cable pulled. Beside it goes Docker swarm mode on the same hosts, whose managers are the engines themselves.
+ * Measures the time from the loss of the leader to the first write that another manager accepts,
+ * with three managers on real hosts. The leader is either killed or cut off from the network. The
+ * baseline is Docker swarm mode on the same hosts.
  *
- * The aims are 0.5 s and 1 s. `SHOAL_BENCH=full` measures the median of ten; swarm mode, which takes some 21 s each time, of three. Results
- * are in docs/benchmarks.md.
+ * The targets are 0.5 s and 1 s. `SHOAL_BENCH=full` takes the median of ten rounds (three for swarm
+ * mode, which needs about 21 s each). Results are in docs/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -16,7 +17,10 @@ const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 10 : 1;
 const swarmModeRounds = isFull ? 3 : 0;
 const limitMs = 1_800_000;
-/** The targets. A single round on a busy machine only catches gross regressions. */
+/**
+ * Target failover times in milliseconds. A single round on a busy machine only catches gross
+ * regressions.
+ */
 const aimsMs: Readonly<Record<Loss, number>> = { killed: 500, 'cut off': 1000 };
 const slack = isFull ? 1 : 10;
 

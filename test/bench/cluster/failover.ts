@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '../../integration/testbed/host.ts';
 import type { Swarm } from '../../integration/testbed/swarm.ts';
 
-/** How the leader is lost. */
+/** How the benchmark takes the leader away: by killing its process or cutting its network. */
 export type Loss = 'killed' | 'cut off';
 
 const roundLimitMs = 120_000;
@@ -20,7 +20,7 @@ const answerLimitMs = 5_000;
 export async function measureFailover(swarm: Swarm, loss: Loss, round: string): Promise<number> {
   const leader = await swarm.agreedLeader();
   const others = swarm.managers.filter((host) => host !== leader);
-  // Each client has written once before: what is measured is not the first call of a cold process.
+  // Write once through each manager first, so that the measurement does not include a cold start.
   for (const host of others) await mustCreate(swarm, host, `${round}-before-${host.name}`);
   const over = new AbortController();
   // A signal takes effect at once. Pulling the cable takes a command, during which the leader still
@@ -59,7 +59,7 @@ async function firstAccepted(
   }
 }
 
-/** @returns why the service was not created, or nothing */
+/** Creates a service through `host`. @returns the error, or undefined on success */
 async function create(swarm: Swarm, host: Host, name: string): Promise<string> {
   const spec = {
     Name: name,

@@ -1,14 +1,17 @@
 /**
- * Three managers with more and more tasks in their stores: how many writes a second they take, how soon another one leads when the leader is
- * killed, and, with the most, how long a fourth manager takes to catch up from a snapshot while writes go on. Aim: flat, with no more than
- * 20 ms of the product's own work at a time on a main thread, and consensus threads late by 50 ms at most.
+ * Measures three managers as their stores fill with tasks: writes per second, failover time after
+ * the leader is killed, and, at the largest size, how long a fourth manager takes to catch up from
+ * a snapshot under writes. Target: the figures stay flat, Shoal's own work blocks a main thread for
+ * at most 20 ms, and consensus threads are at most 50 ms late.
  *
- * The speed of a machine varies by a third within minutes. So they take turns with a control: a cluster that is written to and loses its leader
- * in the same way, and keeps the fewest tasks. With that number the two are alike, and their ratio shows the noise. Both keep the
- * services that are written, so the control's store grows too: the ratio tells what tasks add to that.
+ * A machine's speed varies by a third within minutes, so the rounds alternate with a control
+ * cluster that gets the same writes and failovers but keeps the smallest task count. At that count
+ * the ratio shows the noise. Both clusters keep the services that are written, so the ratio shows
+ * only what the tasks cost.
  *
- * `SHOAL_BENCH=full` goes up to a million tasks, or to what `SHOAL_BENCH_TASKS` lists (`10000,100000`). With `SHOAL_BENCH_MANAGERS=1` there is one
- * manager, whom a second one joins: on a machine with two processors each of them has one. Results are in docs/benchmarks.md.
+ * `SHOAL_BENCH=full` goes up to a million tasks, or to the counts in `SHOAL_BENCH_TASKS`
+ * (`10000,100000`). `SHOAL_BENCH_MANAGERS=1` runs one manager that a second joins, so that each has
+ * a CPU on a two-core machine. Results are in docs/benchmarks.md.
  */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -37,10 +40,16 @@ const turns = isFull ? 5 : 1;
 const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
 const aimsMs = { slice: 20, late: 50 } as const;
 const limitMs = 3_600_000;
-/** Ratios to the control. A single short turn on a busy machine shows no more than that nothing grows with the number of tasks. */
+/**
+ * Allowed ratios of the growing cluster's figures to the control cluster's. A short run only shows
+ * that no cost grows with the number of tasks.
+ */
 const flat = { writesMin: isFull ? 0.8 : 0.2, failoverMax: 1.5 } as const;
 
-/** Of the writes with the most tasks to those with the fewest, minutes before: this sees what slows the control down too. */
+/**
+ * Minimum ratio of the write rate with the most tasks to the earlier rate with the fewest. It
+ * catches slowdowns that affect the control cluster too.
+ */
 const ratioMin = isFull ? 0.5 : 0.2;
 
 let busy: BusyWatch;
@@ -85,7 +94,9 @@ async function untilAllIdle(): Promise<void> {
   await Promise.all([...swarm.managers, ...control.managers].map(untilIdle));
 }
 
-/** Measures the growing cluster and the small one in turns. @returns the figures of each */
+/**
+ * Measures the growing cluster and the control cluster alternately. @returns the figures of each
+ */
 async function inTurns(
   measure: (cluster: Swarm, turn: number) => Promise<number>,
 ): Promise<{ readonly large: number[]; readonly small: number[] }> {
@@ -101,7 +112,10 @@ async function inTurns(
   return { large, small };
 }
 
-/** @returns writes a second of the growing cluster, the median of its turns */
+/**
+ * Compares the write rates of both clusters. @returns the growing cluster's median writes per
+ * second
+ */
 async function compareWrites(tasks: number): Promise<number> {
   const leader = await swarm.agreedLeader();
   // A manager that was killed has to compile its code again, and filling has warmed up only one of the clusters.
@@ -114,7 +128,7 @@ async function compareWrites(tasks: number): Promise<number> {
     return (await writeRate(cluster, name, writeMs)).perSecond;
   });
   const main = await mainThreadOf(leader);
-  // A median would hide the turns in which a large heap is collected.
+  // Use the mean: a median would hide the rounds in which a large heap is garbage collected.
   const ratio = mean(large) / mean(small);
   show(
     tasks,
@@ -168,7 +182,7 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     managesMs = Date.now();
   };
   const catchUp = async (): Promise<number> => {
-    // The command waits for at most 20 s; the join continues in the background.
+    // `swarm join` waits for at most 20 s; the join continues in the background.
     const joined = await swarm.docker(
       host,
       'swarm',
@@ -212,7 +226,7 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
   }
   expect(await tasksIn(host)).toBe(await tasksIn(leader));
   const snapshots = (await metricsOf(host)).get('shoal_store_snapshots_total');
-  // With fewer tasks the log may still hold everything.
+  // With fewer tasks the new manager may catch up from the Raft log, without a snapshot.
   if (tasks >= 500_000) expect(snapshots, 'snapshots that were sent').toBeGreaterThan(0);
   else expect(snapshots).toBeDefined();
 });

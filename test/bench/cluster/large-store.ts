@@ -10,10 +10,12 @@ const fillLimitMs = 1_800_000;
 const connections = 64;
 /** A daemon that uses at most this share of a core is idle. */
 const idleShare = 0.15;
-/** Of one service. */
+/** Maximum number of replicas in one of the services that fill the store. */
 const replicasMax = 1000;
 
-/** A service of tasks for which there is no node: all of a task but its container is there. */
+/**
+ * The spec of a service that fits on no node, so that its tasks are stored but get no containers.
+ */
 function pendingService(name: string, replicas: number): unknown {
   return {
     Name: name,
@@ -80,7 +82,7 @@ export async function firstLedMs(host: Host): Promise<number> {
   return Date.parse(time);
 }
 
-/** Waits until the store of `host` holds so many tasks. */
+/** Waits until the store of `host` holds `tasks` tasks. */
 export async function untilHolds(host: Host, tasks: number): Promise<void> {
   const deadlineMs = performance.now() + fillLimitMs;
   let held = 0;
@@ -92,7 +94,10 @@ export async function untilHolds(host: Host, tasks: number): Promise<void> {
   }
 }
 
-/** Services created in `durationMs`, or until `signal` aborts, over many connections spread over the managers. */
+/**
+ * Measures the rate of service creations over many connections to all managers, for `durationMs` or
+ * until `signal` aborts.
+ */
 export async function writeRate(
   swarm: Swarm,
   round: string,
@@ -117,11 +122,14 @@ export async function writeRate(
   return result;
 }
 
-/** What a daemon's main thread was busy with since the last reading. */
+/** Load figures of a daemon's main thread since the last metrics scrape. */
 export interface MainThread {
-  /** The longest that the event loop was late, milliseconds: slices of the product, the garbage collector, and what the machine did meanwhile. */
+  /**
+   * The longest event-loop delay in milliseconds, including garbage collection and other load on
+   * the machine.
+   */
   readonly latestMs: number;
-  /** The collector's pauses since the start, milliseconds. */
+  /** Garbage collection pauses since the daemon started, in milliseconds. */
   readonly pausesMs: number;
   readonly residentMb: number;
 }

@@ -5,7 +5,10 @@
 import { appendFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 
-/** When nothing ran on a processor, in microseconds of the system's monotonic clock, as one line of JSON. */
+/**
+ * A period in which a CPU ran nothing, in microseconds of the monotonic clock. Logged as a line of
+ * JSON.
+ */
 export interface Standstill {
   readonly fromUs: number;
   readonly toUs: number;

@@ -1,7 +1,8 @@
 /**
- * Durable writes through three managers on one machine, over 64 connections spread over them, beside etcd with a member on each of the same hosts: the
- * same HTTP client over unix sockets, and values of the same size. Both are there all the time and take turns, as the speed of a machine varies.
- * `SHOAL_BENCH=full` measures; results are in docs/benchmarks.md.
+ * Measures durable writes through three managers on one machine over 64 connections. The baseline
+ * is etcd on the same hosts, with the same HTTP client over unix sockets and values of the same
+ * size. The rounds alternate, because the machine's speed varies. `SHOAL_BENCH=full` measures;
+ * results are in docs/benchmarks.md.
  */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';

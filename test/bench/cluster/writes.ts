@@ -9,9 +9,9 @@ export interface Load {
   readonly targets: readonly Target[];
   readonly connections: number;
   readonly durationMs: number;
-  /** Ends it before that time. */
+  /** Stops the write load before its duration is over. */
   readonly signal?: AbortSignal | undefined;
-  /** The next write: path and body. */
+  /** Returns the path and body of the write request with this sequence number. */
   readonly next: (number: number) => { readonly path: string; readonly body: string };
 }
 
@@ -19,11 +19,11 @@ export interface LoadResult {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** First complaint; undefined when every write was accepted. */
+  /** The error of the first failed write; undefined if every write was accepted. */
   readonly failure: string | undefined;
 }
 
-/** Writes over so many connections that are kept, spread over the targets, each with one write under way at a time. */
+/** Measures writes over keep-alive connections to all targets, with one write in flight on each. */
 export async function measureWrites({
   targets,
   connections,

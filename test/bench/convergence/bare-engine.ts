@@ -17,7 +17,9 @@ export class BareEngine implements Side {
   readonly name = 'engine alone';
   readonly #client: EngineClient;
   #ids: string[] = [];
-  /** Stopped by an update, and kept as an orchestrator keeps its history. */
+  /**
+   * Containers that an update stopped. They are kept, as an orchestrator keeps its task history.
+   */
   #gone: string[] = [];
   #made = 0;
 

@@ -9,7 +9,10 @@ const limitMs = 600_000;
 const publishedPort = 8080;
 const path = '/v1.41/services';
 
-/** One service with a published port, through the API that Docker swarm mode and Shoal share. */
+/**
+ * A benchmark contender that runs one service with a published port, through the API that swarm
+ * mode and Shoal share.
+ */
 export class Cluster implements Side {
   readonly name: string;
   readonly #socketPath: string;
@@ -17,7 +20,7 @@ export class Cluster implements Side {
   #count = 0;
   #revision = 0;
 
-  /** @param engine the one that its containers are on. */
+  /** @param engine the Docker Engine that runs the service's containers. */
   constructor(name: string, socketPath: string, engine: EngineClient) {
     this.name = name;
     this.#socketPath = socketPath;
@@ -57,7 +60,8 @@ export class Cluster implements Side {
         ContainerSpec: { Image: testImage, Env: [`REVISION=${String(this.#revision)}`] },
       },
       Mode: { Replicated: { Replicas: this.#count } },
-      // The shortest watch over new tasks: the engine alone does not wait for anything either.
+      // Use the shortest update monitor period, because the bare-engine baseline does not wait
+      // either.
       UpdateConfig: { Parallelism: updateParallelism, Monitor: 1, FailureAction: 'pause' },
       EndpointSpec: {
         Ports: [{ Protocol: 'tcp', TargetPort: targetPort, PublishedPort: publishedPort }],

@@ -1,9 +1,10 @@
 /**
- * Time to bring replicas up, to replace them all in a rolling update, and to take them away, as a ratio to the calls that the engine
- * itself must do for it, made straight with the same client and as many at a time (`BareEngine`); and to Docker swarm mode on an engine of the
- * same version. All are measured in turns, and what is reported is the median of the rounds.
+ * Measures the time to start replicas, replace them all in a rolling update, and remove them. The
+ * baselines are the bare engine calls at the same concurrency (`BareEngine`) and Docker swarm mode
+ * on the same engine version. The contenders alternate, and the median of the rounds is reported.
  *
- * `SHOAL_BENCH=full` measures more rounds and 60 replicas (or `SHOAL_BENCH_REPLICAS`), and swarm mode beside. Results are in docs/benchmarks.md.
+ * `SHOAL_BENCH=full` runs more rounds with 60 replicas (or `SHOAL_BENCH_REPLICAS`) and includes
+ * swarm mode. Results are in docs/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -20,7 +21,10 @@ import type { Side } from './side.ts';
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const count = Number(process.env['SHOAL_BENCH_REPLICAS'] ?? (isFull ? 60 : 10));
 const rounds = isFull ? 3 : 2;
-/** The target. A short run on a busy machine only catches gross regressions. */
+/**
+ * Maximum ratio of Shoal's time to the bare engine's. A short run on a busy machine only catches
+ * gross regressions.
+ */
 const ratioMax = isFull ? 1.1 : 3;
 const limitMs = 3_600_000;
 
@@ -77,7 +81,7 @@ test(
 async function startEngine(): Promise<readonly [Dockerd, EngineClient]> {
   const engine = await startDockerd();
   engines.push(engine);
-  // An engine that finds no registry learns so at once: swarm mode asks one for each task.
+  // Make registry lookups fail at once, because swarm mode asks a registry for each task.
   await engine.exec('sh', [
     '-c',
     'echo nameserver 127.0.0.1 >"$1" && mount --bind "$1" /etc/resolv.conf',
@@ -105,7 +109,10 @@ async function startSwarmMode(): Promise<Cluster> {
   return new Cluster('swarm mode', socketPath, client);
 }
 
-/** Says each as soon as it is known: a full run is long. */
+/**
+ * Times one contender's create, update and removal, and prints the times at once, because a full
+ * run is long.
+ */
 async function timesOf(side: Side, replicas: number): Promise<Times> {
   const times = {
     create: await timed(() => side.create(replicas)),

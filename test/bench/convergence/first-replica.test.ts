@@ -1,5 +1,6 @@
 /**
- * When the first replica of a large service runs, as a share of the time until all of them do: users need one long before they need the last.
+ * Measures the time until the first replica of a large service runs, as a share of the time until
+ * all run. Users need the first replica long before the last.
  *
  * `SHOAL_BENCH=full` measures 280 replicas. Results are in docs/benchmarks.md.
  */
@@ -13,7 +14,10 @@ import { loadTestImage, testImage } from '../../integration/lib/test-image.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const count = isFull ? 280 : 24;
-/** With a few launches at a time the first is among the first few of them; a small service has few. */
+/**
+ * Maximum share of the total start time until the first replica runs. A small service has few
+ * batches of launches, so its share is larger.
+ */
 const shareMax = isFull ? 0.1 : 0.6;
 const limitMs = 1_200_000;
 

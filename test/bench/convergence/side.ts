@@ -4,11 +4,14 @@ import type { EngineClient } from '../../../common/platform/engine/client.ts';
 /** One contender of the benchmark: it starts `count` containers, replaces them and removes them. */
 export interface Side {
   readonly name: string;
-  /** Resolves when all run. */
+  /** Starts `count` containers and resolves when all of them run. */
   create(count: number): Promise<void>;
-  /** Replaces each by one with another environment, `updateParallelism` at a time, the old one first. Resolves when all new ones run. */
+  /**
+   * Replaces each container by one with another environment, stop-first and `updateParallelism` at
+   * a time. Resolves when all new containers run.
+   */
   update(): Promise<void>;
-  /** Stops and removes them. Resolves when the engine has none of them any more. */
+  /** Stops and removes all containers. Resolves when the engine has none left. */
   remove(): Promise<void>;
 }
 

@@ -24,7 +24,9 @@ import { cpuMicros, median } from '../cost.ts';
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 5 : 2;
 const roundSeconds = isFull ? 3 : 1;
-/** The aim; a short run shows only that nothing is wrong by a multiple. */
+/**
+ * Minimum ratio of the proxy's DNS rate to dnsmasq's. A short run only catches gross regressions.
+ */
 const ratioMin = isFull ? 0.5 : 0.15;
 const hasTools = ['dnsmasq', 'dnsperf'].every(
   (tool) => spawnSync(tool, ['--help']).error === undefined,
@@ -131,7 +133,7 @@ describe.runIf(hasTools)('DNS against dnsmasq', () => {
       );
       ratios.set(kind, ratio);
     }
-    // The rate by the clock depends on what else the machine runs.
+    // Assert the rate per CPU second, because the wall-clock rate depends on other load.
     expect(ratios.get('answers per second of CPU')).toBeGreaterThan(ratioMin);
   });
 });

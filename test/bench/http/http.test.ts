@@ -26,7 +26,10 @@ const rounds = isFull ? 5 : 2;
 const seconds = isFull ? 3 : 1;
 const idleConnections = isFull ? 10_000 : 1_000;
 const limitMs = 600_000;
-/** A short run, before the code is hot, only shows that nothing is wrong by a multiple. */
+/**
+ * Minimum ratio of the proxy's efficiency to its rival's. A short run, before the JIT has warmed
+ * up, only catches gross regressions.
+ */
 const ratioMin = isFull ? 0.6 : 0.15;
 const schemes = ['http', 'https'] as const;
 const certificate = selfSigned('localhost');
@@ -97,7 +100,8 @@ it.each(schemes)(
     for (const socket of sockets) socket.destroy();
     console.log(`${stillOpen} idle ${scheme} connections: ${residentMb.toFixed(0)} MB resident`);
     expect(stillOpen).toBe(idleConnections);
-    // The target is 150 MB. Node's TLS buffers exceed it, so the second bound only guards against growth.
+    // The memory target for idle connections is 150 MB. Node's TLS buffers exceed it, so the HTTPS
+    // bound only guards against growth.
     expect(residentMb).toBeLessThan(scheme === 'http' ? 150 : 800);
   },
   limitMs,

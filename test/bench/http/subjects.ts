@@ -14,7 +14,9 @@ export interface HttpSubject extends Subject {
 }
 
 const never = new AbortController().signal;
-/** Includes the folder into which `npm run test:long` installs Traefik. */
+/**
+ * The search path for the proxies, including the folder where `npm run test:long` installs Traefik.
+ */
 const path = `${process.env['PATH']}:${join(import.meta.dirname, '../../../node_modules/.cache/traefik/bin')}`;
 const haproxyHead = `global
   nbthread 1

@@ -1,7 +1,7 @@
 /**
- * What a node costs that has nothing to do: CPU and memory of daemon and proxy with 3 and with 60 tasks, and CPU of the daemon while clients
- * wait for services that do not converge. `SHOAL_BENCH=full` measures for longer and more. Results are in
- * docs/benchmarks.md.
+ * Measures an idle node: CPU and memory of the daemon and the proxy with 3 and with 60 tasks, and
+ * the daemon's CPU while clients wait for services that do not converge. `SHOAL_BENCH=full`
+ * measures longer. Results are in docs/benchmarks.md.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -19,9 +19,9 @@ const sizes = isFull ? [3, 60] : [3];
 const clients = isFull ? 200 : 20;
 const settleMs = isFull ? 15_000 : 500;
 const watchMs = isFull ? 30_000 : 2_000;
-/** What the design aims at, in MB of proportional set size: the daemon is manager and worker. */
+/** Memory targets in MB of proportional set size, for a daemon that is both manager and worker. */
 const aims = { daemon: 170, proxy: 70 } as const;
-/** Of a core, for all waiting clients. */
+/** Target for the daemon's CPU use while it serves all polling clients, in percent of one core. */
 const waitingPercentAim = 20;
 const limitMs = 900_000;
 

@@ -1,12 +1,13 @@
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Pause of the stock client between two looks at what it waits for. */
+/** Milliseconds that the stock Docker client waits between two polls of a converging service. */
 const pauseMs = 200;
 
 /**
- * What `docker service create` of the stock clients does while its service does not converge, for many of them: on a connection of its own
- * each asks for the service, its tasks and the nodes, waits for 200 ms, and asks again. (So many real clients would take more CPU than there is.)
+ * Simulates many `docker service create` commands whose service does not converge. Each polls the
+ * service, its tasks and the nodes every 200 ms on its own connection. That many real clients would
+ * need more CPU than the machine has.
  */
 export class WaitingClients implements AsyncDisposable {
   readonly #socketPath: string;
@@ -20,12 +21,12 @@ export class WaitingClients implements AsyncDisposable {
     this.#loops = serviceIds.map((id) => this.#wait(id));
   }
 
-  /** Requests that were answered so far. */
+  /** The number of polling requests that the daemon has answered so far. */
   get requests(): number {
     return this.#requests;
   }
 
-  /** The longest that one answer took. */
+  /** The longest response time so far, in milliseconds. */
   get longestMs(): number {
     return this.#longestMs;
   }
@@ -40,7 +41,7 @@ export class WaitingClients implements AsyncDisposable {
     const filters = encodeURIComponent(
       JSON.stringify({ service: { [id]: true }, '_up-to-date': { true: true } }),
     );
-    // They did not all begin at the same moment.
+    // Stagger the clients, because real ones do not start at the same moment.
     await sleep(Math.random() * pauseMs);
     while (!this.#isOver) {
       await this.#get(agent, `/v1.41/services/${id}?insertDefaults=false`);

@@ -26,7 +26,7 @@ const sinkPort = 9000;
 
 const ingress = overlay('ingress', 49, { ingress: true, subnet: '10.49.0.0/16' });
 const topology = topologyOf([ingress]);
-/** Each publishes the sink's HTTP port on `port`, and its other port on the next one. */
+/** Each service publishes the sink's HTTP port on `port`, and its data port on `port + 1`. */
 const tasks = [
   { place: 'local', member: memberOf(1, 11, [ingress]), address: '10.49.0.11', port: 8010 },
   { place: 'remote', member: memberOf(2, 12, [ingress]), address: '10.49.0.12', port: 8020 },
@@ -88,7 +88,7 @@ async function megabytesPerSecond(address: string, port: number): Promise<number
   return Number(await onFirstHost(...peer, 'send', address, '2000', String(port)));
 }
 
-/** Measures both in turns, and prints the medians and the median of the rounds' ratios. */
+/** Measures two network paths alternately, and prints their medians and the median ratio. */
 async function compare(what: string, ...sides: (() => Promise<number>)[]): Promise<number> {
   const [published, direct] = [[], []];
   for (let round = 0; round < rounds; round += 1) {
@@ -116,7 +116,10 @@ test.each(tasks)('a published port against the address of a $place task', async 
   expect(Math.min(connections, throughput)).toBeGreaterThan(0);
 });
 
-/** Service number `index`, whose ten tasks are on the other node. @param first number of its first task */
+/**
+ * Builds the endpoints of service number `index`, whose ten tasks are on the other node.
+ * @param first number of the service's first task
+ */
 function largeService(index: number, first: number): EndpointSet {
   const members = Array.from({ length: 10 }, (_, offset) => {
     const number = 256 + first + offset;

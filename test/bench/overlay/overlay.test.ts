@@ -115,7 +115,10 @@ async function scaleTarget(replicas: number): Promise<number> {
   return sentMs;
 }
 
-/** From the request that scales `target` to 0 until no node's VIP or DNS leads to its task, and the daemons' CPU until then. */
+/**
+ * Scales `target` to 0, and measures the time and the daemons' CPU until no node's VIP or DNS leads
+ * to its task.
+ */
 async function measureChange(): Promise<{ ms: number; cpuMs: number }> {
   await scaleTarget(1);
   using stack = new DisposableStack();

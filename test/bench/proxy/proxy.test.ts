@@ -23,13 +23,16 @@ const bulkBytes = (isFull ? 256 : 64) * 1024 * 1024;
 const idleConnections = isFull ? 5_000 : 500;
 const concurrency = 32;
 const limitMs = 1_200_000;
-/** The target. A short run, before the JIT has warmed up, only catches gross regressions. */
+/**
+ * Minimum ratio of the proxy's CPU efficiency to HAProxy's. A short run, before the JIT has warmed
+ * up, only catches gross regressions.
+ */
 const ratioMin = isFull ? 0.6 : 0.15;
 const request = Buffer.alloc(1024, 'q');
 const hasHaproxy = spawnSync(rival, ['-v']).status === 0;
 
 const kinds = ['connection', 'request of 1 kB', 'MB of bulk'] as const;
-/** CPU in microseconds by kind. */
+/** A proxy's CPU time in microseconds, for each kind of traffic. */
 type Costs = Record<(typeof kinds)[number], number>;
 
 describe.runIf(hasHaproxy)('proxy against haproxy', () => {
@@ -91,7 +94,9 @@ function ratio(costs: readonly number[], rivals: readonly number[]): number {
   return median(costs.map((cost, round) => (rivals[round] ?? Number.NaN) / cost));
 }
 
-/** Answers each kilobyte with a kilobyte; a first byte of `B` asks for bulk instead. */
+/**
+ * The backend: answers each kilobyte with a kilobyte, or sends bulk data if the first byte is `B`.
+ */
 function answer(socket: Socket): void {
   let isFirst = true;
   let waiting = 0;
@@ -196,7 +201,7 @@ async function cpuDuring({ pid }: Subject, work: () => Promise<void>): Promise<n
   return (await cpuMicros(pid)) - before;
 }
 
-/** Growth by one connection that has carried a request and now waits, in kB. */
+/** Measures a proxy's memory per idle connection that has carried one request, in kB. */
 async function idleKb({ pid, port }: Subject): Promise<number> {
   const before = await pssKb(pid);
   const sockets: Socket[] = [];

@@ -1,4 +1,5 @@
-// The proxies that are compared: ours, HAProxy, and a bare loop over Node's own streams; all lead to the same servers.
+// The TCP proxies that are compared: Shoal's, HAProxy, and a bare loop over Node's streams. All
+// forward to the same backends.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -13,7 +13,7 @@ interface Ack {
   readonly index: number;
 }
 
-/** Moves the same entries, in the same number of messages and turns. */
+/** The baseline group: replicates the same entries as Raft, in as many messages and iterations. */
 export class BareGroup {
   readonly #logs: readonly Entry[][];
   readonly #applied: number[];
@@ -75,7 +75,7 @@ export class BareGroup {
   }
 }
 
-/** Puts entries into another log, as many at a time as a message takes. */
+/** The catch-up baseline: copies entries into another log, `entriesPerMessage` at a time. */
 export function bareCopy(log: readonly Entry[], entriesPerMessage: number): Entry[] {
   const copy: Entry[] = [];
   for (let from = 0; from < log.length; from += entriesPerMessage) {

@@ -1,4 +1,5 @@
-// A group of members in memory, as production drives them: writes beside the core, and messages that come with the next turn.
+// An in-memory Raft group, driven as in production: storage writes happen outside the Raft core,
+// and messages arrive in the next iteration.
 import type { RaftOptions } from '../../../manager/raft/config.ts';
 import type { Entry } from '../../../manager/raft/entry.ts';
 import { MemoryStorage } from '../../../manager/raft/log/memory-storage.ts';
@@ -8,7 +9,7 @@ import { RawNode } from '../../../manager/raft/raw-node.ts';
 import { emptyConfState } from '../../../manager/raft/snapshot.ts';
 import { silentTrace } from '../../../manager/raft/trace.ts';
 
-/** Bytes of the entries of one message. */
+/** Maximum total size of the entries in one Raft message, in bytes. */
 const messageBytesMax = 65_536;
 
 const options: Omit<RaftOptions, 'id' | 'storage' | 'applied'> = {
@@ -35,7 +36,7 @@ class BenchMember {
   readonly node: RawNode;
   readonly #storage = new MemoryStorage();
   inbox: Message[] = [];
-  /** The index up to which it has applied. */
+  /** The last log index that this member has applied. */
   applied: number;
 
   constructor(id: MemberId, voters: readonly MemberId[], log: readonly Entry[]) {
@@ -53,7 +54,9 @@ class BenchMember {
     this.node = new RawNode({ ...options, id, storage: this.#storage, applied: log.length });
   }
 
-  /** Takes what came, and does what is to be done. */
+  /**
+   * Runs one iteration of this member: steps its received messages and handles the resulting work.
+   */
   turn(send: (one: Message) => void): void {
     const { inbox, node } = this;
     this.inbox = [];
@@ -73,11 +76,14 @@ class BenchMember {
   }
 }
 
-/** Members 1 to `size`, each with the entries `log`, all committed; member 1 leads. */
+/**
+ * A Raft group of members 1 to `size`, led by member 1. Each starts with the committed entries
+ * `log`.
+ */
 export class BenchGroup {
   readonly #members: readonly BenchMember[];
   readonly #cut = new Set<MemberId>();
-  /** Messages with entries that were delivered between members. */
+  /** The number of append messages delivered between members. */
   appends = 0;
 
   constructor(size: number, log: readonly Entry[] = [], cut: readonly MemberId[] = []) {
@@ -92,12 +98,12 @@ export class BenchGroup {
     this.#leader.node.propose(data);
   }
 
-  /** One turn of each member. */
+  /** Runs one iteration of every member. */
   turn(): void {
     for (const member of this.#members) member.turn(this.#send);
   }
 
-  /** Turns until all that are not cut off have applied `index`, and so have the others once they are back. */
+  /** Runs the group until every connected member has applied `index`. */
   settle(index: number): void {
     for (let idle = 0; !this.#hasApplied(index); idle += 1) {
       if (idle > 1_000_000) throw new Error(`no member gets to ${index}`);

@@ -14,7 +14,8 @@ describe('the Raft library against bare arrays of the same entries', () => {
     const [short, long] = [costs.get(1000), costs.get(100_000)];
     expect((long?.leastMicros ?? Infinity) / (short?.leastMicros ?? 0)).toBeLessThan(2);
     expect((long?.bytes ?? Infinity) / (short?.bytes ?? 0)).toBeLessThan(1.2);
-    // Entries of 137 to 139 bytes, as limits count them, into messages of 65,536; and the first one, which finds where to begin.
+    // Entries of 137 to 139 bytes fill messages of 65,536 bytes. One more message probes where the
+    // follower's log ends.
     expect(bench.catchUp.messages).toBeLessThanOrEqual(220);
     for (const { members, raft } of bench.proposals) {
       expect(raft.bytes / members).toBeLessThan(9000);

@@ -1,6 +1,6 @@
-// What the Raft library costs alone, in memory: CPU time and heap of a proposal, how both change as the log grows, and what it
-// takes to bring a follower up to date. Rates as a ratio to bare arrays of the same entries in the same run, by turns.
-// `node test/bench/raft/raft.ts` prints the table.
+// Measures the Raft library alone, in memory: CPU time and heap per proposal, how both change as
+// the log grows, and the cost of a follower's catch-up. Rates are ratios to plain arrays of the
+// same entries, in alternating rounds. `node test/bench/raft/raft.ts` prints the table.
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Entry } from '../../../manager/raft/entry.ts';
@@ -10,37 +10,37 @@ import { BenchGroup } from './group.ts';
 
 /** What one proposal costs, from `propose` until all members have applied it. */
 interface ProposalCost {
-  /** CPU time of this thread, microseconds. */
+  /** CPU time per proposal, in microseconds. */
   readonly micros: number;
-  /** Heap that is allocated, bytes, of all members together. */
+  /** Heap bytes that all members together allocate per proposal. */
   readonly bytes: number;
 }
 
 export interface ProposalFigures {
   readonly members: number;
-  /** Proposals between two turns. */
+  /** The number of proposals made between two iterations of the group. */
   readonly batch: number;
   readonly raft: ProposalCost;
   readonly bare: ProposalCost;
-  /** Pauses of the garbage collector in 100,000 proposals. */
+  /** The number of garbage collection pauses per 100,000 proposals. */
   readonly pauses: { readonly raft: number; readonly bare: number };
 }
 
 export interface GrowthFigures {
-  /** Entries that the log has before. */
+  /** The number of entries in the log before the measurement. */
   readonly entries: number;
-  /** CPU time of a proposal in all rounds, the garbage collector's passes over the log included, microseconds. */
+  /** Mean CPU time per proposal in microseconds, including garbage collection of the log. */
   readonly cpuMicros: number;
-  /** Time of a proposal in the shortest of many short rounds, which nothing else disturbed, microseconds. */
+  /** Time per proposal in the fastest of many short rounds, in microseconds. */
   readonly leastMicros: number;
-  /** Heap that a proposal allocates, bytes. */
+  /** Heap bytes allocated per proposal. */
   readonly bytes: number;
 }
 
 export interface CatchUpFigures {
   readonly entries: number;
   readonly messages: number;
-  /** CPU time of one entry, microseconds. */
+  /** CPU time per entry that a lagging follower receives, in microseconds. */
   readonly raftMicros: number;
   readonly bareMicros: number;
 }
@@ -52,7 +52,7 @@ export interface RaftBench {
 }
 
 export interface RaftBenchSize {
-  /** Proposals of one round of one contender. */
+  /** The number of proposals that each contender makes per round. */
   readonly proposals: number;
   readonly rounds: number;
   readonly logs: readonly number[];
@@ -69,14 +69,14 @@ export const fullSize: RaftBenchSize = {
 /** The payload of every entry. Its content is never read. */
 const command = new Uint8Array(128);
 
-/** Moves proposals through a group. */
+/** A replicated log under test: the Raft library or the bare baseline. */
 interface Contender {
   propose(data: Uint8Array): void;
   turn(): void;
   settle(index: number): void;
 }
 
-/** A contender and how far it is. */
+/** A contender and its progress in the benchmark. */
 interface Run {
   readonly group: Contender;
   index: number;
@@ -120,11 +120,14 @@ async function measureProposals(
   };
 }
 
-/** One proposal at a time: the next comes when all have applied the last. Several: the next ones come with the next turn. */
+/**
+ * Makes `proposals` proposals. With a batch of 1, each waits until all members have applied the
+ * previous one; larger batches follow one per iteration.
+ */
 function proposeMany(run: Run, proposals: number, batch: number): ProposalCost {
   const heap = new HeapSpans();
   const cpu = process.threadCpuUsage();
-  // Short, so that the garbage collector runs in few of them.
+  // Keep the heap spans short, so that few of them contain a garbage collection.
   const spanEvery = Math.ceil(50 / batch) * batch;
   for (let done = 0; done < proposals; done += batch) {
     for (let one = 0; one < batch; one += 1) run.group.propose(command);
@@ -137,7 +140,10 @@ function proposeMany(run: Run, proposals: number, batch: number): ProposalCost {
   return { micros: microsSince(cpu) / proposals, bytes: heap.median };
 }
 
-/** All logs by turns, so that a busy machine slows all alike. A log of a thousand entries does not get to ten thousand. */
+/**
+ * Measures proposals on logs of several sizes, alternating so that other load slows all alike. A
+ * log of 1,000 entries stays below 10,000.
+ */
 function measureGrowth({ logs }: RaftBenchSize): GrowthFigures[] {
   const each = 100;
   const runs = logs.map((entries) => ({
@@ -210,7 +216,9 @@ class Costs {
     this.#all.push(cost);
   }
 
-  /** The kernel counts in steps of milliseconds, so short rounds are only right together. */
+  /**
+   * The kernel counts CPU time in milliseconds, so only the mean over all short rounds is accurate.
+   */
   get meanMicros(): number {
     return this.#all.reduce((sum, { micros }) => sum + micros, 0) / this.#all.length;
   }
@@ -218,7 +226,7 @@ class Costs {
   get median(): ProposalCost {
     return {
       micros: median(this.#all.map(({ micros }) => micros)),
-      // Where the garbage collector ran in all spans of a round, it says nothing.
+      // A round in which every span had a garbage collection has no allocation figure.
       bytes: median(this.#all.map(({ bytes }) => bytes).filter(Number.isFinite)),
     };
   }
@@ -247,7 +255,7 @@ function usedHeap(): number {
   return getHeapStatistics().used_heap_size;
 }
 
-/** Counts the pauses of the garbage collector, which the event loop tells. */
+/** Counts garbage collection pauses, which Node reports asynchronously through the event loop. */
 class Pauses implements Disposable {
   #count = 0;
   readonly #observer: PerformanceObserver;

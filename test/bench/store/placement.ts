@@ -43,13 +43,15 @@ interface Figures {
 }
 
 export interface PlacementBench extends Size {
-  /** The scheduler alone, from pending tasks until all assignments are applied. */
+  /** Figures for the scheduler alone, from pending tasks until all assignments are applied. */
   readonly scheduler: Figures;
-  /** All controllers, from a service without tasks until all assignments are applied. */
+  /**
+   * Figures for all controllers, from a service without tasks until all assignments are applied.
+   */
   readonly all: Figures;
 }
 
-/** Turns without an applied change set after which the loop is at rest. */
+/** The control loop counts as idle after this many event-loop iterations without a change set. */
 const restTurns = 200;
 
 export async function measurePlacement(size: Size): Promise<PlacementBench> {

@@ -1,4 +1,5 @@
-// What the control loop with the product's deciders costs on a store of many tasks: the first pass over all, and one changed task after it.
+// Measures the control loop with the real deciders on a store of many tasks: the first full
+// reconcile pass, and then the cost of one changed task.
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { encodeBatch, newBatch, newChangeSet } from '../../../proto/gen/changeset.ts';
@@ -18,30 +19,33 @@ import type { Slices, SliceFigures } from './slices.ts';
 import { entry } from './workload.ts';
 
 export interface ReconcileFigures {
-  /** From the start of a leadership until the loop has looked at every scope. */
+  /** The first reconcile pass of a new leader, until the loop has checked every scope. */
   readonly pass: SliceFigures;
-  /** One task that failed, once the code is warm as it is in a manager that has run for a while. */
+  /** The cost of one failed task after the JIT has warmed up, as in a long-running manager. */
   readonly change: ChangeFigures;
-  /** The same for the first tasks that fail in a process, which run in the interpreter. */
+  /** The cost of one of the first failed tasks in a process, before the JIT has warmed up. */
   readonly firstChange: ChangeFigures;
   /** CPU time of counting one decision for Prometheus, microseconds; a change includes it. */
   readonly countUs: number;
 }
 
-/** What it costs that a task failed: to apply that, and all that the loop does about it, its replacement included. The mean of several. */
+/**
+ * The mean cost of a task failure: applying it, and all the control loop's work, including the
+ * replacement task.
+ */
 export interface ChangeFigures {
-  /** CPU time, milliseconds. */
+  /** CPU time per failed task, in milliseconds. */
   readonly ms: number;
-  /** Sets that were applied, the failure's own among them. */
+  /** Change sets applied per failed task, including the one that reports the failure. */
   readonly sets: number;
 }
 
 const changedTasks = 200;
-/** How many fail before the code counts as warm. */
+/** The number of task failures that warm up the JIT before the measurement. */
 const warmingTasks = 2_000;
 const countedDecisions = 100_000;
 
-/** Commits at once, as a log of no latency would. */
+/** A proposer that commits at once, like a Raft log without latency. */
 class InstantProposer implements ProposerPort {
   readonly #store: Store;
 
@@ -71,7 +75,7 @@ function apply(store: Store, data: Uint8Array): ReturnType<Store['apply']>['resu
   return result;
 }
 
-/** Leads on `store`, whose tasks are `ids`. */
+/** Runs a leader's control loop on `store`, which holds the tasks `ids`, and measures it. */
 export async function measureReconcile(
   slices: Slices,
   store: Store,
@@ -129,7 +133,10 @@ export async function measureReconcile(
   return { pass, change, firstChange, countUs: (user + system) / countedDecisions };
 }
 
-/** That tasks failed, spread over all services: some to begin with, many that warm the code, and some more. */
+/**
+ * Builds task failures spread over all services: a few to measure cold, many to warm up the JIT,
+ * and a few to measure warm.
+ */
 function changesOf(ids: readonly string[]): readonly Uint8Array[][] {
   const count = Math.min(ids.length, 2 * changedTasks + warmingTasks);
   const all = Array.from({ length: count }, (_, n) => {

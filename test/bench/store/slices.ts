@@ -1,17 +1,20 @@
-// Times slices of work on the main thread, apart from the garbage collector, whose pauses it counts beside.
+// Times slices (uninterrupted runs of work) on the main thread. Garbage collection pauses are
+// subtracted and reported separately.
 import { constants, performance, PerformanceObserver } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 
-/** What slices of one name took, milliseconds, without the garbage collector's pauses within them. */
+/**
+ * Durations of the work slices with one name, in milliseconds, without garbage collection pauses.
+ */
 export interface SliceFigures {
   readonly count: number;
   readonly totalMs: number;
-  /** All but one in a thousand took no longer. */
+  /** The 99.9th percentile of the slice durations, in milliseconds. */
   readonly nearlyAllMs: number;
   readonly longestMs: number;
 }
 
-/** The collector's pauses, milliseconds. */
+/** Durations of the garbage collection pauses, in milliseconds. */
 export interface PauseFigures {
   readonly count: number;
   readonly totalMs: number;
@@ -56,7 +59,7 @@ export class Slices implements Disposable {
     this.#observer.observe({ entryTypes: ['gc'] });
   }
 
-  /** Runs `work` as one slice; the caller gives the turn away after it. */
+  /** Times `work` as one slice. The caller must yield to the event loop afterwards. */
   time<Value>(name: string, work: () => Value): Value {
     const end = this.begin(name);
     const value = work();
@@ -64,7 +67,7 @@ export class Slices implements Disposable {
     return value;
   }
 
-  /** Begins a slice, which the result ends. */
+  /** Starts timing a slice, and returns the function that ends it. */
   begin(name: string): () => void {
     const cpu = process.threadCpuUsage();
     const startMs = performance.now();
@@ -77,7 +80,7 @@ export class Slices implements Disposable {
     };
   }
 
-  /** Lets the event loop turn, as the product does after each slice. */
+  /** Yields to the event loop, as Shoal does after each slice of work. */
   async turn(): Promise<void> {
     await new Promise((resolve) => {
       setImmediate(resolve);
@@ -99,7 +102,10 @@ export class Slices implements Disposable {
     this.#slices.clear();
   }
 
-  /** Pauses of the garbage collector within slices and between them, without those that the bench asks for. Known once the loop has turned. */
+  /**
+   * All garbage collection pauses except those that the benchmark forces. Node reports them only
+   * after the next event-loop iteration.
+   */
   pauses(): PauseFigures {
     const took = this.#pauses
       .filter(({ isForced }) => !isForced)

@@ -1,5 +1,6 @@
-// What a store of many tasks costs in time, memory and slices of the main thread; rates as a ratio to a plain Map of the same decoded
-// objects in the same run. `node --expose-gc test/bench/store/store.ts [tasks]` prints the table.
+// Measures a store of many tasks: time, memory, and how long it blocks the main thread. Rates are
+// ratios to a plain Map of the same decoded objects. `node --expose-gc test/bench/store/store.ts
+// [tasks]` prints the table.
 import { decodeBatch, type Op } from '../../../proto/gen/changeset.ts';
 import type { Task } from '../../../proto/gen/objects.ts';
 import { SnapshotInstaller } from '../../../manager/store/snapshot-installer.ts';
@@ -20,14 +21,14 @@ import {
 
 export interface StoreBench {
   readonly tasks: number;
-  /** Operations a second over whole lives of `rateTasks` tasks. */
+  /** Store operations per second over the whole life cycle of `rateTasks` tasks. */
   readonly rates: {
     readonly tasks: number;
     readonly map: number;
     readonly store: number;
     readonly watched: number;
   };
-  /** Heap that one task holds, bytes. */
+  /** Heap bytes retained per task. */
   readonly bytes: { readonly map: number; readonly store: number };
   readonly slices: Readonly<Record<SliceName, SliceFigures>>;
   readonly pauses: PauseFigures;
@@ -70,7 +71,7 @@ export async function measureStore(tasks: number): Promise<StoreBench> {
   };
 }
 
-/** A store with its next index. */
+/** Applies entries to a store at consecutive log indexes. */
 class Applier {
   readonly store = new Store();
   #index = 0;
@@ -152,7 +153,10 @@ function putInMap(tasks: Map<string, Task>, { op }: Op): void {
   if (value?.kind === 'taskStatus') tasks.set(task.id, { ...task, status: value.value });
 }
 
-/** Cuts a snapshot, changes tasks of every part of the store while it is encoded, and installs it. Gives its bytes. */
+/**
+ * Takes a snapshot, changes tasks all over the store while it is encoded, and installs it. Returns
+ * its size in bytes.
+ */
 async function measureSnapshot(
   slices: Slices,
   applier: Applier,
@@ -191,7 +195,7 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** The figures as lines for people. */
+/** Formats the store benchmark's results as text. */
 export function describeStore(bench: StoreBench): string {
   const { tasks, rates, bytes, slices, pauses, reconcile } = bench;
   const ratio = (ours: number, theirs: number): string => (ours / theirs).toFixed(2);

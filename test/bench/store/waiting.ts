@@ -33,19 +33,22 @@ export interface WaitingBench {
 }
 
 export interface PhaseFigures {
-  /** CPU time of everything, milliseconds. */
+  /** Total CPU time of the phase, in milliseconds. */
   readonly cpuMs: number;
-  /** Sets of the controllers. */
+  /** The number of change sets that the controllers proposed. */
   readonly sets: number;
-  /** Of the thread: whatever ran in one turn of its event loop. */
+  /** Durations of the main thread's event-loop iterations. */
   readonly turns: SliceFigures;
 }
 
 const replicas = 1000;
-/** Turns without a decision after which the loop is at rest. */
+/** The control loop counts as idle after this many event-loop iterations without a decision. */
 const restTurns = 200;
 
-/** Applies one set a turn, so that the loop decides on what is in flight as it does over a log. */
+/**
+ * A proposer that applies one change set per event-loop iteration, so that the control loop decides
+ * with sets in flight, as it does over a Raft log.
+ */
 export class TurnProposer implements ProposerPort {
   readonly #store: Store;
   #last: Promise<void> = Promise.resolve();
@@ -73,7 +76,7 @@ export class TurnProposer implements ProposerPort {
   }
 }
 
-/** Makes `tasks` tasks that fit on no node, then one node more. */
+/** Creates `tasks` tasks that fit on no node, then adds one node, and measures both phases. */
 export async function measureWaiting(tasks: number): Promise<WaitingBench> {
   const store = new Store();
   const controller = new AbortController();
@@ -160,7 +163,7 @@ function service(id: string): Uint8Array {
   return entry({ ops: [createOp({ kind: 'service', value: newService({ id, spec }) })] });
 }
 
-/** The figures as lines for people. */
+/** Formats the pending-task benchmark's results as text. */
 export function describeWaiting(bench: WaitingBench): string {
   const phase = (name: string, { cpuMs, sets, turns }: PhaseFigures): string =>
     `${name}: ${cpuMs.toFixed(0)} ms, ${sets} sets; longest turn ${turns.longestMs.toFixed(1)} ms, ` +

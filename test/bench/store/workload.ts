@@ -53,7 +53,7 @@ export function newIds(count: number): string[] {
   });
 }
 
-/** What tasks refer to, a set at a time. */
+/** Yields the change sets that create the objects to which the tasks refer. */
 export function* surroundings(tasks: number): Iterable<Op[]> {
   yield [
     createOp({
@@ -92,7 +92,10 @@ function service(id: string, replicas: number): ReturnType<typeof newService> {
   });
 }
 
-/** The life of all tasks in eight steps, as entries, made as they are needed so that they do not count. */
+/**
+ * Yields the log entries for the eight life-cycle steps of all tasks. They are built lazily, so
+ * that their memory is not measured.
+ */
 export function* livesOf(ids: readonly string[]): Iterable<Uint8Array> {
   const steps = [create, allocate, place, ...statuses];
   for (const step of steps) {
@@ -106,7 +109,7 @@ export function* livesOf(ids: readonly string[]): Iterable<Uint8Array> {
 
 export const opsPerLife = 8;
 
-/** All tasks as they run, one operation each. */
+/** Yields log entries that create all tasks as running, with one operation per task. */
 export function* runningTasks(ids: readonly string[]): Iterable<Uint8Array> {
   for (const start of starts(ids.length)) {
     const chunk = ids.slice(start, start + opsPerSet);
@@ -115,7 +118,7 @@ export function* runningTasks(ids: readonly string[]): Iterable<Uint8Array> {
   }
 }
 
-/** Another status of each of `ids`, spread over all services. */
+/** Yields log entries that change the status of each task in `ids`, spread over all services. */
 export function* statusChanges(ids: readonly string[], changes: number): Iterable<Uint8Array> {
   const stride = Math.max(1, Math.floor(ids.length / changes));
   for (const start of starts(changes)) {
@@ -131,7 +134,7 @@ export function* statusChanges(ids: readonly string[], changes: number): Iterabl
 
 let sets = 0;
 
-/** An entry of one set. */
+/** Encodes a log entry that holds one change set. */
 export function entry(set: Partial<ChangeSet>): Uint8Array {
   sets += 1;
   const whole = newChangeSet({

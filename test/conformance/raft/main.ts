@@ -3,7 +3,7 @@ import { ownScripts, vectorsDirectory } from '../../lib/raft/vectors-place.ts';
 
 /** Replays every script and prints `N of M files`; with an argument, those of that directory alone. */
 
-/** The first line that differs, as wanted and as got. */
+/** Returns the first line in which the expected and the actual output differ. */
 function firstDifference(expected: string, actual: string): string {
   const wanted = expected.split('\n');
   const got = actual.split('\n');

@@ -1,8 +1,8 @@
 /**
- * The least that a proxy on Node's own streams can do: accept, connect, pipe both ways. What it costs is the floor of
- * everything that is built on `node:net`.
+ * A minimal TCP proxy on Node's streams: accept, connect, pipe both ways. Its cost is the lower
+ * bound for any proxy built on `node:net`.
  *
- * Arguments: its port, then the port of the servers, then their addresses.
+ * Arguments: the listening port, the backends' port, then the backends' addresses.
  */
 import { connect, createServer } from 'node:net';
 
