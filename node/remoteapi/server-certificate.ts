@@ -1,10 +1,11 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../common/ports/node-control.ts';
 
 /** Lifetime of a certificate from the cluster's CA. It is replaced after half of that. */
@@ -21,6 +22,7 @@ export interface CertificateFiles {
 export interface ServerCertificateParts {
   readonly control: NodeControl;
   readonly clock: Clock;
+  readonly log: Log;
   /** Names for the certificate besides the node's advertised address and the loopback. */
   readonly names: readonly string[];
   readonly files: CertificateFiles | undefined;
@@ -77,6 +79,7 @@ export class ServerCertificate {
       this.#own = readFiles(files);
     } catch (error) {
       if (this.#own === undefined) throw error;
+      this.#parts.log.at('warn', 'the remote API keeps its old certificate', { error });
     }
     return this.#own;
   }
@@ -103,9 +106,13 @@ function isWildcard(name: string): boolean {
 
 function readFiles(files: CertificateFiles): SecureContextOptions {
   try {
-    const [cert, key] = [files.cert, files.key].map((path) => readFileSync(path, 'utf8').trim());
+    const read = (path: string): string => readFileSync(path, 'utf8').trim();
+    const [cert, key] = [read(files.cert), read(files.key)];
     createSecureContext({ cert, key });
     if (cert === '' || key === '') throw new Error('a file is empty');
+    // OpenSSL accepts a key of another type than the certificate's, and then fails every handshake.
+    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+      throw new Error('the key belongs to another certificate');
     return { cert, key };
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
