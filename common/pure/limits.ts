@@ -469,6 +469,8 @@ export const limits = {
   remoteConnectionsPerAddress: 256,
   /** Size of a remote request's headers. */
   remoteHeadBytes: 131_072,
+  /** Requests of one remote connection that may wait for their responses. One more closes the connection. */
+  remotePipelined: 16,
   /** How long a connection may stay open without an authenticated request. */
   remoteAnonymousMs: 30_000,
   /** How long a manager may take to confirm a token with the quorum. */

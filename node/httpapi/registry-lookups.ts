@@ -12,6 +12,9 @@ import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 
+/** Text that no image name has, and that would turn the request's path into that of another image or route. */
+const changesPath = /[%?#\\]|(^|\/)\.\.?(\/|$)/;
+
 /** One registry lookup, shared by all clients that ask for the same image. */
 interface Lookup {
   readonly key: string;
@@ -58,9 +61,11 @@ export class RegistryLookups {
   /**
    * Returns the engine's response to a `GET /distribution/{image}/json`.
    * @throws ShoalError `unavailable` if the registry times out, `tooBusy` if too many lookups are
-   *   queued, or as `EngineCalls.ask`
+   *   queued, `invalidArgument` for a malformed name, or as `EngineCalls.ask`
    */
   async ask(call: Call, image: string): Promise<EngineAnswer> {
+    if (changesPath.test(image))
+      throw new ShoalError('invalidArgument', 'invalid reference format');
     const origin = await this.#originOf(call, image);
     const registry = this.#registryOf(registryOf(image));
     const isExpected = origin === 'registry' || (origin === 'unknown' && registry.isSlow);

@@ -51,6 +51,7 @@ export class RemoteListener implements AsyncDisposable {
     this.#api = new ApiServer({
       ...parts,
       headBytesMax: limits.remoteHeadBytes,
+      pipelinedMax: limits.remotePipelined,
       admit: (request) => this.#admit(request),
     });
     this.#tls = tls.createServer({
@@ -158,6 +159,14 @@ export class RemoteListener implements AsyncDisposable {
     if (verdict.kind === 'refused') return verdict;
     const { id, name, role } = verdict.token;
     connection.credentials.set(id, verdict.credential);
+    removeToken(request);
     return { kind: 'caller', actor: { kind: 'user', name }, role };
   }
+}
+
+/** Handlers forward the headers of a request, and the engine must not get the caller's token. */
+function removeToken({ headers, rawHeaders }: IncomingMessage): void {
+  delete headers.authorization;
+  for (let index = rawHeaders.length - 2; index >= 0; index -= 2)
+    if (rawHeaders[index]?.toLowerCase() === 'authorization') rawHeaders.splice(index, 2);
 }

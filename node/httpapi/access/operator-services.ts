@@ -2,51 +2,68 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
-import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
+import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { Call } from '../call.ts';
 import { privilegedSetting } from './operator-spec.ts';
+import { borrowedVolume, guardedVolumes, localNetworkIds } from './operator-volumes.ts';
 import { requireRole } from './require-role.ts';
 
 /**
  * Checks that the caller may run `spec`. Only an admin may run a spec that could give it root on a host.
+ * @returns the spec to store. It names the networks that were checked by their ids, because a name can pass to another network.
  * @throws ShoalError `permissionDenied`
  */
-export async function authorizeSpec(api: ClusterApi, call: Call, spec: ServiceSpec): Promise<void> {
-  if (call.caller.role === 'admin') return;
-  const setting =
-    privilegedSetting(spec) ??
-    (await localNetwork(api, call, spec)) ??
-    (await privilegedVolume(api, call, spec));
-  if (setting !== undefined) requireRole(call.caller, 'admin', `a service with ${setting}`);
+export async function authorizeSpec(
+  api: ClusterApi,
+  call: Call,
+  spec: ServiceSpec,
+): Promise<ServiceSpec> {
+  if (call.caller.role === 'admin') return spec;
+  refuse(call, privilegedSetting(spec) ?? (await borrowedVolume(api, call.context, spec)));
+  if (spec.task === undefined) return spec;
+  const networks = [];
+  for (const attachment of spec.task.networks) {
+    const { meta, spec: network } = await api.getNetwork(call.context, attachment.target);
+    // `host`, `bridge` and the other networks that are no overlay put a task on the host's own networks.
+    if (!isOverlay(network)) refuse(call, `the ${network.driver} network ${network.name}`);
+    networks.push({ ...attachment, target: meta.id });
+  }
+  return { ...spec, task: { ...spec.task, networks } };
 }
 
 interface Update {
-  readonly ref: string;
+  readonly service: ServiceView;
   readonly version: number;
-  /** Undefined for a rollback. */
-  readonly spec: ServiceSpec | undefined;
+  /** A rollback ignores it. */
+  readonly spec: ServiceSpec;
+  readonly rollback: boolean;
 }
 
 /**
  * Checks that the caller may run both the current spec of a service and the next one.
- * @returns the reference to update by, which names the service that was checked.
+ * @returns the spec to update with, as `authorizeSpec` does
  * @throws ShoalError `permissionDenied`; `outOfSequence` if the spec that was checked is not the one at `version`
  */
 export async function authorizeUpdate(
   api: ClusterApi,
   call: Call,
-  update: Update,
-): Promise<string> {
-  if (call.caller.role === 'admin') return update.ref;
-  const service = await api.getService(call.context, update.ref);
-  if (service.meta.version !== update.version)
+  { service, version, spec, rollback }: Update,
+): Promise<ServiceSpec> {
+  if (call.caller.role === 'admin') return spec;
+  if (service.meta.version !== version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   await authorizeSpec(api, call, service.spec);
-  const next = update.spec ?? service.previousSpec;
-  if (next !== undefined) await authorizeSpec(api, call, next);
-  if (update.spec !== undefined && movesLogin(service, update.spec))
+  const next = await authorizeSpec(
+    api,
+    call,
+    (rollback ? service.previousSpec : spec) ?? service.spec,
+  );
+  if (!rollback && movesLogin(service, next))
     requireRole(call.caller, 'admin', "sending a service's stored login to another registry");
-  return service.meta.id;
+  if (next.update?.failureAction === UpdateFailureAction.updateRollback)
+    await authorizeAutomaticRollback(api, call, service);
+  return next;
 }
 
 /**
@@ -61,6 +78,38 @@ export async function authorizeRun(api: ClusterApi, call: Call, ref: string): Pr
   return service.meta.id;
 }
 
+/**
+ * Checks that the caller may remove a service. Its volumes stay on the hosts, where any operator could then mount them.
+ * @returns the reference to remove by, which names the service that was checked.
+ * @throws ShoalError `permissionDenied`
+ */
+export async function authorizeRemoval(api: ClusterApi, call: Call, ref: string): Promise<string> {
+  if (call.caller.role === 'admin') return ref;
+  const service = await api.getService(call.context, ref);
+  const [volume] = guardedVolumes(service, await localNetworkIds(api, call.context));
+  if (volume !== undefined)
+    requireRole(call.caller, 'admin', `removing a privileged service with the volume ${volume}`);
+  return service.meta.id;
+}
+
+/** After an unfinished update, an automatic rollback restores the spec of the old tasks, which may be older than the previous spec. */
+async function authorizeAutomaticRollback(
+  api: ClusterApi,
+  call: Call,
+  { meta, lifecycle }: ServiceView,
+): Promise<void> {
+  const target = lifecycle?.completedAtMs === 0 ? lifecycle.rollbackVersion : undefined;
+  const tasks = [...(await api.listTasks(call.context, new Map([['service', [meta.id]]])))].filter(
+    ({ desiredState, specVersion }) => desiredState <= TaskState.running || specVersion === target,
+  );
+  for (const task of new Set(tasks.map(({ spec }) => spec)))
+    await authorizeSpec(api, call, newServiceSpec({ task }));
+}
+
+function refuse({ caller }: Call, setting: string | undefined): void {
+  if (setting !== undefined) requireRole(caller, 'admin', `a service with ${setting}`);
+}
+
 /** The engine would send the login to whichever registry the new image names. */
 function movesLogin({ spec, previousSpec }: ServiceView, next: ServiceSpec): boolean {
   const { image = '', registryAuth = '' } = next.task?.container ?? {};
@@ -68,46 +117,4 @@ function movesLogin({ spec, previousSpec }: ServiceView, next: ServiceSpec): boo
     .flatMap((stored) => stored?.task?.container ?? [])
     .filter((stored) => registryAuth !== '' && stored.registryAuth === registryAuth);
   return holders.some((stored) => registryOf(stored.image) !== registryOf(image));
-}
-
-/** `host`, `bridge` and the other networks that are no overlay put a task on the host's own networks. */
-async function localNetwork(
-  api: ClusterApi,
-  { context }: Call,
-  spec: ServiceSpec,
-): Promise<string | undefined> {
-  for (const { target } of spec.task?.networks ?? []) {
-    const network = (await api.getNetwork(context, target)).spec;
-    if (!isOverlay(network)) return `the ${network.driver} network ${network.name}`;
-  }
-  return undefined;
-}
-
-/** A volume of a privileged service may map a host path, or hold code that the service runs. */
-async function privilegedVolume(
-  api: ClusterApi,
-  { context }: Call,
-  spec: ServiceSpec,
-): Promise<string | undefined> {
-  const wanted = volumesOf(spec);
-  if (wanted.length === 0) return undefined;
-  for (const { spec: other } of await api.listServices(context, new Map(), false)) {
-    const shared = volumesOf(other).find((name) => wanted.some((own) => mayMatch(own, name)));
-    if (shared !== undefined && privilegedSetting(other) !== undefined)
-      return `the volume ${shared} of the privileged service ${other.name}`;
-  }
-  return undefined;
-}
-
-function volumesOf(spec: ServiceSpec): readonly string[] {
-  return (spec.task?.container?.mounts ?? [])
-    .filter(({ type, source }) => type === MountType.volume && source !== '')
-    .map(({ source }) => source);
-}
-
-/** A name with a template may expand to any name that starts with the text before the template. */
-function mayMatch(left: string, right: string): boolean {
-  const covers = (pattern: string, name: string): boolean =>
-    pattern.includes('{{') && name.startsWith(pattern.slice(0, pattern.indexOf('{{')).trimEnd());
-  return left === right || covers(left, right) || covers(right, left);
 }

@@ -1,6 +1,7 @@
 import { hostOptionLabels } from '../../../common/pure/host-options.ts';
 import {
   type ContainerSpec,
+  type LogDriver,
   type Mount,
   MountType,
   type Privileges,
@@ -19,13 +20,10 @@ type Rules<Message> = {
 };
 
 /** Log drivers that write only where the engine chooses. The others connect to an address or a socket, as root on the host. */
-const localLogDrivers: ReadonlySet<string> = new Set([
-  '',
-  'none',
-  'json-file',
-  'local',
-  'journald',
-]);
+const localLogDrivers: ReadonlySet<string> = new Set(['none', 'json-file', 'local', 'journald']);
+
+/** Log options that name no address or path. */
+const plainLogOption = /^(max-(size|file|buffer-size)|compress|mode|tag|(labels|env)(-regex)?)$/;
 
 const when = (isPrivileged: boolean, what: string): string | undefined =>
   isPrivileged ? what : undefined;
@@ -33,6 +31,14 @@ const when = (isPrivileged: boolean, what: string): string | undefined =>
 const hostOptions = (labels: ReadonlyMap<string, string>): string | undefined => {
   const name = hostOptionLabels.find((label) => labels.has(label));
   return name === undefined ? undefined : `the label ${name}`;
+};
+
+/** Without a name, the options go to the engine's default driver, which may be any driver. */
+const logDriver = (driver: LogDriver | undefined): string | undefined => {
+  if (driver === undefined || localLogDrivers.has(driver.name)) return undefined;
+  if (driver.name !== '') return 'a log driver that connects to an address';
+  const option = [...driver.options.keys()].find((name) => !plainLogOption.test(name));
+  return option === undefined ? undefined : `the log option ${option}`;
 };
 
 const fileModes = (files: readonly { readonly mode: number }[]): string | undefined =>
@@ -117,8 +123,7 @@ const taskRules: Rules<TaskSpec> = {
   placement: true,
   // operator-services.ts checks them, because it has to look them up.
   networks: true,
-  logDriver: (driver) =>
-    when(!localLogDrivers.has(driver?.name ?? ''), 'a log driver that connects to an address'),
+  logDriver,
   forceUpdate: true,
   forceUpdateDigits: true,
   runtime: (runtime) => when(runtime !== '' && runtime !== 'container', 'a runtime'),
@@ -140,6 +145,11 @@ const serviceRules: Rules<ServiceSpec> = {
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */
 export function privilegedSetting(spec: ServiceSpec): string | undefined {
   return violation(serviceRules, spec);
+}
+
+/** As `privilegedSetting`, for one mount. */
+export function isPrivilegedMount(mount: Mount): boolean {
+  return violation(mountRules, mount) !== undefined;
 }
 
 function violation<Message extends { readonly unknown?: Uint8Array }>(

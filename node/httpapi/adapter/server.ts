@@ -9,12 +9,13 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { InvariantError } from '../../../common/pure/invariant.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { Caller, Handler, Request, Response } from '../http.ts';
-import { messageReply } from '../reply.ts';
+import { messageReply, withHeaders } from '../reply.ts';
 import { isClusterPath } from '../router.ts';
 import { requestTarget } from '../target.ts';
 import { onClientEnd } from './client-end.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { flatHeaders, maxHeaderSize } from './engine-http.ts';
+import { LoginGate } from './login-gate.ts';
 import { isHijack, passHijack } from './pass-hijack.ts';
 import { passThrough } from './pass-through.ts';
 import { passUpgrade, wantsUpgrade } from './pass-upgrade.ts';
@@ -33,6 +34,8 @@ export interface ApiServerParts {
   readonly admit?: (request: http.IncomingMessage) => Promise<Admission>;
   /** Size limit of a request's headers, if it is not `limits.apiHeadBytes`. */
   readonly headBytesMax?: number;
+  /** How many requests of one connection may wait for their responses. Unlimited without it. */
+  readonly pipelinedMax?: number;
 }
 
 /** The caller of a request, or the response that the request gets without reaching the API. */
@@ -55,6 +58,9 @@ export class ApiServer implements AsyncDisposable {
   readonly #parts: ApiServerParts;
   readonly #server: http.Server;
   readonly #sockets = new Set<net.Socket>();
+  /** The number of each connection's requests that wait for their responses. */
+  readonly #waiting = new WeakMap<net.Socket, number>();
+  readonly #gates = new WeakMap<Duplex, LoginGate>();
   #path: string | undefined;
   #link: string | undefined;
 
@@ -72,7 +78,12 @@ export class ApiServer implements AsyncDisposable {
     this.#server.requestTimeout = 0;
     // Like the engine, never close an idle client connection.
     this.#server.keepAliveTimeout = 0;
-    this.#server.on('request', (request, response) => void this.#serve(request, response));
+    this.#server.on('request', (request, response) => {
+      if (this.#takes(request, response)) void this.#serve(request, response);
+    });
+    this.#server.on('checkExpectation', (request, response) => {
+      if (this.#takes(request, response)) response.writeHead(417, { connection: 'close' }).end();
+    });
     this.#server.on('upgrade', (request, socket, head) => {
       void this.#upgrade(request, socket, head);
     });
@@ -100,9 +111,10 @@ export class ApiServer implements AsyncDisposable {
     this.#link = options.link;
   }
 
-  /** Serves a connection that another listener has accepted and will close. */
+  /** Serves a connection that another listener has accepted and will close. `admit` must close it when it refuses a request. */
   accept(socket: net.Socket): void {
     this.#server.emit('connection', socket);
+    this.#gates.set(socket, new LoginGate(socket));
   }
 
   /**
@@ -130,6 +142,19 @@ export class ApiServer implements AsyncDisposable {
     await this.close(0);
   }
 
+  /** Closes a connection with too many waiting requests. Node's server sets no limit while their responses have not begun. */
+  #takes({ socket }: http.IncomingMessage, response: http.ServerResponse): boolean {
+    this.#gates.get(socket)?.hold();
+    const { pipelinedMax } = this.#parts;
+    if (pipelinedMax === undefined) return true;
+    const count = (this.#waiting.get(socket) ?? 0) + 1;
+    if (count > pipelinedMax) socket.destroy();
+    if (socket.destroyed) return false;
+    this.#waiting.set(socket, count);
+    response.once('close', () => this.#waiting.set(socket, (this.#waiting.get(socket) ?? 1) - 1));
+    return true;
+  }
+
   async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const gone = new AbortController();
     response.once('close', () => {
@@ -147,6 +172,7 @@ export class ApiServer implements AsyncDisposable {
         await writeResponse(admission.response, request, response);
         return;
       }
+      this.#gates.get(request.socket)?.open();
       const caller = { actor: admission.actor, role: admission.role, peer: undefined, traceId };
       const answer = await this.#parts.handler(portRequest(request, gone.signal), caller);
       if (response.destroyed) return;
@@ -192,7 +218,9 @@ export class ApiServer implements AsyncDisposable {
 
   /** Upgraded connections go to the engine, so only an admin may open one. Responds to any other caller. */
   async #admitUpgrade(request: http.IncomingMessage, socket: Duplex): Promise<boolean> {
+    this.#gates.get(socket)?.hold();
     const admission = await this.#parts.admit?.(request).catch(() => undefined);
+    if (admission?.kind === 'caller') this.#gates.get(socket)?.open();
     if (admission === undefined || socket.destroyed) socket.destroy();
     else if (admission.kind !== 'caller')
       respondRaw(socket, admission.response.status, 'the caller could not be authenticated');
@@ -202,7 +230,9 @@ export class ApiServer implements AsyncDisposable {
   }
 }
 
-const badTarget: Response = messageReply(400, 'the request target must be a path');
+const badTarget: Response = withHeaders(messageReply(400, 'the request target must be a path'), [
+  ['connection', 'close'],
+]);
 
 /** HTTP status by the error code of Node's parser. Any other parse error is 400. */
 const statusOfParseError: Readonly<Record<string, number>> = {

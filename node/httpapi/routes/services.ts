@@ -8,7 +8,7 @@ import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
-import { authorizeSpec, authorizeUpdate } from '../access/operator-services.ts';
+import { authorizeRemoval, authorizeSpec, authorizeUpdate } from '../access/operator-services.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
@@ -48,8 +48,10 @@ export function serviceRoutes(
       return jsonReply(200, writeService(service, insertDefaults));
     }),
     route('POST', '/services/:id/update', async (call) => await updateService(parts, images, call)),
-    route('DELETE', '/services/:id', async ({ params, context }) => {
-      await control.cluster().removeService(context, params['id'] ?? '');
+    route('DELETE', '/services/:id', async (call) => {
+      const api = control.cluster();
+      const id = await authorizeRemoval(api, call, call.params['id'] ?? '');
+      await api.removeService(call.context, id);
       return emptyReply(200);
     }),
     {
@@ -89,9 +91,9 @@ async function createService(
   call: Call,
 ): Promise<Response> {
   const { api, spec } = await readSpec(control.cluster.bind(control), call);
-  await authorizeSpec(api, call, spec);
+  const allowed = await authorizeSpec(api, call, spec);
   const auth = call.request.headers.get(authHeader) ?? '';
-  const pinned = await images.pin(call, withAuth(spec, auth));
+  const pinned = await images.pin(call, withAuth(allowed, auth));
   const create = async (name: string): ReturnType<ClusterApi['createService']> =>
     await api.createService(call.context, { ...pinned.spec, name });
   const { id, warnings } = await (spec.name === ''
@@ -126,11 +128,14 @@ async function updateService(
   const { api, spec } = await readSpec(control.cluster.bind(control), call);
   const version = versionParameter(request.query, 'service');
   const rollback = rollbackParameter(request.query.get('rollback') ?? '');
-  const ref = params['id'] ?? '';
-  const auth = await authForUpdate(api, call, ref);
-  const next = withAuth(spec, auth);
-  const id = await authorizeUpdate(api, call, { ref, version, spec: rollback ? undefined : next });
-  const pinned = await images.pin(call, next);
+  const from = authSourceParameter(request.query.get('registryAuthFrom') ?? '');
+  // One read serves the login, the check and the update, because a name can pass to another service.
+  const service = await api.getService(context, params['id'] ?? '');
+  const given = withAuth(spec, request.headers.get(authHeader) || storedAuth(service, from));
+  const next = await authorizeUpdate(api, call, { service, version, spec: given, rollback });
+  // A lookup for a rollback would send the stored login to the registry of an image that nothing has checked.
+  const pinned = rollback ? { spec: next, warnings: [] } : await images.pin(call, next);
+  const { id } = service.meta;
   const { warnings } = await api.updateService(context, id, version, pinned.spec, { rollback });
   return jsonReply(200, { Warnings: listOrNull([...pinned.warnings, ...warnings]) });
 }
@@ -160,18 +165,13 @@ async function readSpec(
   return { api, spec: readServiceSpec(fields) };
 }
 
-/**
- * Returns the registry credentials for an update: those in `X-Registry-Auth`, or else those of the
- * spec that `registryAuthFrom` names.
- */
-async function authForUpdate(api: ClusterApi, call: Call, ref: string): Promise<string> {
-  const given = call.request.headers.get(authHeader) ?? '';
-  const from = call.request.query.get('registryAuthFrom') ?? '';
-  if (!['', 'spec', 'previous-spec'].includes(from)) {
-    throw new ShoalError('invalidArgument', 'unsupported registryAuthFrom value');
-  }
-  if (given !== '') return given;
-  const service = await api.getService(call.context, ref);
+function authSourceParameter(value: string): string {
+  if (['', 'spec', 'previous-spec'].includes(value)) return value;
+  throw new ShoalError('invalidArgument', 'unsupported registryAuthFrom value');
+}
+
+/** Returns the registry credentials of the spec that `registryAuthFrom` names. */
+function storedAuth(service: ServiceView, from: string): string {
   if (from !== 'previous-spec') return authOf(service.spec);
   if (service.previousSpec === undefined) {
     throw new ShoalError('internal', 'service does not have a previous spec');

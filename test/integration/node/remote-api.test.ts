@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
+import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { allRoutes } from '../../../node/httpapi/route-table.ts';
@@ -162,6 +163,11 @@ test.each([
   ['the host network host', {}, { Networks: [{ Target: 'host' }] }],
   ['the host network host', {}, {}, { Networks: [{ Target: 'host' }] }],
   ['a log driver that connects', {}, { LogDriver: { Name: 'syslog' } }],
+  [
+    'the log option syslog-address',
+    {},
+    { LogDriver: { Options: { 'syslog-address': 'unix:///x' } } },
+  ],
 ])('an operator cannot create a service with %s', async (what, ...parts) => {
   const { status, json } = await operator('POST', '/services/create', service('bad', ...parts));
   expect([status, json.message]).toEqual([403, expect.stringContaining(`a service with ${what}`)]);
@@ -206,6 +212,113 @@ test('an operator runs a job only if it is unprivileged', async () => {
   expect((await operator('POST', '/shoal/jobs/report/run')).status).toBe(201);
   expect((await operator('POST', '/shoal/jobs/wipe/run')).status).toBe(403);
   expect((await admin('POST', '/shoal/jobs/wipe/run')).status).toBe(201);
+});
+
+test.each([
+  ['a rollback', 'other.test/web:1', '&rollback=previous'],
+  ['an escaped image name', 'other%2etest/web:1', ''],
+])('%s does not send a stored login to the registry in the body', async (_, Image, query) => {
+  const headers = { 'x-registry-auth': btoa('{"username":"u","password":"p"}') };
+  await ask('POST', '/services/create', { token: tokens.admin, headers, body: service('old') });
+  const { Version } = (await admin('GET', '/services/old')).json;
+  const requests = daemon.recordEngineRequests();
+  // Before API 1.30 the server looks up the image's digest.
+  const path = `/v1.29/services/old/update?version=${Version.Index}${query}`;
+  await operator('POST', path, service('old', { Image }));
+  await admin('DELETE', '/services/old');
+  const withLogin = requests.filter((sent) => 'x-registry-auth' in sent.headers);
+  expect(withLogin.map(({ url }) => url)).toEqual([]);
+});
+
+test('a registry lookup reaches no other route of the engine', async () => {
+  for (const dots of ['..', '%2e%2E'])
+    expect((await operator('GET', `/distribution/${dots}/containers/json`)).status).toBe(400);
+});
+
+test('the engine never gets the token of a caller', async () => {
+  const requests = daemon.recordEngineRequests();
+  await admin('GET', '/containers/json');
+  await reader('GET', '/info');
+  expect(requests.length).toBeGreaterThan(1);
+  expect(requests.filter(({ headers }) => 'authorization' in headers).length).toBe(0);
+});
+
+test('an operator cannot free the volume of a privileged service', async () => {
+  const mount = (source) => operator('POST', '/services/create', service('bad', volume(source)));
+  expect((await operator('DELETE', '/services/agent')).json?.message).toContain('the volume root1');
+  await update(admin, 'agent', service('agent'));
+  expect((await mount('root1')).status).toBe(403);
+  expect((await operator('DELETE', '/services/agent')).status).toBe(403);
+  const onHost = service('on-host', volume('code'), { Networks: [{ Target: 'host' }] });
+  await admin('POST', '/services/create', onHost);
+  expect((await mount('code')).status).toBe(403);
+  await admin('POST', '/services/create', service('binds', bind));
+  expect((await operator('DELETE', '/services/binds')).status).toBe(200);
+});
+
+test('a network name cannot come to mean a network of the hosts after the check', async () => {
+  const lan = { Name: 'lan', Driver: 'bridge', Scope: 'swarm' };
+  const Name = (await admin('POST', '/networks/create', lan)).json.Id.slice(0, 12);
+  const { Id } = (await operator('POST', '/networks/create', { Name, Driver: 'overlay' })).json;
+  const spec = service('swapped', {}, { Networks: [{ Target: Name }] });
+  const requests = daemon.recordEngineRequests();
+  daemon.engine.hang();
+  const created = operator('POST', '/v1.29/services/create', spec);
+  await daemon.until('the image is looked up', async () =>
+    requests.some(({ url }) => url.includes('/images/web')),
+  );
+  expect((await operator('DELETE', `/networks/${Id}`)).status).toBe(204);
+  daemon.engine.resume();
+  expect((await created).status).toBe(404);
+});
+
+test('an operator cannot arm an automatic rollback to a privileged spec', async () => {
+  daemon.engine.addImage({ reference: 'local:1' });
+  const Mode = { Replicated: { Replicas: 1 } };
+  const first = service('stuck', { Image: 'local:1', CapabilityAdd: ['ALL'] }, {}, { Mode });
+  await admin('POST', '/services/create', first);
+  const tasks = `/tasks?filters=${encodeURIComponent('{"service":["stuck"]}')}`;
+  await daemon.until('it runs', async () =>
+    (await admin('GET', tasks)).text.includes('"State":"running"'),
+  );
+  // The new task fits no node, so the old one keeps running.
+  const Placement = { Constraints: ['node.labels.none==1'] };
+  const next = (FailureAction) =>
+    service(
+      'stuck',
+      {},
+      { Placement },
+      { Mode, UpdateConfig: { Order: 'start-first', FailureAction } },
+    );
+  await update(admin, 'stuck', next('pause'));
+  expect((await update(operator, 'stuck', next('pause'))).status).toBe(200);
+  expect((await update(operator, 'stuck', next('rollback'))).status).toBe(403);
+  await admin('DELETE', '/services/stuck');
+  const safe = service('safe', {}, {}, { UpdateConfig: { FailureAction: 'rollback' } });
+  await operator('POST', '/services/create', safe);
+  expect((await update(operator, 'safe', safe)).status).toBe(200);
+});
+
+test('a connection may queue only a few requests', async () => {
+  const line = `GET /shoal/whoami HTTP/1.1\r\nAuthorization: Bearer ${tokens.admin}\r\n`;
+  const answered = async (count) => {
+    const socket = connect({ host, port, ca });
+    socket.write(`${`${line}\r\n`.repeat(count - 1)}${line}Connection: close\r\n\r\n`);
+    const received = await socket.toArray().catch(() => []);
+    return Buffer.concat(received).toString().split('200 OK').length - 1;
+  };
+  expect(await answered(10)).toBe(10);
+  expect(await answered(100)).toBeLessThan(100);
+});
+
+test('the first request of a connection may have a large body, or upgrade it', async () => {
+  const Data = Buffer.alloc(300_000, 'x').toString('base64');
+  expect((await operator('POST', '/configs/create', { Name: 'large', Data })).status).toBe(201);
+  expect((await reader('GET', '/configs/large')).json.Spec.Data).toBe(Data);
+  const headers = { connection: 'Upgrade', upgrade: 'tcp' };
+  const body = { Padding: 'x'.repeat(2000) };
+  const { json } = await ask('POST', '/exec/x/start', { token: tokens.admin, headers, body });
+  expect(json.message).toBe('page not found');
 });
 
 test("an operator drains a node and cannot change the node's role", async () => {

@@ -1,9 +1,11 @@
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { FakeEngine } from './fake-engine.ts';
 import { handleFakeHttp } from './http.ts';
 
 export interface FakeDockerd extends AsyncDisposable {
   readonly socketPath: string;
+  /** Emits `request` for each request that the engine gets. */
+  readonly server: Server;
   close(): Promise<void>;
 }
 
@@ -31,7 +33,7 @@ export async function serveFakeEngine(
     server.closeAllConnections();
     await closed;
   };
-  return { socketPath, close, [Symbol.asyncDispose]: close };
+  return { socketPath, server, close, [Symbol.asyncDispose]: close };
 }
 
 async function answer(

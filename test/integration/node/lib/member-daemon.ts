@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { request } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -164,6 +164,13 @@ export class MemberDaemon implements AsyncDisposable {
       asked.on('error', reject);
       asked.end(text);
     });
+  }
+
+  /** Returns a list that collects the requests which the engine gets from now on. */
+  recordEngineRequests(): readonly IncomingMessage[] {
+    const requests: IncomingMessage[] = [];
+    this.#dockerd.server.on('request', (received) => requests.push(received));
+    return requests;
   }
 
   /** Runs the client against this daemon. */

@@ -1,0 +1,63 @@
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import type { ClusterApi, RequestContext, ServiceView } from '../../../common/ports/cluster-api.ts';
+import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isPrivilegedMount, privilegedSetting } from './operator-spec.ts';
+
+/** Names a volume of `spec` that belongs to a privileged service. Undefined if there is none. */
+export async function borrowedVolume(
+  api: ClusterApi,
+  context: RequestContext,
+  spec: ServiceSpec,
+): Promise<string | undefined> {
+  const wanted = volumesOf(spec).map(({ source }) => source);
+  if (wanted.length === 0) return undefined;
+  const local = await localNetworkIds(api, context);
+  for (const other of await api.listServices(context, new Map(), false)) {
+    const shared = guardedVolumes(other, local).find((name) =>
+      wanted.some((own) => mayMatch(own, name)),
+    );
+    if (shared !== undefined)
+      return `the volume ${shared} of the privileged service ${other.spec.name}`;
+  }
+  return undefined;
+}
+
+/**
+ * The volumes of a service that no operator may mount. A volume of a privileged service may map a host path, or hold code that the service
+ * runs. A volume keeps its options after an update has dropped them.
+ * @param local from `localNetworkIds`
+ */
+export function guardedVolumes(
+  { spec, previousSpec }: ServiceView,
+  local: ReadonlySet<string>,
+): readonly string[] {
+  const isPrivileged = (): boolean =>
+    privilegedSetting(spec) !== undefined ||
+    (spec.task?.networks ?? []).some(({ target }) => local.has(target));
+  const current = volumesOf(spec);
+  return [
+    ...(current.length > 0 && isPrivileged() ? current : []),
+    ...volumesOf(previousSpec).filter(isPrivilegedMount),
+  ].map(({ source }) => source);
+}
+
+/** The ids of the networks that are no overlay, such as `host`. */
+export async function localNetworkIds(
+  api: ClusterApi,
+  context: RequestContext,
+): Promise<ReadonlySet<string>> {
+  const networks = await api.listNetworks(context);
+  return new Set(networks.filter(({ spec }) => !isOverlay(spec)).map(({ meta }) => meta.id));
+}
+
+function volumesOf(spec: ServiceSpec | undefined): readonly Mount[] {
+  const mounts = spec?.task?.container?.mounts ?? [];
+  return mounts.filter(({ type, source }) => type === MountType.volume && source !== '');
+}
+
+/** A name with a template may expand to any name that starts with the text before the template. */
+function mayMatch(left: string, right: string): boolean {
+  const covers = (pattern: string, name: string): boolean =>
+    pattern.includes('{{') && name.startsWith(pattern.slice(0, pattern.indexOf('{{')).trimEnd());
+  return left === right || covers(left, right) || covers(right, left);
+}
