@@ -1,4 +1,7 @@
-/** A real daemon over a real engine: its answers against the API's definitions, and events that are told afterwards and across the end of a swarm. */
+/**
+ * Checks a real daemon's responses against Docker's API definition, and that `/events` replays past
+ * events and continues after the node leaves its swarm.
+ */
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -53,7 +56,7 @@ const ask: Ask = (method, target, body) => {
   return promise;
 };
 
-/** Reads events from now on; `heard` has what came until then. */
+/** Subscribes to `/events`. The result's `heard` holds the events received so far. */
 function listen(filters: object): {
   readonly heard: () => readonly EventLine[];
   readonly stop: () => void;
@@ -179,7 +182,7 @@ test('a node whose engine is gone is down, and ready when it is back', async () 
   await ask('POST', '/swarm/leave?force=1');
 });
 
-/** Waits until a list says something. @returns the list */
+/** Waits until the list at the API path `target` contains `what`. @returns the list */
 async function shown(target: string, what: string): Promise<string> {
   const deadlineMs = performance.now() + 30_000;
   for (;;) {

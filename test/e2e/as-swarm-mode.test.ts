@@ -29,7 +29,7 @@ let docker: Side;
 let shoal: Side;
 let engineMajor = 0;
 
-/** An engine that finds no registry learns so at once. */
+/** Starts an engine whose registry lookups fail at once instead of hanging. */
 async function startEngine(): Promise<Dockerd> {
   const engine = await startDockerd();
   await engine.exec('sh', [

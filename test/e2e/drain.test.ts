@@ -16,7 +16,7 @@ import { eventually, ShoalNode } from './lib/shoal-node.ts';
 import { curl } from './lib/traffic.ts';
 
 const replicas = 6;
-/** Longer than one download. */
+/** The tasks' stop grace period, which is longer than one download. */
 const grace = '3s';
 const slowMs = 1_500;
 
@@ -38,7 +38,7 @@ afterEach(async () => {
   await engine.stop();
 });
 
-/** Runs a command whose words hold no blanks. */
+/** Runs a `docker` command whose arguments contain no spaces. */
 async function docker(command: string): Promise<string> {
   if (client === undefined) throw new Error('there is no client');
   return outputOf(await node.docker(client, ...command.split(' ')));
@@ -58,7 +58,7 @@ async function startedLoops(server: Server): Promise<Loops> {
   return loops;
 }
 
-/** Names of the containers that run. */
+/** Returns the names of the running containers. */
 async function running(): Promise<readonly string[]> {
   const texts = Object.values(await node.containers());
   return texts.filter((text) => text.endsWith(' running')).map((text) => text.split(' ')[0] ?? '');

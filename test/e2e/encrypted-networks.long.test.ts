@@ -19,7 +19,10 @@ const sh = async (host, script) => (await host.engine.exec('sh', ['-ec', script]
 const inside = async (container, script) =>
   (await manager.dockerOfEngine('exec', container, 'sh', '-c', script)).stdout;
 
-/** A request with the marker, from a container on the manager. The response names the server's host. */
+/**
+ * Sends a request with the marker text from a container on the manager. The response names the
+ * server's host.
+ */
 const ask = (container, target) =>
   inside(
     container,
@@ -28,11 +31,11 @@ const ask = (container, target) =>
 
 const deviceOf = (host) => sh(host, `ip -o link | grep -o ' shwg-[a-z0-9]*:' | tr -d ' :'`);
 
-/** The process that has the host's WireGuard port; 0 when there is none. */
+/** Returns the pid that holds the host's WireGuard port, or 0. */
 const wireGuardPid = async (host) =>
   Number(/pid=(\d+)/.exec(await sh(host, 'ss -Hulnp sport = :4790'))?.[1] ?? 0);
 
-/** Everything that crosses the manager's cable while `work` runs. */
+/** Captures all packets on the manager's network link while `work` runs. */
 async function captured(work) {
   const [program, ...prefix] = bed.outside;
   const args = [...prefix, 'tcpdump', '-i', 'host1', '--immediate-mode', '-U', '-w', '-'];
@@ -52,7 +55,7 @@ async function captured(work) {
 beforeAll(async () => {
   bed = await Testbed.start({ hosts: 2, withDaemons: false });
   [manager, worker] = bed.hosts;
-  // The mount is private to the worker.
+  // Disable the program with a bind mount, which only the worker's mount namespace sees.
   await sh(worker, 'mount --bind /dev/null "$(command -v wg)"');
   for (const host of bed.hosts) {
     await sh(host, 'sysctl -w net.ipv4.conf.all.rp_filter=1; iptables -P FORWARD DROP');
@@ -144,7 +147,10 @@ test('clear packets for the encrypted network are dropped', async () => {
     `ip -o -4 address show shvx | grep -o 'inet [0-9.]*' | cut -c6-`,
   );
   const mac = await sh(manager, `ip -o link show shvxe | grep -o 'ether [^ ]*' | cut -c7-`);
-  /** Whether a ping of the worker arrives, with its own guard set aside and its route replaced. */
+  /**
+   * True if a ping from the worker arrives after the worker's own firewall guard is bypassed and
+   * its route is replaced.
+   */
   const arrives = async (device) => {
     const before = await echoes();
     await sh(worker, `ip route replace ${address} via ${tunnel} dev ${device} onlink`);

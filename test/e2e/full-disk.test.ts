@@ -12,7 +12,9 @@ import { findDockerClients, type CommandResult } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 import { curl, Traffic } from './lib/traffic.ts';
 
-/** Room for the log, and for what must be free before changes are taken. */
+/**
+ * Size of the data root's file system: the Raft log plus the free space needed to accept changes.
+ */
 const diskBytes = 192 * 1024 * 1024;
 const refusal =
   /no space left on the device that holds .*: free at least 80 MB \(\d+ MB are free now\)/;
@@ -49,7 +51,7 @@ afterAll(async () => {
   await rm(image, { force: true });
 });
 
-/** Runs a command whose words hold no blanks. */
+/** Runs a `docker` command whose arguments contain no spaces. */
 async function docker(command: string): Promise<CommandResult> {
   if (client === undefined) throw new Error('there is no client');
   return await node.docker(client, ...command.split(' '));
@@ -63,7 +65,7 @@ async function running(count: number): Promise<readonly string[]> {
   });
 }
 
-/** Takes all that is free but `leftMegabytes`. */
+/** Fills the data root's disk until only `leftMegabytes` are free. */
 async function fill(leftMegabytes: number): Promise<void> {
   const script = `
     free=$(df --output=avail -B 1M "$1" | tail -1)

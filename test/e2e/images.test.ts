@@ -1,6 +1,7 @@
 /**
- * Runs services whose images stand in real registries, open and closed, with the stock clients: by digest as swarm mode does, with logins, while
- * registries are away, and in all the ways in which an image cannot be had.
+ * Runs services with images from real public and private registries, using the stock clients:
+ * pinned by digest as in swarm mode, with logins, while a registry is down, and with every kind of
+ * pull failure.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -22,7 +23,10 @@ import { eventually, ShoalNode } from './lib/shoal-node.ts';
 const open = '127.0.0.1:5000';
 const closed = '127.0.0.1:5001';
 const untrusted = '192.168.199.1:5002';
-/** The open registry behind test/integration/lib/odd-registry. */
+/**
+ * Address of the misbehaving proxy (test/integration/lib/odd-registry) in front of the public
+ * registry.
+ */
 const odd = '127.0.0.1:5003';
 const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
 const manifestListType = 'application/vnd.docker.distribution.manifest.list.v2+json';
@@ -36,10 +40,10 @@ let closedRegistry: Registry;
 let untrustedRegistry: Registry;
 let oddRegistry: ChildProcess | undefined;
 let configs: string;
-/** Of `web:2` in the open registry. */
+/** The digest of the image `web:2` in the public registry. */
 let digest: string;
 
-/** `docker` of the engine itself. */
+/** Runs a `docker` command directly on the engine, bypassing Shoal. */
 async function onEngine(...args: readonly string[]): Promise<string> {
   return outputOf(
     await runCommand(['docker', '-H', `unix://${engine.socketPath}`, ...args], {
@@ -48,7 +52,7 @@ async function onEngine(...args: readonly string[]): Promise<string> {
   );
 }
 
-/** Pushes an image with a label and a layer of its own, and forgets it. @returns its digest */
+/** Pushes an image with its own label and layer, and removes the local copy. @returns its digest */
 async function push(reference: string, label: string): Promise<string> {
   const container = await onEngine('create', testImage);
   const path = join(configs, 'data');
@@ -106,7 +110,9 @@ afterAll(async () => {
   await rm(configs, { recursive: true, force: true });
 });
 
-/** `docker` of a client against the daemon, with the logins that stand in `configs`. */
+/**
+ * Returns a function that runs `client` against the daemon, with the registry logins in `configs`.
+ */
 function dockerOf(client: DockerClient): (...args: readonly string[]) => Promise<CommandResult> {
   return async (...args) =>
     await runCommand([client.program, ...args], {
@@ -115,7 +121,7 @@ function dockerOf(client: DockerClient): (...args: readonly string[]) => Promise
     });
 }
 
-/** What the newest task of `web` says, when `isWanted` finds it right. */
+/** Waits until the status of the newest task of `web` satisfies `isWanted`, and returns it. */
 async function taskWhere(
   isWanted: (task: {
     readonly state: string;
@@ -151,7 +157,7 @@ async function taskWhere(
   });
 }
 
-/** Waits until containers of images with just these labels run. */
+/** Waits until the images of the running containers have exactly these labels. */
 async function whichRun(...labels: readonly string[]): Promise<void> {
   const format = '{{.State.Running}} {{index .Config.Labels "which"}}';
   await eventually(`${labels.join(' and ')} run`, async () => {
@@ -298,7 +304,7 @@ describe('an image that cannot be had', () => {
     return error;
   }
 
-  /** Manifest and config of an image of the open registry. */
+  /** Fetches the manifest and config of an image in the public registry. */
   async function manifestOf(
     tag: string,
   ): Promise<{ readonly text: string; readonly config: string; readonly layer: string }> {
@@ -434,7 +440,7 @@ test('a slow registry gives the new image of a tag that has moved', async () => 
   const created = await docker('service', 'create', '-d', '--name', 'web', image);
   expect(created.stderr).not.toContain(unpinned);
   await whichRun('new');
-  // This is all that a client sends whose lookup has failed.
+  // A client whose digest lookup has failed sends only the tag.
   await push(`${open}/slow:latest`, 'newer');
   outputOf(await docker('service', 'update', '-d', '--no-resolve-image', '--image', image, 'web'));
   await whichRun('newer');

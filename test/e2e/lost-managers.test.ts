@@ -28,7 +28,7 @@ beforeAll(async () => {
   life.writer.start();
 }, 5 * minuteMs);
 
-// What a test that failed left cut would fail all that come after it.
+// Heal the network, because a partition left by a failed test would fail all later tests.
 afterEach(async () => {
   await bed?.lose([]);
 });
@@ -38,14 +38,14 @@ afterAll(async () => {
   await bed?.[Symbol.asyncDispose]();
 }, minuteMs);
 
-/** The leader and one more, and the three others. */
+/** Splits the five managers into the leader with one follower, and the other three. */
 async function twoAndThree(): Promise<readonly [readonly Host[], readonly Host[]]> {
   const leader = await swarm.agreedLeader();
   const others = swarm.managers.filter((host) => host !== leader);
   return [[leader, ...others.slice(0, 1)], others.slice(1)];
 }
 
-/** A manager that does not lead. */
+/** Returns a manager that is not the leader. */
 async function follower(): Promise<Host> {
   const leader = await swarm.agreedLeader();
   const host = swarm.managers.find((one) => one !== leader && one !== bed.host(1));
@@ -81,7 +81,10 @@ async function untilInfoSays(host: Host, text: RegExp): Promise<void> {
   });
 }
 
-/** Copies the directory of consensus to where every host can read it. @returns the path of the copy */
+/**
+ * Copies the host's Raft directory to a place that every host can read. @returns the path of the
+ * copy
+ */
 async function copyLog(host: Host): Promise<string> {
   const copy = await mkdtemp(join(host.node.directory, 'log-'));
   await host.engine.exec('cp', ['-aT', `${host.node.dataRoot}/raft`, copy]);
@@ -93,7 +96,7 @@ async function replaceLog(host: Host, copy: string): Promise<void> {
   await host.engine.exec('mv', [copy, `${host.node.dataRoot}/raft`]);
 }
 
-/** Waits until the node of this id is seen as `Down`, demotes it and takes it out, through `via`. */
+/** Waits until node `id` is `Down`, then demotes and removes it through the manager `via`. */
 async function takeOut(id: string, via: Host): Promise<void> {
   await until('the old node is down', async () =>
     (await swarm.nodes(via)).some((node) => node.id === id && node.status === 'Down'),
@@ -234,7 +237,8 @@ describe('a manager that lost', () => {
     await swarm.settled();
     await life.writer.until(life.writer.acknowledged.length + 6);
     await life.expectAcknowledged([host]);
-    // The leader at the time of its return has never had an acknowledgement from this manager.
+    // Kill the leader too, so that the next leader has never had an acknowledgement from this
+    // manager.
     await life.endureDeath([host, await swarm.agreedLeader()], () => replaceLog(host, copy));
     expect(await readFile(host.node.logPath, 'utf8')).toContain(
       'older than what it has acknowledged',
@@ -314,7 +318,9 @@ describe('managers whose hosts get other addresses', () => {
     );
   }
 
-  /** Waits until every manager says of every other one where it is, and takes a command. */
+  /**
+   * Waits until every manager reports the current address of every other one and accepts a command.
+   */
   async function found(): Promise<void> {
     await swarm.settled();
     const places = bed.hosts.map(({ name, address }) => `${name} ${address} ${address}:2377`);

@@ -1,4 +1,7 @@
-/** Shows with the stock clients what services do on one node, beyond what they print: replicas that answer, and traces that go. */
+/**
+ * Uses the stock clients on one node to show that replicas serve requests, and that removal leaves
+ * nothing behind in the engine or the kernel.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
@@ -31,7 +34,7 @@ afterAll(async () => {
   await rm(dirname(configPath), { recursive: true });
 });
 
-/** Asks with curl until `count` replicas answered. */
+/** Sends requests with curl until `count` different replicas have responded. */
 async function answering(count: number): Promise<ReadonlySet<string>> {
   const seen = new Set<string>();
   return await eventually(`${String(count)} replicas answer`, async () => {
@@ -48,7 +51,7 @@ function runningIds(containers: Readonly<Record<string, string>>): readonly stri
     .toSorted();
 }
 
-/** What the engine and the kernel hold that a swarm could leave behind. */
+/** Lists the engine and kernel objects that a swarm could leave behind. */
 async function traces(): Promise<readonly string[]> {
   const docker = ['-H', `unix://${engine.socketPath}`];
   const commands: readonly (readonly [string, readonly string[]])[] = [
@@ -68,7 +71,7 @@ async function traces(): Promise<readonly string[]> {
   return outputs.map(({ stdout }) =>
     stdout
       .split('\n')
-      // Comments name the time, chains count packets, and links have a state.
+      // Drop what changes by itself: timestamps in comments, packet counters and link states.
       .filter((line) => !line.startsWith('#'))
       .map((line) => line.replace(/\[\d+:\d+\]|state \w+|<[\w,-]+>/g, '').trim())
       .toSorted()
@@ -337,7 +340,7 @@ describe('what the engine does to a container', () => {
     await docker('service', 'create', ...common, ...flags, testImage);
   };
 
-  /** For fields that not every client has a flag for. */
+  /** Creates a service through the API, for fields that some clients have no flag for. */
   const createByApi = async (name: string, fields: object): Promise<void> => {
     const spec = { Name: name, TaskTemplate: { ContainerSpec: { Image: testImage, ...fields } } };
     const { status } = await callSocket({
@@ -382,7 +385,7 @@ describe('what the engine does to a container', () => {
     const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}';
     const address = await docker('inspect', '--format', format, id);
     await docker('pause', id);
-    // The request waits in the kernel, so that no check passes after the pause.
+    // The request waits in the kernel's queue, so that no health check passes after the pause.
     await engine.exec('sh', ['-c', 'curl -s -m 0.5 "$1" || true', 'sh', `http://${address}/sick`]);
     await docker('unpause', id);
     await tasksMatch(
@@ -400,7 +403,7 @@ describe('what the engine does to a container', () => {
     await engine.halt('SIGTERM');
     await engine.start();
     await tasksMatch('kept', /^Running \nFailed "the engine shut down/);
-    // As at a reboot, the daemon sees nothing of it.
+    // Stop the daemon first, so that it misses what follows, as in a reboot.
     await node.end('SIGTERM');
     await engine.halt('SIGTERM');
     await engine.start();

@@ -28,7 +28,9 @@ import { findDockerClients, outputOf } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 import { Typed } from './lib/typed.ts';
 
-/** What the daemon may grow by, whatever flows through it: garbage that is not collected yet. */
+/**
+ * Allowed memory growth of the daemon in bytes, whatever it streams. It covers uncollected garbage.
+ */
 const growthBytesMax = 160 << 20;
 const gigabyte = 1 << 30;
 const box = 'box';
@@ -44,13 +46,13 @@ beforeAll(async () => {
   engine = await startDockerd();
   await loadBusyboxImage(engine.socketPath);
   node = await ShoalNode.start(engine);
-  // In memory, since it is not the disk that is looked at.
+  // Use a tmpfs, so that the disk's speed does not matter.
   memory = await mkdtemp('/dev/shm/shoal-pass-');
   const volume = ['-v', `${memory}:/memory`];
   await docker('run', '-d', '--name', box, ...volume, image, 'sleep', '3600');
-  // The first of each kind makes what stays: code that is loaded, pools that fill.
+  // Warm up each kind of request first, because loaded code and filled pools stay in memory.
   await fetchAll('/containers/json');
-  // Connections that wait for the next call are let go.
+  // Wait until the daemon has closed its idle connections to the engine.
   await sleep(2 * limits.apiEngineIdleMs);
   socketsBefore = await sockets();
 });
@@ -73,7 +75,7 @@ async function docker(...args: readonly string[]): Promise<string> {
   return outputOf(await node.docker(firstClient, ...args));
 }
 
-/** Open sockets of the daemon. */
+/** Counts the daemon's open sockets. */
 async function sockets(): Promise<number> {
   const folder = `/proc/${String(node.pid)}/fd`;
   const links = await Promise.all(
@@ -99,7 +101,7 @@ interface Call {
   readonly headers?: http.OutgoingHttpHeaders;
 }
 
-/** Begins a call and resolves with the head of the answer. */
+/** Sends an API request and resolves when the response headers arrive. */
 function call(path: string, options: Call = {}): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
     const request = http.request({ socketPath: node.socketPath, path, agent: false, ...options });
@@ -109,7 +111,7 @@ function call(path: string, options: Call = {}): Promise<http.IncomingMessage> {
   });
 }
 
-/** @returns how many bytes the answer had */
+/** Reads a whole response. @returns its size in bytes */
 async function fetchAll(path: string): Promise<number> {
   let length = 0;
   for await (const piece of await call(path)) length += (piece as Uint8Array).length;
@@ -117,7 +119,7 @@ async function fetchAll(path: string): Promise<number> {
 }
 
 describe.each(clients)('docker $version, killed in the middle,', ({ program }) => {
-  /** The client ends of the engine's connections that are still open. */
+  /** Counts the connections to the engine whose client end is still open. */
   async function held(): Promise<number> {
     return (await sockets()) - socketsBefore;
   }
@@ -144,7 +146,7 @@ describe('a reader that stalls costs no memory:', () => {
   const script = 'yes shoal-shoal-shoal-shoal-shoal-shoal-shoal-shoal-shoal-shoal';
 
   beforeAll(async () => {
-    // Its log is bounded, so that the disk is.
+    // Limit the container's log size, so that it cannot fill the disk.
     const log = ['--log-opt', 'max-size=64m', '--log-opt', 'max-file=2'];
     await docker('run', '-d', '--name', 'writer', ...log, image, 'sh', '-c', script);
     await docker('exec', box, 'truncate', '-s', '1G', '/sparse');

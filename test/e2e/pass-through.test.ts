@@ -66,7 +66,10 @@ describe.each(findDockerClients())('docker $version', (client) => {
     return new Typed([client.program, ...args], environment());
   }
 
-  /** The client in a terminal of 33 rows and 111 columns, whose device is the first line of what it says. */
+  /**
+   * Runs the Docker client in a terminal of 33 rows and 111 columns. The first output line is the
+   * terminal's device path.
+   */
   function terminal(...args: readonly string[]): Typed {
     const line = [client.program, ...args].map((word) => `'${word}'`).join(' ');
     const script = `tty; stty rows 33 cols 111; exec ${line}`;
@@ -110,9 +113,9 @@ describe.each(findDockerClients())('docker $version', (client) => {
         await sleep(100);
         return shell.stdout.includes(size) ? true : undefined;
       };
-      // The client tells the size only once the process has started.
+      // The client sends the terminal size only after the container's process has started.
       await eventually('the first size', async () => await says('33 111'));
-      // Twice, for the client may not listen yet when it has the first prompt.
+      // Resize twice, because the client may not yet handle resizes when the first prompt appears.
       await eventually('the new size', async () => {
         for (const columns of ['98', '99'])
           await promisify(execFile)('stty', ['-F', device, 'rows', '44', 'cols', columns]);
@@ -255,7 +258,7 @@ describe.each(findDockerClients())('docker $version', (client) => {
       });
     });
 
-    // BuildKit is in the client up to 20.10; newer ones want a plugin for it, which Debian has not got.
+    // Clients up to 20.10 include BuildKit. Newer ones need a plugin that Debian lacks.
     const kits = client.version.startsWith('20.') ? ['over a session'] : [];
     test.each(kits)('by BuildKit, %s', async () => {
       const path = await context('kit', `FROM ${image}\nCOPY data /data\nRUN wc -c /data\n`);

@@ -26,7 +26,10 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** Otherwise the script would reinstall the packages while this test uses them. */
+/**
+ * Fails unless the packages are installed. Otherwise `npm start` would reinstall them while this
+ * test uses them.
+ */
 async function requireModules(): Promise<void> {
   const script = '. deploy/quickstart/modules.sh && has_modules';
   const root = resolve(quickstart, '..', '..');

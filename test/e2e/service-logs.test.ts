@@ -1,6 +1,6 @@
 /**
- * Reads logs of services and tasks with the stock clients: what they show is compared with Docker swarm mode on the same engine, then how they
- * follow what changes.
+ * Reads service and task logs with the stock clients. The output is compared with Docker swarm mode
+ * on the same engine, and `--follow` is tested while tasks change.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -22,7 +22,7 @@ afterAll(async () => {
   await engine.stop();
 });
 
-/** `docker` at a socket. */
+/** Runs a `docker` command against one API socket. */
 type Docker = (...args: readonly string[]) => ReturnType<typeof runCommand>;
 
 function dockerAt(client: DockerClient, socketPath: string): Docker {
@@ -35,7 +35,10 @@ async function createWeb(docker: Docker, ...flags: readonly string[]): Promise<v
   outputOf(await docker('service', 'create', ...common, ...flags, testImage));
 }
 
-/** Each is given the id of the first task. */
+/**
+ * The `service logs` arguments to compare, by case name. Each function gets the id of the first
+ * task.
+ */
 const readings: Readonly<Record<string, (taskId: string) => readonly string[]>> = {
   all: () => ['web'],
   'the last lines of each task': () => ['--tail', '3', 'web'],
@@ -196,7 +199,7 @@ async function say(how: 'say' | 'complain', word: string): Promise<void> {
   outputOf(await runCommand([...engine.inside, 'curl', '-sS', '-m', '5', url], {}));
 }
 
-/** Connections to the engine at this moment. */
+/** Counts the open connections to the engine. */
 async function engineStreams(): Promise<number> {
   const { stdout } = await engine.exec('ss', ['-Hxn', 'state', 'connected']);
   return stdout.split('\n').filter((line) => line.includes(engine.socketPath)).length;

@@ -1,6 +1,6 @@
 /**
- * Logs of a service with tasks on all hosts of a swarm of three managers and a worker, read with the stock command through a manager that does
- * not lead, at rest and while the leader is killed and comes back. What the tasks were made to write is known: each line comes once.
+ * Follows the logs of a service on three managers and a worker through a follower, also while the
+ * leader is killed and restarted. Each line that the tasks wrote must arrive exactly once.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -16,7 +16,7 @@ const minuteMs = 60_000;
 
 let bed: Testbed;
 let swarm: Swarm;
-/** What tasks have certainly written, and what they may have. */
+/** The lines that the tasks have certainly written, and those that they may have written. */
 let said: string[];
 let perhaps: string[];
 
@@ -32,7 +32,7 @@ afterAll(async () => {
   await bed[Symbol.asyncDispose]();
 }, minuteMs);
 
-/** Has a task write a line for each host. */
+/** Makes a task write one log line for each host. */
 async function sayEverywhere(): Promise<void> {
   await Promise.all(
     bed.hosts.map(async (host) => {
@@ -48,12 +48,12 @@ async function sayEverywhere(): Promise<void> {
   );
 }
 
-/** Words in the order in which they came. */
+/** Extracts the test's marker words from log output, in order. */
 function wordsIn(text: string): readonly string[] {
   return text.match(/word_n\d_\d+_/g) ?? [];
 }
 
-/** Fails unless the text has all that was said, and nothing twice. */
+/** Asserts that the log output contains every written line exactly once. */
 function expectWhole(text: string): void {
   const words = wordsIn(text);
   expect(words.filter((word, at) => words.indexOf(word) !== at)).toEqual([]);
@@ -61,7 +61,7 @@ function expectWhole(text: string): void {
   expect(words.filter((word) => !perhaps.includes(word))).toEqual([]);
 }
 
-/** The log of the service is followed through that manager. */
+/** Starts following the service's logs through the manager `via`. */
 function follow(via: Host): LogFollower {
   const [client] = findDockerClients();
   if (client === undefined) throw new Error('there is no docker command');

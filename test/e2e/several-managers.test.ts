@@ -31,7 +31,7 @@ afterAll(async () => {
   await bed[Symbol.asyncDispose]();
 }, minuteMs);
 
-/** Creates and removes large services until so many bytes have gone into the log. */
+/** Creates and removes large services until `bytes` bytes have been appended to the Raft log. */
 async function writeToLog(via: Host, bytes: number): Promise<void> {
   const ballast = 'x'.repeat(limits.specBytes - 1024);
   const spec = {
@@ -65,7 +65,7 @@ test('a schedule fires once though the leader dies at its time', async () => {
 });
 
 describe('placement', { timeout: minuteMs }, () => {
-  /** Runs a command whose words hold no blanks. */
+  /** Runs a `docker` command whose arguments contain no spaces. */
   const docker = async (command: string): Promise<string> =>
     await swarm.must(bed.host(1), ...command.split(' '));
   const nodesOf = async (service: string): Promise<string> => {
@@ -235,7 +235,8 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     const leader = await swarm.agreedLeader();
     const others = swarm.managers.filter((host) => host !== leader);
     await life.endureFullDisks([leader], async () => {
-      // The log has made room for itself ahead: its segment, and another one.
+      // The Raft log preallocates its current segment and a spare one, so write enough to fill
+      // both.
       for (const via of others) await writeToLog(via, 1.2 * limits.walSegmentBytes);
       expect((await swarm.agreedLeader(others)).name).not.toBe(leader.name);
     });
@@ -245,7 +246,7 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     const before = await life.running();
     for (const host of swarm.managers) {
       await host.stop();
-      // As long as an upgrade takes.
+      // Keep the manager down for about as long as an upgrade takes.
       await sleep(5000);
       await host.startDaemon();
       await life.expectWhole(before);
@@ -354,7 +355,7 @@ test(
       const line = await swarm.must(via, 'service', 'ps', 'roaming', ...wanted, ...format);
       return /^(n\d) Running/.exec(line)?.[1];
     };
-    // It goes to the node with the fewest tasks.
+    // The scheduler places the new task on the node with the fewest tasks.
     await swarm.must(via, 'service', 'create', '--detach', '--name', 'roaming', bed.image);
     expect(await eventually('it runs', nodeOfTask)).toBe('n4');
     await worker.cutOff();
@@ -392,7 +393,7 @@ test(
       const answer = await swarm.docker(second, 'node', 'ls');
       return answer.stderr.includes("Worker nodes can't be used") ? true : undefined;
     });
-    // Its manager has ended; what the node keeps of its role follows in a moment.
+    // The node's manager has stopped, but its persisted role changes a moment later.
     await eventually('n2 leaves as a worker', async () => {
       const left = await swarm.docker(second, 'swarm', 'leave');
       return left.code === 0 ? true : undefined;

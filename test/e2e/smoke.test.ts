@@ -28,7 +28,7 @@ describe('four hosts', () => {
 describe('shoal doctor', () => {
   doctorSteps(cluster);
 });
-// This comes before any engine restart, which changes the engine's own rules.
+// The leave steps come before any engine restart, which changes the engine's own firewall rules.
 describe('a worker that leaves', () => {
   leaveSteps(cluster);
 });

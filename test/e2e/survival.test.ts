@@ -60,7 +60,7 @@ async function stateOf(): Promise<readonly unknown[]> {
   ];
 }
 
-/** What the daemon answers as soon as its socket opens. */
+/** Sends a request as soon as the starting daemon's socket opens, and returns the response. */
 async function firstAnswer(path: string, body: string): Promise<SocketAnswer> {
   const { socketPath } = node;
   const call = { socketPath, method: 'POST', path: `/v1.41${path}`, limitMs: 30_000 };

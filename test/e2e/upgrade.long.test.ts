@@ -33,7 +33,7 @@ let life: Endurance;
 let containers: readonly string[];
 let writes = 0;
 const traffic = new Map<Host, Traffic>();
-/** When each host's proxy was being replaced. */
+/** The period in which each host's proxy was being replaced, when requests may fail. */
 const outages = new Map<Host, Outage>();
 
 describe.runIf(hasRelease)('an upgrade from the first release', () => {

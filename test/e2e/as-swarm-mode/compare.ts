@@ -46,7 +46,10 @@ function replaced(result: CommandResult, from: string, to: string): CommandResul
   return { code, stdout: stdout.replaceAll(from, to), stderr: stderr.replaceAll(from, to) };
 }
 
-/** @param text a status and a message */
+/**
+ * Builds the expected result of a case whose whole output Shoal replaces.
+ * @param text an HTTP status or exit code, then a message
+ */
 function wholeAnswer(step: Case, text: string): CommandResult {
   const [, status = '', message = ''] = /^(\d+) ?([^]*)$/.exec(text) ?? [];
   const code = Number(status);
@@ -59,7 +62,10 @@ function wholeAnswer(step: Case, text: string): CommandResult {
   return { code: 1, stdout: '', stderr: `Error response from daemon: ${message}` };
 }
 
-/** What tells two results apart, for people: lines of the one (`-`) and of the other (`+`) only; empty when they are the same. */
+/**
+ * Returns a diff of two results, with expected lines as `-` and actual lines as `+`; empty if they
+ * are equal.
+ */
 export function describeDifference(expected: CommandResult, given: CommandResult): string {
   const [wanted, found] = [linesOf(expected), linesOf(given)];
   if (wanted.join('\n') === found.join('\n')) return '';

@@ -1,6 +1,7 @@
 /**
- * Replaces tokens, keys, ids, times, ages and addresses by words. White space counts only as a separator, for columns are as wide
- * as what stands in them; of the progress of a command only how it ended counts, for it depends on how fast things went.
+ * Replaces tokens, keys, ids, times, ages and addresses with placeholders. It collapses white
+ * space, because column widths depend on the content, and keeps only the end of progress output,
+ * which depends on timing.
  */
 export function normalized(text: string, hostname: string): string {
   return text

@@ -10,7 +10,7 @@ export interface Script {
   readonly steps: readonly ScriptStep[];
 }
 
-/** All scripts of which the name matches. @throws Error when there is none */
+/** Reads the comparison scripts whose names match `pattern`. @throws Error if none matches */
 export function readScripts(pattern = ''): readonly Script[] {
   const names = readdirSync(directory).filter((name) => name.endsWith('.txt'));
   const scripts = names

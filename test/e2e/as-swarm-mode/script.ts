@@ -19,35 +19,37 @@
  * text of swarm mode's output that Shoal replaces by TO (`\n` is an end of line). `* => 501 TEXT` replaces all of it by an error.
  */
 
-/** What Shoal says instead of what swarm mode says. */
+/** An intended difference between swarm mode's output and Shoal's. */
 export interface Difference {
   /** First cell of the row in docs/compatibility.md that has the reason. */
   readonly row: string;
-  /** Holds only with engines of lower major versions; undefined with all. */
+  /**
+   * The difference applies only to engines below this major version; undefined means all engines.
+   */
   readonly engineBelow: number | undefined;
-  /** What swarm mode says; `*` is all of it. */
+  /** The text in swarm mode's output that Shoal replaces; `*` means the whole output. */
   readonly from: string;
   readonly to: string;
 }
 
 interface Common {
   readonly line: number;
-  /** The line itself: the case's name. */
+  /** The script line, which is also the name of the case. */
   readonly text: string;
 }
 
-/** A command line of `docker`. */
+/** A comparison case that runs a `docker` command. */
 export interface CommandCase extends Common {
   readonly kind: 'command';
   readonly mustSucceed: boolean;
-  /** Major version of the clients that it is for; empty for all. */
+  /** The major version of the Docker client that this case needs; empty for any client. */
   readonly onlyClient: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly args: readonly string[];
   readonly differences: readonly Difference[];
 }
 
-/** A request to the API. */
+/** A comparison case that sends an HTTP request to the API. */
 export interface RequestCase extends Common {
   readonly kind: 'request';
   readonly statuses: readonly number[];
@@ -67,7 +69,7 @@ export interface WaitStep extends Common {
 export type Case = CommandCase | RequestCase;
 export type ScriptStep = Case | WaitStep;
 
-/** @throws Error that names the line that says nothing known */
+/** Parses a comparison script. @throws Error that names the first invalid line */
 export function parseScript(text: string): readonly ScriptStep[] {
   const steps: ScriptStep[] = [];
   for (const [index, line] of text.split('\n').entries()) {
@@ -79,7 +81,7 @@ export function parseScript(text: string): readonly ScriptStep[] {
   return steps;
 }
 
-/** Those that are compared. */
+/** Returns the script steps whose results are compared, which excludes the wait steps. */
 export function casesOf(steps: readonly ScriptStep[]): readonly Case[] {
   return steps.filter((step) => step.kind !== 'wait');
 }
@@ -128,7 +130,7 @@ function commandCase(
   return { ...common, kind: 'command', environment, args: words.slice(start), differences: [] };
 }
 
-/** Words between blanks; quotes of both kinds hold a word together, and a placeholder is one. */
+/** Splits a command line at spaces. A quoted string or a placeholder counts as one word. */
 function splitWords(text: string): string[] {
   const words = text.match(/(?:'[^']*'|"[^"]*"|\{(?:id|version|prefix) [^}]+\}|\S)+/g) ?? [];
   return words.map((word) =>

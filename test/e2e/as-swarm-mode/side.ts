@@ -7,12 +7,12 @@ import type { CommandCase, RequestCase, ScriptStep, WaitStep } from './script.ts
 
 const waitLimitMs = 60_000;
 const requestLimitMs = 30_000;
-/** A step that takes longer is told of, so that the whole stays quick. */
+/** A script step that takes longer than this many milliseconds is reported as slow. */
 const slowMs = 3_000;
-/** Code of a step that got no answer. */
+/** The result code of a script step that got no response. */
 const unansweredCode = -1;
 
-/** What one line gave, by its number. */
+/** The result of each script step, by line number. */
 export type Results = ReadonlyMap<number, CommandResult>;
 
 /** Runs scripts against one API: Docker's own, or Shoal's. */
@@ -27,7 +27,7 @@ export class Side {
     this.#image = image;
   }
 
-  /** Runs all steps that are for the client, one after the other, and leaves the swarm in the end. */
+  /** Runs the steps that apply to `client` in order, and then leaves the swarm. */
   async run(client: DockerClient, steps: readonly ScriptStep[]): Promise<Results> {
     const results = new Map<number, CommandResult>();
     for (const step of steps) {
@@ -41,7 +41,10 @@ export class Side {
     return results;
   }
 
-  /** Like {@link run}, but once more if a step got no answer: for the side that is compared with, as only the other one is tested. */
+  /**
+   * Like {@link run}, but repeats the script once if a step got no response. Only for swarm mode,
+   * which is not under test.
+   */
   async runAsReference(client: DockerClient, steps: readonly ScriptStep[]): Promise<Results> {
     const results = await this.run(client, steps);
     const unanswered = [...results.values()].filter(({ code }) => code === unansweredCode);
@@ -50,13 +53,13 @@ export class Side {
     return await this.run(client, steps);
   }
 
-  /** The body at a path of the API, decoded. */
+  /** Fetches an API path and returns the parsed JSON body. */
   async get(path: string): Promise<unknown> {
     const { stdout } = await this.#call('GET', path, '');
     return JSON.parse(stdout) as unknown;
   }
 
-  /** A step without an answer is one that differs; the others are run all the same. */
+  /** Runs one step. A missing response counts as a differing result, and later steps still run. */
   async #runStep(client: DockerClient, step: ScriptStep): Promise<CommandResult> {
     try {
       return await this.#tryStep(client, step);
@@ -134,7 +137,8 @@ export class Side {
       body === ''
         ? {}
         : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) };
-    // A connection of its own: one that was kept may be closed by the other end in the moment in which it is used again.
+    // Use a new connection, because the server may close a keep-alive connection just as it is
+    // reused.
     const call = request(
       {
         socketPath: this.#socketPath,
@@ -162,7 +166,7 @@ export class Side {
   }
 }
 
-/** What the API calls the fields. */
+/** The fields of an API object that script placeholders read. */
 interface ApiObject {
   readonly ID?: string;
   readonly Version?: { readonly Index?: number };
@@ -184,7 +188,7 @@ function sharedLetter(ids: readonly string[]): string {
   return shared;
 }
 
-/** JSON with keys in order, so that only what is said counts; any other text as it is. */
+/** Sorts the keys of JSON text, so that their order is not compared. Other text is unchanged. */
 function canonical(text: string): string {
   try {
     return JSON.stringify(sorted(JSON.parse(text)), undefined, 1);

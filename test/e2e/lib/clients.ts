@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 
 import { isLongRun } from '../../lib/long-run.ts';
 
-/** What a command gave. Ends of lines at the end of the output are cut. */
+/** The exit code and output of a command, without trailing newlines. */
 export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
@@ -13,9 +13,9 @@ export interface CommandResult {
 
 /** A stock Docker client of this machine. */
 export interface DockerClient {
-  /** Its program's path. */
+  /** Path of the `docker` executable. */
   readonly program: string;
-  /** Such as 28.2.2. */
+  /** The client's version, such as 28.2.2. */
   readonly version: string;
 }
 
@@ -42,8 +42,8 @@ export function findDockerClients(): readonly DockerClient[] {
 }
 
 /**
- * Runs a program to its end, within two minutes; then it is killed with all that it started. A code other than 0 is a
- * result, not an error.
+ * Runs a program until it exits, or kills its process group after two minutes. A non-zero exit code
+ * is returned, not thrown.
  */
 export async function runCommand(
   command: readonly string[],
@@ -72,7 +72,7 @@ export async function runCommand(
   return { code, stdout: stdout.trimEnd(), stderr: stderr.trimEnd() };
 }
 
-/** @returns what the command wrote. @throws with its error output unless it exits with 0 */
+/** Returns a command's output. @throws with its error output unless it exited with 0 */
 export function outputOf(result: CommandResult): string {
   if (result.code === 0) return result.stdout;
   throw new Error(`exit code ${String(result.code)}: ${result.stdout}\n${result.stderr}`);

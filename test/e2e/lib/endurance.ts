@@ -6,13 +6,13 @@ import type { Testbed } from '../../integration/testbed/testbed.ts';
 import { eventually } from './shoal-node.ts';
 import { Writer } from './writer.ts';
 
-/** Writes that must come through while something is wrong. */
+/** The number of writes that must succeed while a fault is active. */
 const writesDuringFault = 6;
 const allRunLimitMs = 60_000;
 /** The managers wait at least 10 s for a killed daemon, whose session opens a moment after its API. */
 const nodeGraceMs = 8_000;
 
-/** Whose daemons were gone, and for how long. */
+/** The hosts whose daemons were down, and for how long. */
 interface Away {
   readonly hosts: readonly Host[];
   readonly durationMs: number;
@@ -29,7 +29,7 @@ export class Endurance {
   readonly #replicas: number;
   readonly #all: string;
 
-  /** @param replicas of the service `web`. */
+  /** @param replicas the replica count of the service `web`. */
   constructor(bed: Testbed, swarm: Swarm, replicas: number) {
     this.#bed = bed;
     this.swarm = swarm;
@@ -38,7 +38,9 @@ export class Endurance {
     this.writer = new Writer(swarm, bed.image);
   }
 
-  /** Creates the service `web` through `via`, with `flags`, and waits until all of it runs. */
+  /**
+   * Creates the service `web` through `via`, with `flags`, and waits until all its replicas run.
+   */
   async createWeb(via: Host, ...flags: readonly string[]): Promise<void> {
     const count = ['--replicas', String(this.#replicas)];
     const create = ['service', 'create', '--detach', '--name', 'web', ...count];
@@ -46,7 +48,7 @@ export class Endurance {
     await this.untilAllRun(via);
   }
 
-  /** Such as `3/4`. */
+  /** Returns the running and desired replicas of `web`, such as `3/4`. */
   async replicas(via: Host): Promise<string> {
     const format = ['--format', '{{.Replicas}}', '--filter', 'name=web'];
     return await this.swarm.must(via, 'service', 'ls', ...format);
@@ -75,7 +77,7 @@ export class Endurance {
     }
   }
 
-  /** Containers that run, on any host or on these: which, and since when. */
+  /** Lists the running containers of `hosts` with their start times. */
   async running(hosts: readonly Host[] = this.#bed.hosts): Promise<readonly string[]> {
     const lists = await Promise.all(hosts.map(async (host) => await host.containers()));
     return lists
@@ -85,7 +87,7 @@ export class Endurance {
       .toSorted();
   }
 
-  /** Fails unless each of `via` (all managers unless given) shows everything that was acknowledged. */
+  /** Asserts that each manager in `via` (by default all) has every acknowledged write. */
   async expectAcknowledged(
     via: readonly Host[] = this.swarm.managers,
     writer: Writer = this.writer,
@@ -129,7 +131,7 @@ export class Endurance {
     );
   }
 
-  /** What runs, host by host. */
+  /** Returns the running containers of each host. */
   async runningByHost(): Promise<ReadonlyMap<Host, readonly string[]>> {
     const entries = this.#bed.hosts.map(
       async (host) => [host, await this.running([host])] as const,
@@ -161,13 +163,16 @@ export class Endurance {
       await fault();
       await this.#untilMoreWrites();
     } finally {
-      // What one test leaves broken would fail all that come after it.
+      // Always heal the fault, or all later tests would fail too.
       await heal();
     }
     await this.expectWhole(before);
   }
 
-  /** As `endure`, with full disks. A daemon looks at its disk every few seconds: the fault begins and ends when it has seen that. */
+  /**
+   * Like `endure`, with full disks as the fault. Daemons poll their disks every few seconds, so
+   * this waits until they notice each change.
+   */
   async endureFullDisks(hosts: readonly Host[], meanwhile?: () => Promise<void>): Promise<void> {
     await this.endure(
       async () => {
@@ -182,7 +187,10 @@ export class Endurance {
     );
   }
 
-  /** Counts from now: what came through while a fault was being prepared proves nothing. */
+  /**
+   * Waits for more acknowledged writes. Earlier ones do not count, because they may predate the
+   * fault.
+   */
   async #untilMoreWrites(): Promise<void> {
     await this.writer.until(this.writer.acknowledged.length + writesDuringFault);
   }

@@ -9,7 +9,7 @@ export class LogFollower implements AsyncDisposable {
   text = '';
   readonly #child: ChildProcess;
 
-  /** @param socketPath of the daemon that is asked. */
+  /** @param socketPath the API socket of the daemon that serves the logs. */
   constructor(client: DockerClient, socketPath: string, ...args: readonly string[]) {
     const env = { ...process.env, DOCKER_HOST: `unix://${socketPath}` };
     this.#child = spawn(client.program, ['service', 'logs', ...args], {

@@ -9,25 +9,28 @@ export interface LoopFailure extends RequestFailure {
   readonly kind: 'kept' | 'fresh' | 'slow';
 }
 
-/** What came of the loops. */
+/** The results of the client loops that put load on a published port. */
 export interface LoopsReport {
-  /** Answers in full, on kept connections, on fresh ones, and downloads. */
+  /** Counts of complete responses: on keep-alive connections, on new connections, and downloads. */
   readonly counts: { readonly kept: number; readonly fresh: number; readonly slow: number };
   readonly failures: readonly LoopFailure[];
 }
 
 interface LoopsOptions {
-  /** How long one download takes. */
+  /** Duration of one slow download, in milliseconds. */
   readonly slowMs: number;
-  /** Clients that keep their connection. */
+  /** The number of keep-alive clients. */
   readonly kept: number;
-  /** Clients that open one for each request; 16 unless given. */
+  /** The number of clients that open a new connection per request; 16 by default. */
   readonly fresh?: number;
-  /** Clients that download; 1 unless given. */
+  /** The number of clients that download slowly; 1 by default. */
   readonly slow?: number;
 }
 
-/** Clients that ask a published port without end, with connections kept and fresh ones, and some that download slowly. */
+/**
+ * Continuous load on a published port from keep-alive clients, connection-per-request clients and
+ * slow downloads.
+ */
 export class Loops implements AsyncDisposable {
   readonly #child: ChildProcess;
   #line = '';
@@ -51,13 +54,13 @@ export class Loops implements AsyncDisposable {
     });
   }
 
-  /** Answers so far, downloads apart. */
+  /** The number of responses so far, not counting downloads. */
   get count(): number {
     if (this.#line === '') return 0;
     return (JSON.parse(this.#line) as { readonly count?: number }).count ?? 0;
   }
 
-  /** Ends the loops and tells what came of them. */
+  /** Stops the clients and returns their counts and failures. */
   async stop(): Promise<LoopsReport> {
     if (this.#child.exitCode === null) {
       const ended = once(this.#child, 'close');

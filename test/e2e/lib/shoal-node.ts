@@ -11,7 +11,7 @@ import type { Dockerd } from '../../integration/lib/dockerd.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
 const answerLimitMs = 120_000;
-/** The launcher of this checkout. */
+/** Path of the `shoal` launcher in this checkout. */
 export const shoalProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
 
 /** A real `shoal daemon` in the namespaces of a private engine. */
@@ -33,14 +33,18 @@ export class ShoalNode implements AsyncDisposable {
     this.logPath = join(directory, 'log');
   }
 
-  /** A node whose daemon is not started yet, with all that is its own in `directory`, which the caller makes and removes. */
+  /**
+   * Creates a node without starting its daemon. Its files live in `directory`, which the caller
+   * creates and removes.
+   */
   static at(engine: Dockerd, directory: string): ShoalNode {
     return new ShoalNode(engine, directory);
   }
 
   /**
-   * Starts a daemon with an empty data root and waits until it answers. It is gone, with its swarm, when disposed.
-   * @param prepare makes the folder that is to be the data root, if it is to be something particular.
+   * Starts a daemon with an empty data root and waits until it responds. Disposal removes the
+   * daemon and its swarm.
+   * @param prepare creates the data root folder, for tests that need a special one.
    */
   static async start(
     engine: Dockerd,
@@ -105,7 +109,7 @@ export class ShoalNode implements AsyncDisposable {
     return code ?? byWhat ?? 0;
   }
 
-  /** `docker` of this client against the daemon. */
+  /** Runs a command of the Docker client `client` against this daemon. */
   async docker(client: DockerClient, ...args: readonly string[]): Promise<CommandResult> {
     return await runCommand([client.program, ...args], {
       DOCKER_HOST: `unix://${this.socketPath}`,
@@ -141,7 +145,10 @@ export class ShoalNode implements AsyncDisposable {
     );
   }
 
-  /** Kills daemon and proxy, without any leave-taking; the data root and the containers stay. */
+  /**
+   * Kills the daemon and the proxy without leaving the swarm. The data root and the containers
+   * stay.
+   */
   async abandon(): Promise<void> {
     await this.end('SIGKILL');
     await this.#endProxy();
@@ -156,7 +163,10 @@ export class ShoalNode implements AsyncDisposable {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  /** Connects first, because each `shoal status` starts a process that competes with the starting daemon for the CPU. */
+  /**
+   * True if the daemon responds. It tries the socket first, because a `shoal status` process would
+   * compete with the starting daemon for CPU.
+   */
   async #answers(): Promise<boolean> {
     const socket = connect(this.socketPath);
     try {
@@ -169,7 +179,10 @@ export class ShoalNode implements AsyncDisposable {
     return (await this.shoal('status')).code === 0;
   }
 
-  /** Whatever a failed test left; a proxy ends by itself after the swarm was left. Its arguments are hidden by its title. */
+  /**
+   * Kills a proxy that a failed test left running; normally it exits when the node leaves the
+   * swarm. Its process title hides its arguments.
+   */
   async #endProxy(): Promise<void> {
     const pid = await this.proxyPid().catch(() => 0);
     if (pid <= 1) return;
@@ -186,7 +199,7 @@ export class ShoalNode implements AsyncDisposable {
     await this.keepLog();
   }
 
-  /** Adds what the daemon wrote to the file that `SHOAL_E2E_LOGS` names, if it names one. */
+  /** Appends the daemon's log to the file that `SHOAL_E2E_LOGS` names, if it is set. */
   async keepLog(): Promise<void> {
     const { SHOAL_E2E_LOGS: kept = '' } = process.env;
     if (kept !== '') await appendFile(kept, await readFile(this.logPath, 'utf8').catch(() => ''));
@@ -198,14 +211,14 @@ export class ShoalNode implements AsyncDisposable {
   }
 }
 
-/** Waits until `look` gives something other than undefined. @throws with `what` after `limitMs` */
+/** Polls `look` until it returns a defined value. @throws with `what` after `limitMs` */
 export async function eventually<T>(
   what: string,
   look: () => Promise<T | undefined>,
   limitMs = 30_000,
 ): Promise<T> {
   const deadlineMs = performance.now() + limitMs;
-  // A look often starts a process, so a long wait looks less often.
+  // Each poll may start a process, so the interval grows during a long wait.
   for (let pauseMs = 20; ; pauseMs = Math.min(pauseMs * 1.5, 200)) {
     const seen = await look();
     if (seen !== undefined) return seen;

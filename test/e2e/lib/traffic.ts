@@ -6,13 +6,13 @@ import type { Dockerd } from '../../integration/lib/dockerd.ts';
 import { runCommand } from './clients.ts';
 import type { RequestFailure } from './failures.ts';
 
-/** What came of the requests. */
+/** The results of a stream of test requests. */
 export interface TrafficReport {
   readonly requests: number;
   readonly failures: readonly RequestFailure[];
   /** Requests that were answered after more than half a second. */
   readonly delayed: readonly Line[];
-  /** Answers by the host name that gave them. */
+  /** The number of responses from each replica, by its host name. */
   readonly byReplica: Readonly<Record<string, number>>;
 }
 
@@ -57,12 +57,12 @@ export class Traffic implements AsyncDisposable {
     });
   }
 
-  /** Answers so far. */
+  /** The number of responses so far. */
   get count(): number {
     return this.#output.split('\n').length - 1;
   }
 
-  /** Ends the requests and tells what came of them. */
+  /** Stops sending requests and returns their results. */
   async stop(): Promise<TrafficReport> {
     if (this.#child.exitCode === null) {
       const ended = once(this.#child, 'close');
@@ -93,7 +93,10 @@ function summarize(lines: readonly Line[]): TrafficReport {
   return { requests: lines.length, failures, delayed, byReplica };
 }
 
-/** One request with curl, as people make it, to a port within the engine's network. @returns the answer, or undefined */
+/**
+ * Sends one request with curl to a port in the engine's network namespace. @returns the response
+ * body, or undefined on failure
+ */
 export async function curl(
   engine: Pick<Dockerd, 'inside'>,
   port: number,

@@ -30,7 +30,7 @@ export class Typed implements AsyncDisposable {
     });
   }
 
-  /** What it wrote so far, one character a byte. */
+  /** The child's standard output so far, with one character per byte. */
   get stdout(): string {
     return this.#stdout;
   }
@@ -44,26 +44,29 @@ export class Typed implements AsyncDisposable {
     return this;
   }
 
-  /** Ends its standard input. */
+  /** Closes the child's standard input. */
   end(text = ''): this {
     this.#child.stdin?.end(text);
     return this;
   }
 
-  /** Stops reading what it writes, so that it blocks once the pipe is full. */
+  /** Stops reading the child's output, so that the child blocks once the pipe is full. */
   stall(): this {
     this.#child.stdout?.pause();
     return this;
   }
 
-  /** Sends a signal to it and to all that it started. */
+  /** Sends a signal to the child's process group. */
   kill(signal: NodeJS.Signals): this {
     const { pid } = this.#child;
     if (pid !== undefined && !this.#hasEnded) process.kill(-pid, signal);
     return this;
   }
 
-  /** Resolves once it has written `text`. @throws with all that it wrote when it ends, or 30 s pass, without */
+  /**
+   * Waits until the child has printed `text`. @throws with its output if it exits first or 30 s
+   * pass
+   */
   async untilSaid(text: string | RegExp): Promise<void> {
     const matches = (): boolean =>
       typeof text === 'string' ? this.#stdout.includes(text) : text.test(this.#stdout);
@@ -80,7 +83,7 @@ export class Typed implements AsyncDisposable {
     }
   }
 
-  /** @returns its exit code, or the signal that ended it */
+  /** Waits for the child to exit. @returns its exit code, or the signal that ended it */
   async exit(): Promise<number | string> {
     return await this.#ended.promise;
   }

@@ -9,14 +9,14 @@ const answerLimitMs = 2_500;
 const pauseMs = 50;
 
 interface WriterOptions {
-  /** How often one write is tried, each time through the next manager; without end unless given. */
+  /** Maximum attempts per write, each through the next manager; unlimited by default. */
   readonly attempts?: number;
 }
 
 /** Creates services without replicas, one after the other, through the managers in turn, and keeps its own record of what was acknowledged. */
 export class Writer {
   readonly acknowledged: string[] = [];
-  /** Writes that failed however often they were tried. */
+  /** The errors of writes that failed on every attempt. */
   readonly failures: string[] = [];
   readonly #swarm: Swarm;
   readonly #image: string;
@@ -42,7 +42,7 @@ export class Writer {
     await this.#running;
   }
 
-  /** Resolves once so many writes were acknowledged. @throws when that takes too long */
+  /** Waits until `count` writes have been acknowledged. @throws on timeout */
   async until(count: number): Promise<void> {
     const deadlineMs = performance.now() + untilLimitMs;
     while (this.acknowledged.length < count) {
@@ -79,7 +79,9 @@ export class Writer {
     if (this.#isOn) this.failures.push(`${name}: ${complaint}`);
   }
 
-  /** @returns why it was not created, or nothing: it was, now or by an earlier attempt */
+  /**
+   * Creates one service. @returns the error, or undefined if this or an earlier attempt created it
+   */
   async #create(host: Host, name: string): Promise<string> {
     const spec = {
       Name: name,

@@ -33,7 +33,7 @@ export class MeshService {
     await this.converged(replicas);
   }
 
-  /** Runs a docker command that replaces every task, and waits until it has. */
+  /** Runs a docker command that replaces every task, and waits until all are replaced. */
   async replace(command: string): Promise<void> {
     const before = await this.replicas();
     await this.entry.mustDocker(...command.split(' '));
@@ -61,7 +61,7 @@ export class MeshService {
       .toSorted();
   }
 
-  /** The same for one host, from its engine. */
+  /** The host names of the service's running containers on one host, read from its engine. */
   async replicasOn(host: Host): Promise<string[]> {
     const { stdout } = await host.dockerOfEngine('ps', '-q', '--filter', 'name=mesh');
     return stdout.split('\n').filter(Boolean);

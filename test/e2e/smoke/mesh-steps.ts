@@ -38,7 +38,7 @@ export function meshSteps(cluster: Cluster): void {
     await mesh.change('service scale -d mesh=0', 0);
     const url = `http://${mesh.entry.address}/`;
     const curl = `curl -s -m 5 ${url}; echo $?`;
-    // 7 is a refused connection.
+    // curl exits with 7 when the connection is refused.
     expect((await cluster.bed.host(2).engine.exec('sh', ['-c', curl])).stdout).toBe('7\n');
     await mesh.entry.mustDocker('service', 'rm', 'mesh');
   });
@@ -149,7 +149,7 @@ async function pullCable({ bed, swarm }: Cluster, mesh: MeshService): Promise<vo
   await lost.cutOff();
   try {
     const others = all.filter((replica) => !behind.includes(replica));
-    // The replacements may already answer too.
+    // The replacement tasks may already respond too, so count only the old ones.
     const oldAnswers = async () =>
       (await mesh.answers()).filter((answer) => answer === 'failed' || all.includes(answer));
     await expect.poll(oldAnswers, patiently).toEqual(others);

@@ -13,7 +13,7 @@ import type { Cluster } from './cluster.ts';
 const password = 'correct-horse-battery-staple';
 const login = Buffer.from('{"username":"ann","password":"registry-hunter2"}').toString('base64');
 const hidden = [password, Buffer.from(password).toString('base64'), login, 'registry-hunter2'];
-/** The largest config; it is the container's program. */
+/** A config of the maximum size. The container runs it as its program. */
 const script = '#!/bin/sh\nexec sleep 600\n'.padEnd(limits.configBytes - 1, '#');
 
 /** Runs the service `vault` on the worker, with a secret, a config and registry credentials. */
@@ -137,7 +137,7 @@ async function expectHidden({ bed }: Cluster): Promise<void> {
   const answers = JSON.stringify(await Promise.all(paths.map((path) => via.api('GET', path))));
   expect(answers).toContain('PreviousSpec');
   for (const text of hidden) expect(answers).not.toContain(text);
-  // The search does find what is stored in clear.
+  // Control check: the file search does find text that is stored unencrypted.
   expect(await filesWith(bed.host(4), ['db/key'], bed.host(4).node.dataRoot)).toHaveLength(1);
   for (const host of bed.hosts) {
     const { dataRoot, logPath } = host.node;

@@ -56,7 +56,7 @@ export function serviceSteps(cluster: Cluster): void {
 
   test('leaves no container when it is removed', async () => {
     const { bed, swarm } = cluster;
-    // The writer's services go too.
+    // Also remove the services that the background writer created.
     const ids = await swarm.must(bed.host(1), 'service', 'ls', '-q');
     await swarm.must(bed.host(1), 'service', 'rm', ...ids.split('\n'));
     for (const host of bed.hosts) {

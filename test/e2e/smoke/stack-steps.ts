@@ -59,7 +59,7 @@ async function checkNames({ bed }: Cluster, stack: Stack): Promise<void> {
   const eachTask = 'for address in $(resolve tasks.api); do get $address; done';
   expect(await stack.lines('edge', 1, eachTask)).toEqual(bothApis);
   expect(await stack.lines('api', 4, 'get db; get edge')).toEqual(['db', 'edge']);
-  // Half of these come back to the caller itself.
+  // The VIP sends half of these requests back to the calling container.
   expect(await stack.lines('api', 2, 'for i in $(seq 30); do get api; done')).toEqual(bothApis);
 }
 
@@ -150,7 +150,7 @@ async function remove({ bed }: Cluster, stack: Stack): Promise<void> {
     await expect
       .poll(async () => JSON.parse((await via.api('GET', path)).text), patiently)
       .toEqual([]);
-  // The names and subnets are free again.
+  // After the stack's removal its network names and subnets can be reused.
   await via.mustDocker('network', 'create', '-d', 'overlay', '--subnet', subnets[0], 'shop_back');
   await via.mustDocker('network', 'rm', 'shop_back');
 }

@@ -18,7 +18,7 @@ export class Stack {
   readonly #via: Host;
   readonly #image: string;
 
-  /** @param via a manager */
+  /** @param via the manager through which the stack is deployed. */
   constructor(bed: Testbed, via: Host) {
     this.#bed = bed;
     this.#via = via;
@@ -31,7 +31,7 @@ export class Stack {
     outputOf(await this.#via.dockerOfEngine('push', this.#image));
   }
 
-  /** @param without a service to prune */
+  /** Deploys the stack. @param without the name of a service to leave out and prune */
   async deploy(without = ''): Promise<void> {
     const { directory } = this.#via.node;
     const text = await readFile(join(import.meta.dirname, 'stack.yml'), 'utf8');
@@ -56,7 +56,7 @@ export class Stack {
     });
   }
 
-  /** Ids of all its tasks, ended ones too. */
+  /** Returns the ids of all the stack's tasks, including finished ones. */
   async tasks(): Promise<readonly string[]> {
     return (await this.#via.mustDocker('stack', 'ps', '-q', 'shop')).split('\n').toSorted();
   }
@@ -68,7 +68,10 @@ export class Stack {
     return await host.dockerOfEngine('exec', id, 'sh', '-c', `${functions}\n${script}`);
   }
 
-  /** The same. @returns the lines of its output, sorted and each once. @throws unless it ends with 0 */
+  /**
+   * Runs a script in a service's container. @returns its distinct output lines, sorted. @throws
+   * unless it exits with 0
+   */
   async lines(service: string, number: number, script: string): Promise<readonly string[]> {
     return [...new Set(outputOf(await this.run(service, number, script)).split('\n'))].toSorted();
   }

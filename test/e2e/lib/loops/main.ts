@@ -1,9 +1,11 @@
 /**
- * Asks a port of this network namespace without end, until its input ends: `main.ts PORT SLOW_MS KEPT FRESH SLOW`.
+ * Sends requests to a port of this network namespace until standard input closes: `main.ts PORT
+ * SLOW_MS KEPT FRESH SLOW`.
  *
- * KEPT loops keep their connection, FRESH open one for each request, and SLOW download something for SLOW_MS, over and over, and look at every
- * byte. Each waits for an answer before it asks again. Writes one line of JSON at the end: counts by kind, and what failed. A line
- * `{"count":…}` comes each 200 ms.
+ * KEPT loops use keep-alive, FRESH loops open a connection per request, and SLOW loops repeat a
+ * download that lasts SLOW_MS and verify every byte. Each loop has one request in flight. The
+ * program prints `{"count":…}` every 200 ms, and at the end a line of JSON with counts and
+ * failures.
  */
 import { createHash } from 'node:crypto';
 import { Agent, get } from 'node:http';
@@ -13,9 +15,9 @@ const [port, slowMs, keptLoops = 0, freshLoops = 0, slowLoops = 0] = process.arg
   .slice(2)
   .map(Number);
 const pauseMs = 25;
-/** No answer for so long is a failure. */
+/** A request fails after this many milliseconds without a response. */
 const limitMs = 30_000;
-/** What /slow of the test image answers with. */
+/** The expected response body of the test image's `/slow` path. */
 const download = Array.from({ length: 100 }, (_, piece) =>
   String.fromCharCode(97 + (piece % 26)).repeat(1000),
 ).join('');
@@ -31,7 +33,7 @@ function digestOf(): ReturnType<typeof createHash> {
   return createHash('sha256');
 }
 
-/** @returns length and digest of the answer */
+/** Sends one request. @returns the length and digest of the response body */
 async function ask(path: string, agent: Agent | false): Promise<{ bytes: number; digest: string }> {
   const { promise, resolve, reject } = Promise.withResolvers<{ bytes: number; digest: string }>();
   const call = get({ host: '127.0.0.1', port, path, agent, timeout: limitMs }, (response) => {

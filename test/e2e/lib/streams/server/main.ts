@@ -6,7 +6,7 @@ import { echoMethod } from '../echo-method.ts';
 
 const port = 8000;
 
-/** Takes only short text frames, one at a time (RFC 6455). */
+/** A minimal WebSocket server that handles only short text frames, one at a time (RFC 6455). */
 function serveWebSocket(): void {
   const server = createServer((_, response) => response.end('ready\n'));
   server.on('upgrade', (request, socket) => {
