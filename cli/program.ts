@@ -15,6 +15,7 @@ import type { CommandInfo } from './render/command-info.ts';
 import { addRouteVerbs } from './route-verbs.ts';
 import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
+import { addTaskVerbs } from './task-verbs.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
@@ -84,6 +85,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   const lazy = new LazyCommands();
   addServiceVerbs(program, { run, lazy });
   addJobVerbs(program, { run, lazy });
+  addTaskVerbs(program, run);
   addExplainVerbs(program, run);
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });

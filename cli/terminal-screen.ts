@@ -29,9 +29,13 @@ export class TerminalScreen implements ProgressScreen {
     return this.#terminal.columns || usualColumns;
   }
 
+  rows(): number {
+    return this.#terminal.rows || usualRows;
+  }
+
   draw(lines: readonly string[]): void {
     // Draw at most one screen, because the cursor cannot move up to lines that have scrolled off.
-    const shown = lines.slice(0, Math.max(1, (this.#terminal.rows || usualRows) - 1));
+    const shown = lines.slice(0, Math.max(1, this.rows() - 1));
     if (shown.join('\n') === this.#drawn.join('\n')) return;
     const up = this.#drawn.length === 0 ? '' : `\u001b[${String(this.#drawn.length)}A`;
     const text = shown.map((line) => `${line}\u001b[K\n`).join('');

@@ -16,6 +16,7 @@ import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
+import { usageReportsHandlers } from '../proto/rpc/usage.ts';
 import { Agent } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { CertificateFollower } from './agent/certificate-follower.ts';
@@ -35,6 +36,7 @@ import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
+import { UsageSampler } from './usage/usage-sampler.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -46,6 +48,7 @@ const capabilities = [
   Capability.plugins,
   Capability.probeReports,
   Capability.streams,
+  Capability.usage,
 ];
 
 export interface WorkerParts {
@@ -169,6 +172,7 @@ function newSessionServers(
   const handlers = [
     ...callHandlers,
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
+    ...usageReportsHandlers(new UsageSampler(parts)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
   ];
   return { calls: new CallServer({ streams, handlers, clock, log }), certificates };

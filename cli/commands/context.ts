@@ -34,6 +34,8 @@ export interface DaemonApi {
 export interface ProgressScreen {
   /** The terminal's current width in characters. */
   columns(): number;
+  /** The terminal's current height in lines. */
+  rows(): number;
   /**
    * Replaces the previously drawn lines. The caller must already have escaped control characters.
    */

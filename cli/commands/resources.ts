@@ -139,6 +139,18 @@ export async function getNode(
   return context.api.call({ method: 'GET', path: apiPath('nodes', ref || 'self') }, signal);
 }
 
+/** Replaces `self` in the filter `node` with the id of the node that the CLI is connected to. */
+export async function resolveSelf(
+  context: CommandContext,
+  filters: Filters,
+  signal: AbortSignal,
+): Promise<Filters> {
+  const nodes = filters['node'] ?? [];
+  if (!nodes.includes('self')) return filters;
+  const id = idOf(await getNode(context, 'self', signal));
+  return { ...filters, node: nodes.map((node) => (node === 'self' ? id : node)) };
+}
+
 /** Inspects a swarm-scoped network by name or id; `undefined` if there is none. */
 export async function findSwarmNetwork(
   context: CommandContext,

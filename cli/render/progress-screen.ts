@@ -62,7 +62,7 @@ function bar(state: string, width: number): string {
  * Truncates a line to the terminal width, because a wrapped line would break the redraw. Non-ASCII
  * characters count as two columns.
  */
-function clip(line: string, columns: number): string {
+export function clip(line: string, columns: number): string {
   let width = 0;
   let end = 0;
   for (const character of line) {

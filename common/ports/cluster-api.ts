@@ -26,6 +26,7 @@ import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { StreamOpener } from './streams.ts';
 import type { TokenApi } from './token-api.ts';
+import type { UsageApi } from './usage-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
@@ -217,6 +218,7 @@ export interface ClusterApi {
   readonly tokens: TokenApi;
   readonly moves: MoveApi;
   readonly routes: RouteApi;
+  readonly usage: UsageApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

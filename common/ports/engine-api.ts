@@ -60,6 +60,8 @@ export interface EngineApi {
     options: ContainerLogsOptions,
     signal: AbortSignal,
   ): Promise<AsyncIterable<readonly ContainerLogLine[]>>;
+  /** Reads the container's counters once. All are zero if it does not run. */
+  containerStats(container: string, signal: AbortSignal): Promise<ContainerStats>;
   /** Containers in any state that match all of the filters, in no particular order. */
   listContainers(filters: EngineFilters, signal: AbortSignal): Promise<readonly ContainerSummary[]>;
 
@@ -438,4 +440,15 @@ export interface EngineEvent {
   };
   /** Nanoseconds since the Unix epoch, with a double's precision (256 ns). */
   readonly timeNano: number;
+}
+
+export interface ContainerStats {
+  /** CPU time that the container has used since it started. */
+  readonly cpuNs: number;
+  /** CPU time of the host, busy or idle, summed over its cores. */
+  readonly systemCpuNs: number;
+  /** The host's online cores. */
+  readonly cpus: number;
+  /** Memory in use, without the inactive file cache. */
+  readonly memoryBytes: number;
 }

@@ -33,6 +33,8 @@ export const Capability = {
   probeReports: 'probe-reports',
   /** The node serves byte streams (`proto/streams.proto`). */
   streams: 'streams',
+  /** The node measures the CPU and memory of its tasks (`proto/usage.proto`). */
+  usage: 'usage',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -89,6 +89,18 @@ export const limits = {
   trustedProxies: 256,
   /** Time that `shoal route inspect` waits for each node's report. */
   routeReportMs: 2_000,
+  /** Time that `shoal top` waits for each node's report. */
+  usageReportMs: 5_000,
+  /** Time for which a node, and a manager, gives the same usage report to everyone who asks. */
+  usageReuseMs: 1_000,
+  /** Containers that a node measures for one usage report, each over its own engine connection. */
+  usageBatch: 128,
+  /** Time that a node waits for one reading. Engine 20.10 takes up to a second, because it collects at that interval. */
+  usageEngineMs: 2_000,
+  /** Pause between the first two readings of a container, whose difference is its CPU use. */
+  usageFirstIntervalMs: 500,
+  /** Age at which a container's reading is neither reported nor compared with a new one. */
+  usageSampleAgeMs: 20_000,
   /** Bytes of PEM in a route's TLS secret, in the ACME server's trusted CA, or in one response of an ACME server. */
   certificatePemBytes: 65_536,
   /** Certificates that the leader orders or signs at the same time. */

@@ -13,6 +13,7 @@ import { Reserved } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
 import { TasksCard } from '../components/tasks-card.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
+import { UsageCard } from '../components/usage-card.tsx';
 import { type Cluster, roleOf, runningOn } from '../model/cluster.ts';
 import { capitalize, count } from '../model/format.ts';
 import { nodeHealth } from '../model/health.ts';
@@ -41,7 +42,10 @@ export function NodePage({
         </p>
       ))}
       <div class="columns">
-        <TasksCard cluster={cluster} tasks={tasks} of="node" />
+        <div>
+          <UsageCard key={node.ID} of="node" id={node.ID} />
+          <TasksCard cluster={cluster} tasks={tasks} of="node" />
+        </div>
         <div>
           <Card title="Reserved">
             <Facts

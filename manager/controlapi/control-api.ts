@@ -81,6 +81,7 @@ import {
 } from './views.ts';
 import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
+import { UsageControl } from './usage-control.ts';
 import { newJobWarnings, runJobChange } from './job.ts';
 import { checkCron } from './validate/cron.ts';
 
@@ -121,6 +122,7 @@ export class ControlApi implements ClusterApi {
   readonly tokens: TokenApi;
   readonly moves: MoveControl;
   readonly routes: RouteControl;
+  readonly usage: UsageControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -134,6 +136,7 @@ export class ControlApi implements ClusterApi {
     };
     this.moves = new MoveControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.tokens = new TokenControl(parts, parts.newServiceId);
   }
 

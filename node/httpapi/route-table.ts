@@ -25,6 +25,7 @@ import { summaryRoutes } from './routes/summary.ts';
 import { swarmRoutes } from './routes/swarm.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
+import { usageRoutes } from './routes/usage.ts';
 import { versionRoutes } from './routes/version.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
@@ -47,6 +48,7 @@ export function allRoutes(
     ),
     ...taskRoutes(parts, lists),
     ...summaryRoutes(parts),
+    ...usageRoutes(parts),
     ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),
     ...attachmentRoutes(parts, engine),

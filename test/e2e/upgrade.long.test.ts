@@ -98,6 +98,13 @@ function workerSteps(): void {
     );
   });
 
+  test('shoal top names the old worker as missing', async () => {
+    const { stdout } = await bed.host(1).shoal('top', '--json', '--node', 'n4');
+    expect(JSON.parse(stdout).Missing).toMatchObject([
+      { Hostname: 'n4', Reason: 'it runs an older release of Shoal' },
+    ]);
+  });
+
   test('the upgraded worker gets the task that waited', async () => {
     await upgrade(bed.host(4));
     await untilRunning('reader', 4);

@@ -13,6 +13,7 @@ import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
 import * as routes from '../../proto/gen/routes.ts';
+import * as usage from '../../proto/gen/usage.ts';
 import * as specs from '../../proto/gen/specs.ts';
 import * as streams from '../../proto/gen/streams.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
@@ -56,6 +57,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...node,
   ...objects,
   ...routes,
+  ...usage,
   ...specs,
 };
 

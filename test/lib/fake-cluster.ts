@@ -60,6 +60,7 @@ export class FakeCluster implements ClusterApi {
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
   readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
+  readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];

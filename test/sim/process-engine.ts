@@ -4,6 +4,7 @@ import type {
   ContainerDetails,
   ContainerLogLine,
   ContainerLogsOptions,
+  ContainerStats,
   ContainerSummary,
   EndpointSettings,
   EngineApi,
@@ -73,6 +74,10 @@ export class ProcessEngine implements EngineApi {
 
   inspectContainer(container: string, signal: AbortSignal): Promise<ContainerDetails> {
     return this.#life.hold(this.#engine.inspectContainer(container, signal));
+  }
+
+  containerStats(container: string, signal: AbortSignal): Promise<ContainerStats> {
+    return this.#life.hold(this.#engine.containerStats(container, signal));
   }
 
   async containerLogs(

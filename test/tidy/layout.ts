@@ -74,6 +74,7 @@ const workerRow = [
   'worker/network',
   'worker/probes',
   'worker/proxy',
+  'worker/usage',
 ];
 const workerAll = [...workerPure, ...workerRow, 'worker/agent', 'worker'];
 const workerEdge = ['worker/network/kernel', 'worker/probes/sockets', 'worker/proxy/process'];
@@ -214,7 +215,7 @@ export const layout: readonly Folder[] = [
   ...worker(),
   ...nodeAndClient(),
   folder('browser', 'dashboard', ['common/pure', 'proto/http'], {
-    packages: ['preact', '@preact/signals'],
+    packages: ['preact', '@preact/signals', 'uplot'],
   }),
   folder('test', 'test', []),
   folder('test', '.', [], { flat: true, packages: ['vitest', 'oxlint'] }),

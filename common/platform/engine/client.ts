@@ -4,6 +4,7 @@ import type {
   ContainerDetails,
   ContainerLogLine,
   ContainerLogsOptions,
+  ContainerStats,
   ContainerSummary,
   EndpointSettings,
   EngineApi,
@@ -44,6 +45,7 @@ import {
 import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
 import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
+import { readContainerStats } from './stats.ts';
 import { EngineTransport, engineError, type EngineCall } from './transport.ts';
 
 /**
@@ -139,6 +141,12 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     };
     const silenceMs = options.follow ? 0 : limits.engineLogSilenceMs;
     return containerLogLines(await this.#stream(call, silenceMs, signal), options.tty);
+  }
+
+  async containerStats(container: string, signal: AbortSignal): Promise<ContainerStats> {
+    const path = `${containerPath(container)}/stats?stream=false&one-shot=true`;
+    const call: EngineCall = { method: 'GET', path, pool: 'stats', limitMs: limits.engineAnswerMs };
+    return readContainerStats(await this.#request(call, signal));
   }
 
   async listContainers(

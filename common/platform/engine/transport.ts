@@ -16,7 +16,7 @@ export interface EngineCall {
   readonly path: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly pool: 'call' | 'wait' | 'stream' | 'log';
+  readonly pool: 'call' | 'wait' | 'stream' | 'log' | 'stats';
   /** Timeout for the whole response, or for the headers of a streamed one. */
   readonly limitMs: number;
   /** HTTP statuses besides 2xx that count as success. */
@@ -55,6 +55,7 @@ export class EngineTransport implements AsyncDisposable {
       });
     this.#pools = {
       call: open(limits.engineCallConnections),
+      stats: open(limits.usageBatch),
       wait: open(limits.engineWaitConnections),
       stream: open(limits.engineStreamConnections),
       log: open(limits.engineLogConnections),

@@ -8,6 +8,7 @@ import { LabelsCard } from '../../components/facts.tsx';
 import { Page } from '../../components/page.tsx';
 import { TasksCard } from '../../components/tasks-card.tsx';
 import { TimelineCard } from '../../components/timeline-card.tsx';
+import { UsageCard } from '../../components/usage-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { isJob, rolloutHealth, serviceHealth } from '../../model/health.ts';
 import { ServiceActions } from './actions.tsx';
@@ -43,6 +44,7 @@ export function ServicePage({
       <div class="columns">
         <div>
           <TasksCard cluster={cluster} tasks={tasks} of="service" />
+          <UsageCard key={ID} of="service" id={ID} />
           {details && (
             <LogsCard
               cluster={cluster}

@@ -20,6 +20,7 @@ const features: Readonly<Record<Capability, string>> = {
   plugins: 'plugin lists',
   'probe-reports': 'probe reports',
   streams: 'streams between nodes',
+  usage: 'usage reports',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { axeViolations, Chromium, follow, submitToken } from '../../lib/browser.ts';
 import { outputOf } from '../lib/clients.ts';
 import type { Cluster } from './cluster.ts';
+import { expectUsage } from './usage-step.ts';
 
 /** Operates the service `kiosk` from Chromium, which runs outside the hosts. */
 export function dashboardSteps(cluster: Cluster): void {
@@ -31,6 +32,12 @@ export function dashboardSteps(cluster: Cluster): void {
     await page
       .getByRole('log')
       .getByText(/kiosk\.2.*line 1/)
+      .waitFor();
+
+    await expectUsage(cluster, 'kiosk', 2);
+    await page
+      .getByRole('figure')
+      .getByText(/^[1-9][\d.]* [KM]iB$/)
       .waitFor();
 
     // The delay holds the rollout after its first task.

@@ -177,6 +177,7 @@ test.each([
   await follow(page, ...links);
   await page.getByText('Loading…').first().waitFor({ state: 'detached' });
   if (links.includes('web')) await page.getByLabel('Filter lines').fill('flood 299');
+  if (links.length > 1) await page.getByRole('img', { name: 'Chart of CPU' }).waitFor();
   if (links.includes('huge')) await card('Why tasks are not running').waitFor();
   for (const width of [360, 1280]) {
     await page.setViewportSize({ width, height: 800 });
@@ -226,6 +227,26 @@ test("a routed service's page shows its address and follows its requests", async
   expect(await axeViolations(page)).toEqual([]);
   await follow(page, 'Overview');
   await daemon.ask('DELETE', '/services/shop');
+});
+
+test('the pages of a service and a node chart CPU and memory, and name a missing node', async () => {
+  const caption = (name) => card('CPU and memory').getByRole('figure').filter({ hasText: name });
+  await follow(page, 'Nodes', 'one');
+  await caption('Memory').getByText('peak 8 MiB').waitFor();
+  await follow(page, 'Services', 'web');
+  await caption('CPU').getByText('average 25%, peak 25%').waitFor();
+
+  daemon.engine.hang();
+  try {
+    await card('CPU and memory')
+      .getByText('Node one is missing: its engine does not respond')
+      .waitFor();
+    await caption('CPU').getByText('unknown').waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+  } finally {
+    daemon.engine.resume();
+  }
+  await follow(page, 'Overview');
 });
 
 test('a quiet cluster causes no requests', async () => {

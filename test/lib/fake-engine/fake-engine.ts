@@ -5,6 +5,7 @@ import type {
   ContainerDetails,
   ContainerLogLine,
   ContainerLogsOptions,
+  ContainerStats,
   ContainerSummary,
   EndpointSettings,
   EngineApi,
@@ -251,6 +252,16 @@ export class FakeEngine implements EngineApi {
     return await this.#answer('inspect', signal, () =>
       containerDetails(this.#containers.find(container)),
     );
+  }
+
+  /** Every running container uses a quarter of a core and 8 MiB. */
+  async containerStats(container: string, signal: AbortSignal): Promise<ContainerStats> {
+    return await this.#answer('stats', signal, () => {
+      if (this.#containers.find(container).status !== 'running')
+        return { cpuNs: 0, systemCpuNs: 0, cpus: 0, memoryBytes: 0 };
+      const nowNs = (Math.round(this.#clock.nowMs()) + 1) * 1e6;
+      return { cpuNs: nowNs / 4, systemCpuNs: nowNs * 2, cpus: 2, memoryBytes: 8 * 2 ** 20 };
+    });
   }
 
   async startContainer(container: string, signal: AbortSignal): Promise<void> {

@@ -88,6 +88,20 @@ const routes: readonly Route[] = [
   get(/^\/containers\/([^/]+)\/json$/, async ({ engine, parts, signal }) =>
     dockerContainer(await engine.inspectContainer(part(parts), signal)),
   ),
+  get(/^\/containers\/([^/]+)\/stats$/, async ({ engine, parts, signal }) => {
+    const { cpuNs, systemCpuNs, cpus, memoryBytes } = await engine.containerStats(
+      part(parts),
+      signal,
+    );
+    return {
+      cpu_stats: {
+        cpu_usage: { total_usage: cpuNs },
+        system_cpu_usage: systemCpuNs,
+        online_cpus: cpus,
+      },
+      memory_stats: { usage: memoryBytes },
+    };
+  }),
   post(/^\/containers\/create$/, 201, ({ engine, query, body, signal }) =>
     engine.createContainer(query.get('name') ?? '', body as ContainerCreateBody, signal),
   ),

@@ -1,0 +1,14 @@
+import type { ClusterUsage } from '../../proto/http/usage.ts';
+import type { RequestContext } from './api-call.ts';
+
+/** Names or ids that restrict a measurement. An empty list means all. */
+export interface UsageScope {
+  readonly services: readonly string[];
+  readonly nodes: readonly string[];
+}
+
+/** The CPU and memory that tasks use. Lookups and errors are as `ClusterApi` describes them. */
+export interface UsageApi {
+  /** Asks the nodes. A node that does not report in time is listed as missing and is no error. */
+  measure(context: RequestContext, scope: UsageScope): Promise<ClusterUsage>;
+}
