@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { FakeDaemon } from '../../lib/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
-/** Longer than one chunk of age. */
+/** The fake backup content, which is longer than one chunk of the age encryption format. */
 const state = 'the password '.repeat(6000);
 
 let daemon: FakeDaemon;

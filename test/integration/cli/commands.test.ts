@@ -1,4 +1,7 @@
-/** Shows what people and scripts see of each verb: output, errors and exit codes, from the real command over a socket. */
+/**
+ * Checks the output, errors and exit codes of each `shoal` command, run as a real process against a
+ * socket.
+ */
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 

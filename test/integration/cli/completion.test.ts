@@ -1,6 +1,6 @@
 /**
- * Shows that the scripts complete command lines in the real shells, and that none of them runs what stands on the line or
- * what the daemon calls its objects. Shells that are not installed are skipped, bash never is.
+ * Shows that the completion scripts work in the real shells, and never execute text from the
+ * command line or from object names. Shells that are not installed are skipped, except bash.
  */
 import { execFile } from 'node:child_process';
 import { access, constants, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
@@ -31,7 +31,7 @@ afterEach(async () => {
   await daemon[Symbol.asyncDispose]();
 });
 
-/** Runs a script in a shell, in a folder of its own. */
+/** Runs a script with `shell` in a temporary folder. */
 function runShell(shell: string, args: readonly string[]): Promise<string> {
   const env = {
     PATH: `${join(daemon.folder, 'bin')}:/usr/bin:/bin`,
@@ -57,7 +57,7 @@ async function expectNothingRan(): Promise<void> {
   expect(await readdir(daemon.folder)).not.toContain('PWNED');
 }
 
-/** What bash offers for a line that it cut into words itself. */
+/** Returns bash's completions for a command line, given as the words into which bash splits it. */
 async function completeInBash(words: readonly string[]): Promise<readonly string[]> {
   const quoted = words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
   const script = [

@@ -1,4 +1,7 @@
-/** Shows what `node drain --wait` and `rebalance` print, and how they end, when not all goes well. */
+/**
+ * Checks the output and exit codes of `node drain --wait` and `rebalance` when moving tasks fails
+ * or stalls.
+ */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { FakeDaemon } from '../../lib/fake-daemon.ts';
@@ -17,7 +20,10 @@ afterEach(async () => {
 const shoal = (line: string) => runShoal(daemon.host, line.split(' '));
 const noLeader = { status: 503, json: { message: 'no manager leads at the moment' } };
 
-/** Answers with each of `answers` in turn, and then keeps repeating the last. */
+/**
+ * Makes the fake daemon respond to `route` with each of `answers` in order, and then repeat the
+ * last.
+ */
 function inTurn(route: string, ...answers): void {
   daemon.answer(route, () => answers[daemon.seen(route).length - 1] ?? answers.at(-1));
 }

@@ -1,4 +1,5 @@
-// Shows that the disk of this machine keeps to the port: modes, error codes, whole writes, order of names.
+// Shows that the real file system implements the disk interface: file modes, error codes, complete
+// writes and sorted listings.
 import { constants } from 'node:fs';
 import { mkdtemp, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

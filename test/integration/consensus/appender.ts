@@ -1,5 +1,5 @@
-// The process that gets killed: proposes without end through the consensus thread and prints what was acknowledged.
-// Arguments: directory, number of this run.
+// The child process of the kill test: proposes entries through the consensus thread forever, and
+// prints each acknowledged one. Arguments: the directory and the run number.
 import { ThreadConsensusPort } from '../../../manager/consensus/thread/thread-port.ts';
 import { AppliedLog, payload } from './applied-log.ts';
 import { testOptions, testKey } from './member.ts';

@@ -1,12 +1,15 @@
 import type { ConsensusPort, FromConsensus } from '../../../manager/consensus/port.ts';
 
-/** What the entry of proposal `count` of run `run` holds: its name, then as many bytes as the name tells. */
+/**
+ * Builds the entry for proposal `count` of run `run`: a name, then filler whose length follows from
+ * the name.
+ */
 export function payload(run: number, count: number): Uint8Array {
   const filler = 'x'.repeat((count * 7919) % 1500);
   return new TextEncoder().encode(`${run}.${count}|${filler}`);
 }
 
-/** The name in an entry. @throws when the bytes are not exactly those of that name. */
+/** Returns the name in a test entry. @throws if the entry's bytes do not match that name */
 function nameIn(data: Uint8Array): string {
   const text = new TextDecoder().decode(data);
   if (text.startsWith('A')) return `${text.length} A`;
@@ -19,8 +22,8 @@ function nameIn(data: Uint8Array): string {
 }
 
 /**
- * The state machine of these tests: the name of every entry by index, `-` for those of consensus itself. Gives credit,
- * cuts snapshots and starts from them, as main does.
+ * A test state machine that records each entry's name by index (`-` for Raft's own entries). Like
+ * the main thread, it grants credit, takes snapshots and restores from them.
  */
 export class AppliedLog {
   readonly names: Map<number, string> = new Map();

@@ -30,7 +30,10 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** Runs the appender, kills it `afterMs` after it began (or after it leads), and gives the lines that it printed. */
+/**
+ * Runs the appender process, kills it `afterMs` after it starts (or becomes leader), and returns
+ * the lines that it printed.
+ */
 async function runAndKill(
   run: number,
   afterMs: number,

@@ -13,7 +13,7 @@ export function testOptions(directory: string): DriverOptions {
   );
 }
 
-/** A data key of the test's. */
+/** Returns a data encryption key for test logs. */
 export function testKey(): Uint8Array {
   return new Uint8Array(32).fill(3);
 }

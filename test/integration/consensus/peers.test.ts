@@ -58,17 +58,17 @@ class Places {
   }
 }
 
-/** What a member's transport told it. */
+/** Records everything that a member's transport reports. */
 class Hearer implements TransportHandler {
   readonly messages: Message[] = [];
   readonly unreachables: number[] = [];
   readonly goneIds: number[] = [];
   readonly snapshots: Uint8Array[] = [];
-  /** The incarnation that came with each word that this member was removed. */
+  /** The cluster incarnation in each notice that this member was removed. */
   readonly removals: number[] = [];
-  /** Who refused whom, and why. */
+  /** The refused connections: which member refused which, and why. */
   readonly refusals: string[] = [];
-  /** It has what a snapshot would bring, and reads none of it. */
+  /** If true, the member is already ahead of any snapshot and does not read it. */
   isAhead = false;
   #changed: () => void = () => undefined;
 
@@ -179,12 +179,12 @@ interface Attempt {
 interface OpenStream {
   readonly client: Client;
   readonly stream: ClientWritableStream<Uint8Array>;
-  /** The target listens. */
+  /** Resolves when the target member has accepted the stream. */
   readonly taken: Promise<void>;
   readonly ended: Promise<StatusObject>;
 }
 
-/** A stream to the target on which nothing was said. */
+/** Opens a stream to the target member without sending anything. */
 function opened(context: SecureContext): OpenStream {
   const client = new Client(
     places.of(1).address,
@@ -209,7 +209,10 @@ function opened(context: SecureContext): OpenStream {
   return { client, stream, taken, ended };
 }
 
-/** Opens a stream to the target, says what `attempt` says, and gives how it ended. */
+/**
+ * Opens a stream to the target member, sends the given hello and messages, and returns how the
+ * stream ended.
+ */
 async function attempted({ context, hello, messages = [], raw }: Attempt): Promise<StatusObject> {
   const { client, stream, ended } = opened(context);
   const wire = messages.flatMap((one) => toWire(one) ?? []);
@@ -290,7 +293,7 @@ describe('nothing is heard of one', () => {
   ])('whose %s is more than a number can hold', async (_name, field) => {
     const context = await contextOf(issued(2));
     const hello = encodePeerFrame(newPeerFrame({ hello: helloOf(2) }));
-    // A heartbeat from 2 to 1, and the field with 2^53.
+    // An encoded heartbeat from member 2 to member 1, with the tested field set to 2^53.
     const huge = [0x08, 6, 0x10, 1, 0x18, 2, field << 3, ...Array<number>(7).fill(0x80), 0x10];
     const raw = Buffer.concat([hello, Buffer.from([0x12, huge.length, ...huge])]);
     await expectRefused({ context, raw }, status.INTERNAL, /./);
@@ -355,7 +358,7 @@ describe('nothing is heard of one', () => {
     await expectRefused({ context, raw: new Uint8Array(9).fill(0xff) }, status.INTERNAL, /./);
     const raw = new Uint8Array(limits.peerFrameBytesMax + 1);
     await expectRefused({ context, raw }, status.RESOURCE_EXHAUSTED, /./);
-    // The member keeps working.
+    // The target member still accepts a valid stream afterwards.
     const good = { context, hello: helloOf(2), messages: [heartbeat(2)] };
     expect(await attempted(good)).toMatchObject({ code: status.OK });
     expect(hearer.messages).toEqual([heartbeat(2)]);
@@ -443,7 +446,7 @@ describe('members', () => {
     two.update([peerOf(1)], []);
     two.send(heartbeat(2));
     await hearer.until(() => hearer.messages.length === 1);
-    // Main knows the group as it was before.
+    // The main thread still reports the old membership.
     target.update([], []);
     target.send(heartbeat(1, 2));
     await heardByTwo.until(() => heardByTwo.messages.length === 1);
@@ -474,7 +477,7 @@ describe('members', () => {
     await using two = await newTransport(2, heardByTwo);
     two.update([peerOf(1)], []);
     target.update([peerOf(2)], []);
-    // Stands for the same member, as it is reached at its new address.
+    // A second transport plays the same member at its new address.
     await using _ = await newTransport(2, heardElsewhere, { port: 2379 });
     two.update([peerOf(1)], [], places.of(2).address.replace('2378', '2379'));
     two.send(heartbeat(2));
@@ -555,7 +558,7 @@ describe('members', () => {
   it('who is called must be the member that was meant', async () => {
     const heardByTwo = new Hearer();
     await using two = await newTransport(2, heardByTwo);
-    // Where member 3 is said to be, member 1 listens.
+    // Give member 3 the address at which member 1 listens.
     two.update([{ ...peerOf(3), address: places.of(1).address }], []);
     two.send(message({ type: 'MsgHeartbeat', from: 2, to: 3, term: 1 }));
     await heardByTwo.until(() => heardByTwo.unreachables.length > 2);

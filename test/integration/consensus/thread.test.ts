@@ -1,4 +1,5 @@
-// Shows that the consensus thread behaves as the port says: order, restart, and an end that is always told.
+// Shows that the consensus thread meets its interface: messages stay in order, it restarts, and its
+// exit is always reported.
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

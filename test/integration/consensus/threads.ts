@@ -8,7 +8,9 @@ import type { TransportConfig } from '../../../manager/consensus/transport/confi
 import { paddedId, type TestAuthority } from '../../lib/certificates.ts';
 import { freePort } from '../../lib/sockets.ts';
 
-/** One member in its own thread, with a main that applies all that it is given. */
+/**
+ * One Raft member in its own thread, with a stand-in for the main thread that applies every entry.
+ */
 export class ThreadMember implements AsyncDisposable {
   readonly id: number;
   readonly config: TransportConfig;
@@ -17,7 +19,7 @@ export class ThreadMember implements AsyncDisposable {
   readonly texts: string[] = [];
   leadership: Leadership | undefined;
   appliesAll = true;
-  /** Whether main answers when it is told how far the others are. */
+  /** Whether the stand-in main thread responds to progress reports about the other members. */
   answers = true;
   #requestId = 0;
   readonly #wakes = new Set<() => void>();
@@ -45,7 +47,7 @@ export class ThreadMember implements AsyncDisposable {
     return this.#requestId;
   }
 
-  /** Asks for a learner. */
+  /** Proposes to add the member `nodeId` as a learner. */
   addLearner(nodeId: number): number {
     this.#requestId += 1;
     this.port.post({
@@ -67,7 +69,7 @@ export class ThreadMember implements AsyncDisposable {
     return found?.kind === 'outcome' ? found.outcome : undefined;
   }
 
-  /** Looks again with each message until `look` gives something. */
+  /** Calls `look` after each message from the thread until it returns a defined value. */
   async until<T>(look: () => T | undefined): Promise<T> {
     for (;;) {
       const found = look();
@@ -184,7 +186,7 @@ export class ThreadGroup implements AsyncDisposable {
     return member;
   }
 
-  /** Tells everybody where all are. */
+  /** Sends every member the addresses of all members. */
   introduce(removed: readonly number[] = []): void {
     for (const member of this.members) {
       const peers = this.members
@@ -214,7 +216,7 @@ export class ThreadGroup implements AsyncDisposable {
     }
   }
 
-  /** Takes the log of a member that has ended, and leaves what shows that it had one. */
+  /** Deletes the log segments of a stopped member, but keeps the record that it had a log. */
   async loseSegments({ id }: ThreadMember): Promise<void> {
     await rm(join(this.#directory, String(id), 'wal'), { recursive: true });
   }

@@ -109,7 +109,7 @@ describe('three members over sockets', () => {
     await group.leader();
     const [gone] = group.members;
     group.introduce([gone?.id ?? 0]);
-    // Its streams to the others are closed by them at the next dial.
+    // The other members close the removed member's streams when it next dials them.
     const config = gone?.config;
     if (gone === undefined || config === undefined) throw new Error('no member');
     await group.kill(gone);
@@ -129,7 +129,7 @@ describe('three members over sockets', () => {
   });
 });
 
-/** Opens a stream to a member and says `frames`; gives how the other side ended it. */
+/** Opens a stream to a member, sends `frames`, and returns how the member ended the stream. */
 async function talk(
   to: ThreadMember,
   who: IssuedCertificate | undefined,

@@ -52,7 +52,7 @@ async function startCluster() {
           reference: `exit:${exitCode}`,
           program: { exitAfterMs: 10, exitCode },
         });
-      // Leaving ends the proxy process.
+      // Leave the swarm, so that the proxy process exits.
       running.defer(
         async () => void (await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined)),
       );

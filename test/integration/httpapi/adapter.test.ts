@@ -1,4 +1,5 @@
-// The listener on real unix sockets, between a client and an engine that say exactly the bytes of each edge case.
+// Tests the API listener on real unix sockets, between a client and an engine that send the exact
+// bytes of each HTTP edge case.
 import { stat, writeFile } from 'node:fs/promises';
 import * as http from 'node:http';
 import { join } from 'node:path';
@@ -75,7 +76,7 @@ function send(options: http.RequestOptions, body?: string | Buffer): Promise<Ans
   });
 }
 
-/** The names and values that the engine saw, names in lower case. */
+/** Returns the request headers that the engine received, with names in lower case. */
 function headersSeen(peer: RawPeer | undefined): ReadonlyMap<string, string> {
   const head = (peer?.received ?? '').split('\r\n\r\n')[0] ?? '';
   const lines = head.split('\r\n').slice(1);

@@ -20,7 +20,7 @@ afterEach(async () => {
 
 const answer = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok';
 
-/** Answers each request head that comes, however many on one connection. */
+/** Makes the fake engine respond to every request, also to several on one connection. */
 function answersAll(): void {
   rig.engine.onPeer((peer) => {
     let answered = 0;
@@ -169,7 +169,8 @@ describe.each(Object.entries(kinds))('%s', (_, head) => {
       client.socket.pause();
       client.write('first');
       await rig.get('/services');
-      // More than the client's side holds, less than both.
+      // This payload overflows the client's socket buffers, but fits into the client's and the
+      // engine's together.
       const bytes = 'z'.repeat(350_000);
       await new Promise<void>((resolve) => peer.socket.write(bytes, () => resolve()));
       peer.socket.destroy();

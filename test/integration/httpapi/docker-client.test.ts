@@ -1,4 +1,4 @@
-// Stock docker clients against the API over a fake cluster, without any engine: what people type and what they see.
+// Checks the output of stock Docker clients against the API over a fake cluster, without an engine.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { findDockerClients, runCommand } from '../../e2e/lib/clients.ts';

@@ -1,4 +1,5 @@
-// Stock docker clients through the API to a real engine: what is not the cluster's works as if nothing stood between.
+// Runs stock Docker clients through the API to a real engine: non-swarm commands behave as they do
+// on the engine directly.
 import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
-// Every route of the published API that is the engine's own arrives there as it was sent, and so does the answer: a recording engine compares.
+// Shows with a recording engine that every non-swarm route of Docker's API passes through
+// unchanged, in both directions.
 import * as http from 'node:http';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,7 +10,9 @@ import { isClusterPath } from '../../../node/httpapi/router.ts';
 import { ApiDefinitions } from '../../lib/api/definitions.ts';
 import { TestApi } from './test-api.ts';
 
-/** Answered by both sides together, or by Shoal alone; see docs/compatibility.md. */
+/**
+ * Routes that Shoal answers itself or merges with the engine's response; see docs/compatibility.md.
+ */
 const joined = ['/_ping', '/version', '/info', '/events', '/networks', '/distribution'];
 
 const definitions = ApiDefinitions.load();
@@ -18,7 +21,7 @@ const engineRoutes = routes.filter(
   ([, path]) => !isClusterPath(path) && !joined.some((first) => path.startsWith(first)),
 );
 
-/** A message as it stands on the wire, without what belongs to one hop. */
+/** An HTTP message as sent on the wire, without hop-by-hop headers. */
 interface Message {
   readonly first: string;
   readonly headers: readonly string[];
@@ -39,7 +42,7 @@ async function read(message: http.IncomingMessage, first: string): Promise<Messa
   };
 }
 
-/** `name: value`, the names in lower case, since case says nothing. */
+/** Formats headers as `name: value`, with lower-case names because HTTP ignores their case. */
 function lines(raw: readonly string[]): readonly string[] {
   return raw
     .flatMap((name, index) => (index % 2 === 0 ? [[name.toLowerCase(), raw[index + 1]]] : []))
@@ -137,7 +140,8 @@ describe.runIf(definitions !== undefined)('a route of the engine', { tags: ['sha
 
   test.each(ways)('%s %s passes unchanged, %s', async (method, path, way) => {
     const isChunked = way === 'in chunks';
-    // Bodies of these are the options of a raw stream, which have a length and no trailers.
+    // The request body of attach and exec start holds the stream's options, and has a
+    // Content-Length and no trailers.
     const isHijack = /\/attach$|\/exec\/\{id\}\/start$/.test(path) && method === 'POST';
     const filled = path.replaceAll(/\{(\w+)\}/g, 'a%2Fb+c:1');
     const url = `/v1.41${filled}?x=%2F%20+&filters=%7B%22a%22%3A%5B%22b%22%5D%7D&empty=&flag`;

@@ -17,7 +17,7 @@ afterEach(async () => {
   await rig[Symbol.asyncDispose]();
 });
 
-/** A client that has sent `text` and will say no more. */
+/** Connects a client that sends `text` and then half-closes its connection. */
 async function sayAll(text: string): Promise<RawPeer> {
   const client = await rig.say(text);
   client.socket.end();

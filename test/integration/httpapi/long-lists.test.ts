@@ -85,7 +85,7 @@ function changeAll(state: TaskState): void {
   }
 }
 
-/** Asks for `path` and reads nothing of the answer yet. */
+/** Requests `path` without reading the response body. */
 async function ask(path: string): Promise<http.IncomingMessage> {
   const agent = new http.Agent();
   return await new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 /**
- * Hostile requests over the real socket, each named after its number in the list of probes: the listener and the real control API answer
- * them, an engine that would note whatever reaches it stands behind. After each probe the daemon still answers, and nothing was stored.
+ * Sends numbered hostile requests over a real socket to the real listener and control API, in front
+ * of a recording engine. After each one the daemon still responds and has stored nothing.
  */
 import * as http from 'node:http';
 import { join } from 'node:path';
@@ -81,7 +81,7 @@ function send(options: http.RequestOptions, body?: string): Promise<Answered> {
   });
 }
 
-/** Sends the bytes as they stand, ends, and gives all that came back. */
+/** Sends `text` unchanged, half-closes the connection, and returns the raw response. */
 async function raw(text: string): Promise<string> {
   const client = await connectRaw(socketPath);
   client.write(text);
@@ -105,7 +105,9 @@ function create(fields: object): Promise<Answered> {
   return post('/v1.41/services/create', JSON.stringify({ ...valid, ...fields }));
 }
 
-/** A refusal in Docker's shape: status 4xx, one message without any control character. */
+/**
+ * Asserts a Docker-style error response: a 4xx status and one message without control characters.
+ */
 function expectRefusal({ status, body }: Answered, statuses: readonly number[] = [400]): void {
   expect(statuses).toContain(status);
   const { message } = JSON.parse(body) as { message: string };

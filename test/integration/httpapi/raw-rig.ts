@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { connectRaw, RawEngine, type RawPeer } from '../../lib/raw-engine.ts';
 import { TestApi } from './test-api.ts';
 
-/** The API on a socket before an engine that says what a test makes it say, byte by byte. */
+/** The API on a socket, in front of a fake engine whose raw bytes the test writes. */
 export class RawRig implements AsyncDisposable {
   readonly engine: RawEngine;
   readonly api: TestApi;
@@ -18,14 +18,14 @@ export class RawRig implements AsyncDisposable {
     return new RawRig(engine, await TestApi.start(join(engine.folder, 'engine.sock')));
   }
 
-  /** A client that has sent `text`. */
+  /** Connects a client and sends `text`. */
   async say(text: string): Promise<RawPeer> {
     const client = await connectRaw(this.api.socketPath);
     client.write(text);
     return client;
   }
 
-  /** The answer to one call, after which the client's connection ends. */
+  /** Sends one GET request on its own connection, and returns the raw response. */
   async get(path: string): Promise<string> {
     const client = await this.say(`GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
     await client.untilEnded();

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 const end = 'HTTP/1.1\r\nHost: x\r\n\r\n';
 
-/** Answers request by request, on any connection, with what `answer` makes of its path. */
+/** Makes the fake engine respond to each request with the result of `answer` for its path. */
 function answers(answer: (path: string, peer: RawPeer) => string): void {
   rig.engine.onPeer((peer) => {
     let answered = 0;

@@ -10,7 +10,9 @@ import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { FakeNodeControl } from '../../lib/fake-cluster.ts';
 
-/** The real listener over a fake node and cluster, before whatever engine a test has. */
+/**
+ * The real API listener over a fake node and cluster, in front of an engine that the test supplies.
+ */
 export class TestApi implements AsyncDisposable {
   readonly control: FakeNodeControl;
   readonly folder: string;
@@ -31,7 +33,10 @@ export class TestApi implements AsyncDisposable {
     this.#server = new ApiServer({ handler, engine, log: silentLog, traceId: () => 't' });
   }
 
-  /** @param engineSocketPath of an engine, or of nothing for one that is down. */
+  /**
+   * @param engineSocketPath the engine's socket, or an unused path to simulate an engine that is
+   *   down.
+   */
   static async start(
     engineSocketPath: string,
     control: FakeNodeControl = FakeNodeControl.manager(),
@@ -46,12 +51,12 @@ export class TestApi implements AsyncDisposable {
     return join(this.folder, 'api.sock');
   }
 
-  /** What makes a stock client talk to it. */
+  /** The environment variables that point a stock Docker client at this API. */
   get environment(): Readonly<Record<string, string>> {
     return { DOCKER_HOST: `unix://${this.socketPath}`, DOCKER_CONFIG: join(this.folder, 'config') };
   }
 
-  /** Stops it within `graceMs`. */
+  /** Stops the API listener within `graceMs`. */
   async close(graceMs: number): Promise<void> {
     await this.#server.close(graceMs);
   }

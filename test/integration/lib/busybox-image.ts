@@ -12,7 +12,9 @@ export const busyboxImage = 'shoal-test/busybox:1';
 const applets = ['busybox', 'cat', 'dd', 'echo', 'false', 'head', 'seq', 'sh', 'sleep', 'stty'];
 const moreApplets = ['true', 'wc', 'yes', 'tty', 'ls', 'md5sum', 'mkdir', 'truncate', 'kill'];
 
-/** Gives the image to the engine, without any registry. Needs `busybox-static` and `tar`. */
+/**
+ * Loads the busybox image into the engine, without a registry. Needs `busybox-static` and `tar`.
+ */
 export async function loadBusyboxImage(socketPath: string): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-busybox-'));
   try {

@@ -24,7 +24,7 @@ export const secretsFolder = '/run/shoal-secrets';
 /** A private Docker Engine: own network, mounts and host name; nothing of it is left when it was stopped. */
 export interface Dockerd extends AsyncDisposable {
   readonly socketPath: string;
-  /** Its network namespace, for `nsenter --net=`. */
+  /** Path of the engine's network namespace, for `nsenter --net=`. */
   readonly netns: string;
   readonly hostname: string;
   /** Command and arguments that go before a command to run it in the engine's network. */
@@ -41,16 +41,21 @@ export interface Dockerd extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-/** How an engine differs from a lone one with a name of its own. */
+/** Options for a private engine. By default it has an isolated network and a unique host name. */
 export interface DockerdOptions {
   /** Further arguments for dockerd. */
   readonly args?: readonly string[];
-  /** A folder that is made for it, and removed with it; one below the temporary folder unless given. */
+  /**
+   * The engine's folder, which is created at start and removed at stop; a temporary one by default.
+   */
   readonly directory?: string;
   readonly hostname?: string;
-  /** Of its containers' control groups; must be unique on this machine. */
+  /** The parent cgroup of the engine's containers; must be unique on this machine. */
   readonly cgroup?: string;
-  /** Gives the namespaces an `eth0` with an address and a default route; a lone one that leads nowhere unless given. */
+  /**
+   * Gives the engine's namespaces an `eth0` with an address and a default route. By default the
+   * interface is not connected to anything.
+   */
   readonly connect?: (namespaces: Namespaces) => Promise<void>;
 }
 
@@ -82,7 +87,7 @@ function engineEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, PATH: `${resolve(directory)}:${PATH}` };
 }
 
-/** A network that leads nowhere. */
+/** Gives the namespaces a network interface that is not connected to anything. */
 async function connectToNothing(namespaces: Namespaces): Promise<void> {
   await namespaces.exec('sh', [
     '-ec',
@@ -100,7 +105,7 @@ iptables -P FORWARD DROP
 echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter
 `;
 
-/** Ends the engine and waits until it is gone. */
+/** A shell script that stops the engine and waits until it has exited. */
 const endScript = `
 [ -f "$2" ] && kill "$(cat "$2")" 2>/dev/null
 for second in $(seq 20); do [ -f "$2" ] || exit 0; sleep 0.5; done
@@ -200,7 +205,10 @@ class PrivateDockerd implements Dockerd {
     await this.#endContainerd();
   }
 
-  /** Shims know their containerd by our path, containers are in our control group. */
+  /**
+   * Kills leftover shims, found by this engine's path in their arguments, and containers, found by
+   * cgroup.
+   */
   async endContainers(): Promise<void> {
     for (const pid of await processesNaming(join(this.#directory, 'exec'))) killIfAlive(pid);
     for (const pid of await processesInCgroup(this.#cgroup)) killIfAlive(pid);
@@ -224,7 +232,10 @@ class PrivateDockerd implements Dockerd {
     await rm(this.#directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 });
   }
 
-  /** A killed engine's containerd dies after it; the next engine would take it for alive and wait for it. */
+  /**
+   * Ends a killed engine's containerd. It outlives the engine briefly, and the next engine would
+   * wait for it.
+   */
   async #endContainerd(): Promise<void> {
     const path = join(this.#directory, 'exec', 'containerd', 'containerd.pid');
     if (!existsSync(path)) return;

@@ -5,7 +5,7 @@ import { endOf, hasEnded } from './processes.ts';
 
 const endLimitMs = 30_000;
 
-/** What a command in the namespaces gave. */
+/** The output of a command that ran in the namespaces. */
 export interface InsideResult {
   readonly stdout: string;
   readonly stderr: string;
@@ -13,9 +13,9 @@ export interface InsideResult {
 
 /** Commands of `sh` that are run in the namespaces as root, with `set -e`. */
 interface HolderScript {
-  /** Makes what the namespaces are to hold. `$1` is the host name. */
+  /** The script that sets up the new namespaces. `$1` is the host name. */
   readonly setUp: string;
-  /** Runs before they go; `$2` is `atEndArgument`. */
+  /** The script that runs before the namespaces are removed. `$2` is `atEndArgument`. */
   readonly atEnd?: string;
   readonly atEndArgument?: string;
 }
@@ -31,7 +31,7 @@ export class Namespaces {
     this.#holder = holder;
   }
 
-  /** Needs root, `ip`, `nsenter` and `unshare`. */
+  /** Creates the namespaces and their holder process. Needs root, `ip`, `nsenter` and `unshare`. */
   static async hold(hostname: string, script: HolderScript): Promise<Namespaces> {
     const { setUp, atEnd = '', atEndArgument = '' } = script;
     const text = `set -e\nhostname "$1"\nip link set lo up\n${setUp}\necho ready\ncat >/dev/null\n${atEnd}`;
@@ -56,17 +56,17 @@ export class Namespaces {
     return new Namespaces(holder);
   }
 
-  /** Of the process that they belong to. */
+  /** The pid of the process that holds the namespaces. */
   get pid(): number {
     return this.#holder.pid ?? 0;
   }
 
-  /** Command and arguments that go before a command to run it inside. */
+  /** The command prefix that runs a command inside the namespaces. */
   get inside(): readonly string[] {
     return ['nsenter', '-t', String(this.pid), '-n', '-u', '-m', '--'];
   }
 
-  /** Runs a command inside. @throws unless it ends with 0 within `limitMs` */
+  /** Runs a command inside the namespaces. @throws unless it exits with 0 within `limitMs` */
   async exec(command: string, args: readonly string[], limitMs = 30_000): Promise<InsideResult> {
     const [program = '', ...prefix] = this.inside;
     return await promisify(execFile)(program, [...prefix, command, ...args], {

@@ -7,7 +7,7 @@ export function hasEnded(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
-/** Resolves when it has ended, or after `limitMs`. */
+/** Resolves when the child process has exited, or after `limitMs`. */
 export async function endOf(child: ChildProcess, limitMs: number): Promise<void> {
   if (hasEnded(child)) return;
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -42,10 +42,13 @@ export async function processesNaming(path: string): Promise<readonly number[]> 
   return found.flat();
 }
 
-/** When a process started, in ticks since the machine did: with its pid this names it forever. Undefined when there is none. */
+/**
+ * Returns a process's start time in ticks since boot, which identifies it even if its pid is
+ * reused. Undefined if the process does not exist.
+ */
 export async function startTicksOf(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${String(pid)}/stat`, 'utf8').catch(() => undefined);
-  // The name of the program, in brackets, may hold anything.
+  // The program name in /proc/PID/stat is in parentheses and may contain any character.
   return text === undefined ? undefined : Number(text.slice(text.lastIndexOf(')')).split(' ')[20]);
 }
 
@@ -63,7 +66,10 @@ export async function processesInCgroup(name: string): Promise<readonly number[]
   return pids;
 }
 
-/** The engine leaves the parent of its containers' groups behind, and a killed one the groups too: empty folders all. */
+/**
+ * Removes the empty cgroups that an engine leaves behind: the parent `name` and, after a kill,
+ * those of its containers.
+ */
 export async function removeCgroups(name: string): Promise<void> {
   for (const folder of await cgroupFolders(name)) {
     const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
@@ -79,7 +85,7 @@ async function cgroupFolders(name: string): Promise<readonly string[]> {
   return (await cgroupRoots()).map((root) => join(root, name));
 }
 
-/** Where control groups are mounted. */
+/** Returns the mount points of the cgroup hierarchies. */
 export async function cgroupRoots(): Promise<readonly string[]> {
   const mounts = await readFile('/proc/self/mounts', 'utf8');
   return mounts.split('\n').flatMap((line) => {

@@ -7,23 +7,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Dockerd } from './dockerd.ts';
 
-/** Who may use a registry that asks for a login. */
+/** The valid credentials for a test registry that requires a login. */
 export const registryLogin = { username: 'ann', password: 'secret' };
-/** A line of htpasswd for it; registries take bcrypt only. */
+/** The htpasswd line for `registryLogin`. The registry accepts only bcrypt. */
 const loginLine = 'ann:$2b$04$ptJ2MHkrJ2/DyZ2yI8sEeeA9FqayDhCBSXP/a1ieKi.T3jdJ7SaAy\n';
 const readyLimitMs = 20_000;
 
-/** Where it runs. */
+/** The namespaces in which a test registry runs. */
 type RegistryPlace = Pick<Dockerd, 'inside' | 'exec'>;
 
 export interface RegistryOptions {
-  /** Address and port in that network; engines speak plain HTTP with 127.0.0.0/8 only, unless told otherwise. */
+  /** The registry's address and port. By default engines use plain HTTP only for 127.0.0.0/8. */
   readonly address: string;
-  /** Asks for `registryLogin`. */
+  /** If true, the registry requires `registryLogin`. */
   readonly isClosed?: boolean;
-  /** Serves TLS with an untrusted certificate. */
+  /** If true, the registry serves TLS with an untrusted certificate. */
   readonly isTls?: boolean;
-  /** A folder that is made for what it keeps, and removed with it; one below the temporary folder unless given. */
+  /**
+   * The registry's storage folder, which is created at start and removed on disposal; a temporary
+   * one by default.
+   */
   readonly directory?: string;
 }
 
@@ -42,7 +45,10 @@ export class Registry implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** Starts an empty registry and waits until it answers. Disposing ends it and removes what it kept. */
+  /**
+   * Starts an empty registry and waits until it responds. Disposal stops it and removes its
+   * storage.
+   */
   static async start(place: RegistryPlace, options: RegistryOptions): Promise<Registry> {
     const { directory = await mkdtemp(join(tmpdir(), 'shoal-registry-')) } = options;
     await mkdir(directory, { recursive: true });
@@ -73,7 +79,7 @@ export class Registry implements AsyncDisposable {
     }
   }
 
-  /** Ends it; what it keeps stays for `start`. */
+  /** Stops the registry, and keeps its storage for the next `start`. */
   async stop(): Promise<void> {
     const child = this.#process;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -85,7 +91,7 @@ export class Registry implements AsyncDisposable {
     await promise;
   }
 
-  /** Stops it answering, without refusing connections, until `resume`. */
+  /** Freezes the registry until `resume`: connections are accepted but get no response. */
   pause(): void {
     this.#process?.kill('SIGSTOP');
   }
@@ -94,12 +100,12 @@ export class Registry implements AsyncDisposable {
     this.#process?.kill('SIGCONT');
   }
 
-  /** What it wrote so far, a line for each request among others. */
+  /** Returns the registry's log so far, which has a line for each request. */
   async log(): Promise<string> {
     return await readFile(join(this.#directory, 'log'), 'utf8');
   }
 
-  /** Puts other bytes in the place of a blob that it keeps. */
+  /** Corrupts the stored blob `digest` by replacing its bytes. */
   async spoil(digest: string): Promise<void> {
     const hex = digest.replace('sha256:', '');
     const blobs = join(this.#directory, 'data/docker/registry/v2/blobs/sha256');
@@ -111,7 +117,10 @@ export class Registry implements AsyncDisposable {
     );
   }
 
-  /** A request to its API, with the login if it asks for one. @returns the answer's body, and its headers before it with `-i` */
+  /**
+   * Sends a request to the registry's API, logged in if needed. @returns the response body,
+   * preceded by the headers with `-i`
+   */
   async curl(path: string, ...args: readonly string[]): Promise<string> {
     const { username, password } = registryLogin;
     const user = ['-u', `${username}:${password}`];
@@ -124,7 +133,7 @@ export class Registry implements AsyncDisposable {
     await rm(this.#directory, { recursive: true, force: true });
   }
 
-  /** The configuration is YAML, of which JSON is a part. */
+  /** Writes the registry's configuration as JSON, which is valid YAML. */
   async #configure(): Promise<void> {
     const { address, isClosed = false, isTls = false } = this.#options;
     const [host = ''] = address.split(':');

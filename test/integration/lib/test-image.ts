@@ -11,8 +11,9 @@ const run = promisify(execFile);
 export const testImage = 'shoal-test/web:1';
 
 /**
- * Compiles web.c and gives it to the engine as `shoal-test/web:1`, without any registry. Needs `gcc` and `tar`.
- * @param reference another name for it, to have several images.
+ * Compiles web.c and loads it into the engine as `shoal-test/web:1`, without a registry. Needs
+ * `gcc` and `tar`.
+ * @param reference another image name, for tests that need several images.
  */
 export async function loadTestImage(
   socketPath: string,

@@ -1,4 +1,5 @@
-// Real daemons on the loopback: backups whose certificates are a special case. The worker must find the restored manager all the same.
+// Restores backups whose certificates are a special case, with real daemons on loopback. The worker
+// must still find the restored manager.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
@@ -50,7 +51,7 @@ test.each([
     );
     await shoal(fresh, 'node rm old');
     await fresh.until('no rotation is in progress', async () => !(await isRotating()));
-    // Leaving ends the proxy.
+    // Leave the swarm, so that the proxy process exits.
     for (const daemon of [worker, fresh]) await daemon.ask('POST', '/swarm/leave?force=1');
   },
 );

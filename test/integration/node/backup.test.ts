@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  // Leaving ends the proxy.
+  // Leave the swarm, so that the proxy process exits.
   for (const daemon of [old, worker, fresh]) {
     await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
     await daemon[Symbol.asyncDispose]();
@@ -71,7 +71,10 @@ async function run(Name: string, constraint: string): Promise<void> {
   });
 }
 
-/** Without `UpdatedAt`, which a service changes when one of its tasks is replaced. */
+/**
+ * Lists the cluster's objects without `UpdatedAt`, which changes on a service when one of its tasks
+ * is replaced.
+ */
 async function objects(daemon: MemberDaemon) {
   const paths = ['/services', '/secrets', '/configs', '/networks/back'];
   const responses = await Promise.all(paths.map((path) => daemon.ask('GET', path)));

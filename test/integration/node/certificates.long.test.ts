@@ -42,7 +42,10 @@ function certificateOf(node: MemberDaemon): X509Certificate {
   return new X509Certificate(identityOf(node).certificatePem);
 }
 
-/** Without the hour by which certificates are backdated. */
+/**
+ * The lifetime of the node's certificate in hours, without the hour by which certificates are
+ * backdated.
+ */
 function lifetimeHours(node: MemberDaemon): number {
   const { validFromDate, validToDate } = certificateOf(node);
   return (validToDate.getTime() - validFromDate.getTime()) / 3_600_000 - 1;
@@ -87,7 +90,7 @@ async function restartAll(seconds: number, nodes = all): Promise<void> {
 }
 
 test('certificates follow --cert-expiry and renew on time, and no session ends', async () => {
-  // A new manager moves its session to itself.
+  // Give the new manager time to move its agent's session to itself.
   await sleep(2000);
   const sessions = await sessionsOpened();
   for (const hours of [8760, 1]) {
@@ -105,7 +108,7 @@ test('certificates follow --cert-expiry and renew on time, and no session ends',
   ];
   clock.shift(50 * 60);
   await sleep(2000);
-  // Makes the nodes look at the clock now rather than within a minute.
+  // This change makes the nodes check their certificates' expiry now, rather than within a minute.
   await shoal(one, 'ca', '--renew-expired', 'allow');
   for (const [index, node] of all.entries())
     await node.until(
@@ -131,7 +134,8 @@ test('a cluster that was off past expiry returns by itself', async () => {
 test('the setting keeps an expired node out until it is lifted', async () => {
   await shoal(one, 'ca', '--renew-expired', 'forbid', '--cert-expiry', '2160h');
   await worker.end('SIGKILL');
-  // The worker may have renewed or not: the managers renew on the way, the worker cannot.
+  // As the clock advances, the managers renew their certificates. The worker cannot, and may or may
+  // not have renewed earlier.
   for (const days of [180, 255]) {
     for (const node of [one, two, three])
       await node.until(
@@ -185,7 +189,7 @@ test('a rotation outlives its leader, and nodes that missed two find the new roo
     stdout: pem.trim(),
     stderr: expect.stringContaining('when they return'),
   });
-  // The former leader is needed for a quorum now, so it has to be served without one.
+  // The quorum now needs the former leader, so its certificate has to be renewed without a quorum.
   await second.end('SIGKILL');
   await Promise.all([leader.start(), worker.start()]);
   await settled([first, leader, worker]);

@@ -51,7 +51,8 @@ beforeAll(async () => {
   });
   await daemon.init();
   const Labels = { 'com.docker.stack.namespace': markup, [markup]: markup };
-  // A scale that rounded this number would replace the running task.
+  // If scaling in the dashboard rounded this 64-bit `ForceUpdate`, the running task would be
+  // replaced.
   const ForceUpdate = JSON.rawJSON('9007199254740993');
   await create('web', { ForceUpdate, Resources: { Reservations: { NanoCPUs: 5e8 } } }, { Labels });
   await create('huge', { Resources: { Reservations: { MemoryBytes: 2 ** 40 } } });
@@ -70,7 +71,7 @@ afterEach(() => {
 
 afterAll(async () => {
   await browser?.[Symbol.asyncDispose]();
-  // Leaving ends the proxy.
+  // Leave the swarm, so that the proxy process exits.
   await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
   await daemon[Symbol.asyncDispose]();
 });

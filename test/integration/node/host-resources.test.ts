@@ -35,7 +35,10 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** The pid namespace ends every process that the script leaves. */
+/**
+ * Runs a script and returns its output lines. Its pid namespace ends every process that it leaves
+ * behind.
+ */
 async function linesOf(script: string): Promise<string[]> {
   const namespaces = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
   const child = spawn('unshare', [...namespaces, 'sh', '-ec', prelude + script], {

@@ -10,7 +10,7 @@ afterEach(async () => {
   await Promise.all(stack.splice(0).map((daemon) => daemon[Symbol.asyncDispose]()));
 });
 
-/** Nodes on addresses of their own: 127.0.0.11, 12, ... */
+/** Starts one daemon per name, each on its own address: 127.0.0.11, 127.0.0.12, ... */
 async function nodes(...names: readonly string[]): Promise<readonly MemberDaemon[]> {
   const started = await Promise.all(
     names.map((name, index) =>
@@ -82,7 +82,8 @@ describe('a node joins', () => {
     const worker = await another('two');
     const { Worker, Manager } = await founder.tokens();
     expect(await worker.join([founder.address], Worker)).toMatchObject({ status: 200 });
-    // Two that are left are a quorum of three: managers without one take no sessions.
+    // Use three managers, so that two still form a quorum. Managers without a quorum accept no
+    // sessions.
     for (const name of ['three', 'four']) {
       const manager = await another(name);
       expect(await manager.join([founder.address], Manager)).toMatchObject({ status: 200 });

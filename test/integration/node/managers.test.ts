@@ -70,7 +70,9 @@ async function setRole(by: string, name: string, role: 'manager' | 'worker'): Pr
   expect(answer).toMatchObject({ status: 200 });
 }
 
-/** Has a manager get the log of the others, as its error advises. */
+/**
+ * Demotes and promotes a manager, as its error message advises, so that it gets a fresh Raft log.
+ */
 async function mend(name: string): Promise<void> {
   await setRole('one', name, 'worker');
   await member(name).until('it is a worker', async () => {
@@ -184,7 +186,10 @@ describe('a manager whose state differs', () => {
 describe('managers whose addresses change', () => {
   let rounds = 0;
 
-  /** Waits until every manager shows all of them as reachable where they are, and has made a change. */
+  /**
+   * Waits until every manager reports all managers as reachable at their current addresses, and has
+   * accepted a write.
+   */
   async function settled(): Promise<void> {
     const places = names.map((name) => member(name).address).toSorted();
     for (const name of names) {
@@ -342,7 +347,8 @@ test('the last of them goes on alone when told to, with all that was acknowledge
   expect(await member('three').create('still')).toBe(201);
   expect(await member('one').ask('POST', '/swarm/leave?force=1')).toMatchObject({ status: 200 });
   const { Manager } = await member('three').tokens();
-  // The first certificate that a manager signs takes it longer than a node waits where the machine is busy.
+  // Retry the join: on a busy machine a manager's first certificate signing takes longer than a
+  // joining node waits.
   await member('one').until('it is taken in', async () => {
     return (await member('one').join([elsewhere], Manager)).status === 200;
   });

@@ -30,7 +30,7 @@ async function startAll(...names: readonly string[]): Promise<void> {
   for (const daemon of started) members.set(daemon.name, daemon);
 }
 
-/** A swarm of these managers, all of which vote. */
+/** Forms a swarm of the named managers, and waits until all are voters. */
 async function swarmOf(first: string, ...others: readonly string[]): Promise<void> {
   await startAll(first, ...others);
   await member(first).init();
@@ -62,7 +62,9 @@ async function joined(name: string, via: string, token: string): Promise<Said> {
   return said(await member(name).join([member(via).address], token));
 }
 
-/** Waits until so many managers were made voters by `name`, the founder included. */
+/**
+ * Waits until the manager `name` has `count` voters in its Raft group, including the first manager.
+ */
 async function awaitVoters(name: string, count: number): Promise<void> {
   await member(name).until(`${String(count)} vote`, async () => {
     const log = await member(name).log(Infinity);

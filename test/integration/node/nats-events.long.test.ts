@@ -69,7 +69,7 @@ test('a subscriber sees each event once while the leader and NATS are killed', a
       const daemon = stack.use(
         await MemberDaemon.start(name, `127.0.0.${141 + at}:25130`, undefined, flags),
       );
-      // Leaving ends the proxy.
+      // Leave the swarm, so that the proxy process exits.
       stack.defer(
         async () => void (await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined)),
       );

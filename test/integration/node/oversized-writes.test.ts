@@ -30,7 +30,7 @@ async function first(path: string): Promise<Shown> {
   return shown;
 }
 
-/** A service that publishes as many ports as one may. */
+/** The spec of a service with the maximum number of published ports. */
 function service(firstPort: number): object {
   const Ports = Array.from({ length: 1000 }, (_, index) => ({
     TargetPort: 80,

@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  // Leaving ends the proxy.
+  // Leave the swarm, so that the proxy process exits.
   await daemon.ask('POST', '/swarm/leave?force=1');
   await daemon[Symbol.asyncDispose]();
 });

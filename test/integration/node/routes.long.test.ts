@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  // Leaving ends the proxy.
+  // Leave the swarm, so that the proxy process exits.
   await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
   await daemon[Symbol.asyncDispose]();
 });

@@ -61,7 +61,7 @@ function withEdns(udpPayloadSize: number, ednsVersion = 0): Packet {
   return { additionals: [{ ...opt, options: [] }] };
 }
 
-/** The host's only resolver is `first`. */
+/** Starts the DNS server with `first` as the host's only upstream resolver. */
 async function startServer({ timeoutMs = 30_000, port = 0 } = {}) {
   const route = { host: ownLoopback, port: port || (await freePort()), from: plain };
   const upstreamPort = await freePort();
@@ -80,7 +80,10 @@ async function startServer({ timeoutMs = 30_000, port = 0 } = {}) {
   return { route, upstreamPort, responder, log };
 }
 
-/** Responds with its own address, or as `behaviour` says. Returns the transports of the queries so far. */
+/**
+ * Starts an upstream DNS server that responds with its own address, or as `behaviour` says. Returns
+ * the transports of its queries so far.
+ */
 async function startUpstream(
   host: string,
   port: number,

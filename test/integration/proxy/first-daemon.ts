@@ -1,5 +1,5 @@
-// A daemon to be killed: publishes one port, prints the pid of the proxy, waits.
-// Arguments: directory, published port, target port, addresses of the tasks.
+// A stand-in daemon that tests kill: it publishes one port, prints the proxy's pid and waits.
+// Arguments: directory, published port, target port, task addresses.
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../proto/gen/specs.ts';
 import { startProxyDaemon } from '../../lib/proxy-daemon.ts';

@@ -187,7 +187,7 @@ it('carries the messages of a WebSocket client', async () => {
     socket.write(
       `HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
     );
-    // Echoes each short frame without its mask.
+    // The task echoes each short WebSocket frame without its mask.
     socket.on('data', (frame: Buffer) => {
       const payload = frame
         .subarray(6)

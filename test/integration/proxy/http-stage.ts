@@ -151,7 +151,7 @@ export function startH2cTasks(
   });
 }
 
-/** Answers with the request as JSON. */
+/** A request handler that responds with a JSON description of the request. */
 export const describeRequest: RequestListener = (incoming, response) => {
   const { method, url, headers } = incoming;
   text(incoming).then(

@@ -137,7 +137,8 @@ describe('proxy process', () => {
     await expect
       .poll(() => exchange(port, '').catch(() => 'refused'), { timeout: 15_000 })
       .toBe('task0');
-    // It serves before it listens for a daemon, and a daemon without published ports looks only once.
+    // Wait for the control socket: the proxy serves traffic before it opens it, and a daemon
+    // without published ports tries it only once.
     const { socket } = proxyFiles(daemon.directory);
     await expect.poll(() => isAnswered(socket), { timeout: 15_000 }).toBe(true);
     await using next = await startProxyDaemon(daemon.directory);

@@ -74,7 +74,8 @@ describe('the proxy process of the first release', () => {
     console.log(`the published port refused connections for ${refusedMs.toFixed(0)} ms`);
     const { pid } = daemon.client.status();
     expect(pid).not.toBe(oldPid);
-    // The old process takes a socket with its own inode number for its own.
+    // The old proxy recognises its control socket by inode number, so the new socket must have a
+    // different one.
     expect((await stat(files.socket)).ino).not.toBe(oldSocket.ino);
     // The port comes from the old process's snapshot: this daemon has published nothing.
     expect(await exchange(port, 'new')).toBe('new');

@@ -17,7 +17,7 @@ import {
 
 const never = new AbortController().signal;
 
-/** Says its name and ends. */
+/** A backend that sends its task id and closes the connection. */
 function sayName(socket: Socket, taskId: string): void {
   socket.resume();
   socket.end(taskId);

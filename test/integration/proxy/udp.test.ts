@@ -43,7 +43,10 @@ async function publish(...sets) {
   return (await daemon.client.apply(version, sets, never)).failures;
 }
 
-/** The client's socket is connected, so it accepts a reply only from the address that it asked. */
+/**
+ * Sends a datagram and returns the reply. The socket is connected, so it accepts a reply only from
+ * the address that it sent to.
+ */
 async function ask(host, port, text) {
   const socket = await bind(host);
   socket.connect(port, host, () => socket.send(text));
@@ -75,7 +78,8 @@ test.each(['127.0.0.1', '::1'])(
 );
 
 test('serves a port that a host program holds on a spare loopback address, as systemd-resolved does', async () => {
-  // The TCP task doubles as that program: it listens on 127.0.0.2, at the published port.
+  // The TCP task also plays the host program that holds the port: it listens on 127.0.0.2 at the
+  // published port.
   await using group = await startBackends(1, (socket) => socket.pipe(socket));
   const { port } = group;
   await bind('127.0.0.2', port);

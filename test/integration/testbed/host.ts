@@ -13,27 +13,30 @@ import { secretsFolder, startDockerd, type Dockerd } from '../lib/dockerd.ts';
 import type { Namespaces } from '../lib/namespaces.ts';
 import { addressOf, outsideAddress, type Network } from './network.ts';
 
-/** The version of the API that every stock client and engine of this time speaks. */
+/** A Docker API version that all supported clients and engines speak. */
 const apiVersion = 'v1.41';
 const answerLimitMs = 30_000;
 
 interface HostPlace {
   readonly number: number;
   readonly network: Network;
-  /** A folder of its own, that is made for it. */
+  /** The host's own folder, which is created for it. */
   readonly directory: string;
-  /** Unique on this machine. */
+  /** The parent cgroup of the host's containers; unique on this machine. */
   readonly cgroup: string;
   readonly engineArgs: readonly string[];
   readonly client: DockerClient;
-  /** Size of a file system of its own for the data root; without it, that is a folder like any other. */
+  /**
+   * If set, the data root gets its own file system of this many bytes; otherwise it is an ordinary
+   * folder.
+   */
   readonly diskBytes: number | undefined;
 }
 
 /** A container of the swarm on one engine. */
 export interface HostContainer {
   readonly id: string;
-  /** Such as `web.1.<task id>`. */
+  /** The container's name, such as `web.1.<task id>`. */
   readonly name: string;
   readonly isRunning: boolean;
   readonly startedAt: string;
@@ -95,7 +98,7 @@ export class Host {
     return await this.node.end('SIGTERM');
   }
 
-  /** Stops the Shoal daemon between two instructions, as a machine that swaps or a paused virtual one does. */
+  /** Freezes the Shoal daemon, as heavy swapping or a paused virtual machine would. */
   pause(): void {
     // Process id 0 would stop the test run itself.
     if (this.node.pid === 0) throw new Error(`${this.name} has no daemon to pause`);
@@ -161,12 +164,15 @@ export class Host {
     await this.engine.exec('find', [this.node.dataRoot, '-mindepth', '1', '-delete']);
   }
 
-  /** The stock command against the Shoal daemon. */
+  /** Runs a stock `docker` command against the host's Shoal daemon. */
   async docker(...args: readonly string[]): Promise<CommandResult> {
     return await this.node.docker(this.#client, ...args);
   }
 
-  /** The same. @returns what it wrote. @throws with its error output unless it exits with 0 */
+  /**
+   * Runs a `docker` command against the Shoal daemon. @returns its output. @throws with its error
+   * output unless it exits with 0
+   */
   async mustDocker(...args: readonly string[]): Promise<string> {
     const result = await this.docker(...args);
     try {
@@ -177,7 +183,7 @@ export class Host {
     }
   }
 
-  /** The stock command against the engine itself. */
+  /** Runs a stock `docker` command directly against the host's engine. */
   async dockerOfEngine(...args: readonly string[]): Promise<CommandResult> {
     return await runCommand(
       [this.#client.program, '-H', `unix://${this.engine.socketPath}`, ...args],
@@ -185,7 +191,7 @@ export class Host {
     );
   }
 
-  /** The `shoal` command against the daemon. */
+  /** Runs a `shoal` command against the host's daemon. */
   async shoal(...args: readonly string[]): Promise<CommandResult> {
     return await this.node.shoal(...args);
   }
@@ -255,7 +261,10 @@ export class Host {
     });
   }
 
-  /** Leaves `leftBytes` of the disk of the data root, or next to nothing. Only where the testbed was given `diskBytes`. */
+  /**
+   * Fills the data root's disk until about `leftBytes` are free. The testbed must have been given
+   * `diskBytes`.
+   */
   async fillDisk(leftBytes: number): Promise<void> {
     const script = `
       free=$(df --output=avail -B 1 "$1" | tail -1)
@@ -268,7 +277,7 @@ export class Host {
     await this.engine.exec('sh', ['-c', 'rm -f "$1"/filler*', 'free', this.node.dataRoot]);
   }
 
-  /** Ends everything of it. */
+  /** Stops all of the host's processes. */
   async close(): Promise<void> {
     this.resume();
     await this.node.abandon();
@@ -283,7 +292,9 @@ export class Host {
     await runCommand([...this.engine.inside, 'sh', '-c', script], {});
   }
 
-  /** The file system is mounted in the namespaces of the host, and goes with them. */
+  /**
+   * Mounts the data root's file system in the host's namespaces, so that it is removed with them.
+   */
   async #mount(bytes: number): Promise<void> {
     const image = `${this.node.dataRoot}.ext4`;
     await writeFile(image, '');

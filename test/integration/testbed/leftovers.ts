@@ -15,7 +15,7 @@ import {
 const prefix = 'shoal-testbed-';
 const endLimitMs = 10_000;
 
-/** Makes the folder of a testbed, whose name says to which process it belongs. */
+/** Creates a testbed's folder, whose name identifies the owning process. */
 export async function makeTestbedFolder(): Promise<string> {
   const owner = `${String(process.pid)}-${String(await startTicksOf(process.pid))}`;
   return await mkdtemp(join(tmpdir(), `${prefix}${owner}-`));

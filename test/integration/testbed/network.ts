@@ -1,6 +1,6 @@
 import { Namespaces } from '../lib/namespaces.ts';
 
-/** What stands beside the hosts on their network: the registry, and clients from outside. */
+/** The address of the registry and of outside clients on the hosts' network. */
 export const outsideAddress = '10.99.0.254';
 
 /** The address of host `number`, which counts from 1. */
@@ -20,8 +20,8 @@ export interface Loss {
 const table = 'testbed';
 
 /**
- * A network of its own that joins the hosts of a testbed: a bridge in namespaces apart from the machine's, so several testbeds may use the
- * same addresses, and nothing of it is left when they go.
+ * The network that connects a testbed's hosts: a bridge in its own namespaces, so that several
+ * testbeds may use the same addresses and nothing is left behind.
  */
 export class Network {
   readonly namespaces: Namespaces;
@@ -79,7 +79,10 @@ nft 'add chain bridge ${table} lossOut { type filter hook output priority 0; }'`
   }
 }
 
-/** What is outside is the bridge itself: to it packets come in, from it they go out, all others pass. */
+/**
+ * Builds the firewall rules for one packet loss. The bridge itself is the outside, so its packets
+ * use the input and output chains; all others are forwarded.
+ */
 function rulesFor({ from, to }: Loss): string[] {
   const sender = from === undefined ? '' : `iifname "${portOf(from)}" `;
   const receiver = to === undefined ? '' : `oifname "${portOf(to)}" `;
@@ -91,7 +94,7 @@ function rulesFor({ from, to }: Loss): string[] {
   return chains.map((chain) => `add rule bridge ${table} ${chain}ether type ip drop`);
 }
 
-/** The bridge's end of the cable. */
+/** The name of the bridge port to which host `number` is connected. */
 function portOf(number: number): string {
   return `host${String(number)}`;
 }

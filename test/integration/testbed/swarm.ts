@@ -4,12 +4,12 @@ import { callSocket, type SocketAnswer } from '../../../deploy/quickstart/socket
 import { outputOf, type CommandResult } from '../../e2e/lib/clients.ts';
 import type { Host } from './host.ts';
 
-/** Whose swarm the hosts form: that of their Shoal daemons, or the engines' own one, to compare with. */
+/** The orchestrator that the hosts run: Shoal, or Docker swarm mode for comparison. */
 export interface SwarmKind {
   readonly name: 'shoal' | 'swarm mode';
   socketPath(host: Host): string;
   docker(host: Host, ...args: readonly string[]): Promise<CommandResult>;
-  /** `kill -9` of what makes the host a node. */
+  /** Kills the host's orchestrator process with SIGKILL. */
   kill(host: Host): Promise<void>;
   start(host: Host): Promise<void>;
 }
@@ -42,17 +42,17 @@ export const swarmMode: SwarmKind = {
 export interface SeenNode {
   readonly id: string;
   readonly hostname: string;
-  /** Such as `Ready` or `Down`. */
+  /** The node's status, such as `Ready` or `Down`. */
   readonly status: string;
-  /** Such as `Active` or `Drain`. */
+  /** The node's availability, such as `Active` or `Drain`. */
   readonly availability: string;
-  /** `Leader`, `Reachable`, `Unreachable`, or nothing for a worker. */
+  /** The node's manager status: `Leader`, `Reachable`, `Unreachable`, or empty for a worker. */
   readonly managerStatus: string;
 }
 
 const formLimitMs = 90_000;
 
-/** A swarm of several hosts, asked and changed with the stock command through any of its managers. */
+/** A swarm of several hosts, operated with the stock Docker client through any of its managers. */
 export class Swarm {
   readonly kind: SwarmKind;
   readonly managers: readonly Host[];
@@ -88,7 +88,10 @@ export class Swarm {
     return await this.kind.docker(host, ...args);
   }
 
-  /** @returns what the command wrote. @throws with host and command unless it ended with 0 */
+  /**
+   * Runs a `docker` command on `host`. @returns its output. @throws with host and command unless it
+   * exits with 0
+   */
   async must(host: Host, ...args: readonly string[]): Promise<string> {
     const result = await this.docker(host, ...args);
     try {
@@ -99,7 +102,7 @@ export class Swarm {
     }
   }
 
-  /** Joins with a token that it asks `via` for. */
+  /** Joins `host` to the swarm with a token from the manager `via`. */
   async join(host: Host, role: 'manager' | 'worker', via: Host): Promise<void> {
     const token = await this.must(via, 'swarm', 'join-token', '-q', role);
     const address = ['--advertise-addr', host.address];

@@ -22,7 +22,7 @@ afterAll(async () => {
   await bed[Symbol.asyncDispose]();
 });
 
-/** Who reaches whom, a line each, such as `n1 n2`. */
+/** Lists the pairs of hosts in which the first reaches the second, such as `n1 n2`. */
 async function whoReachesWhom(): Promise<readonly string[]> {
   const pairs = bed.hosts.flatMap((from) =>
     bed.hosts.filter((to) => to !== from).map((to): [Host, Host] => [from, to]),

@@ -12,7 +12,7 @@ const registryAddress = `${outsideAddress}:5000`;
 
 interface TestbedOptions {
   readonly hosts: number;
-  /** Starts a Shoal daemon on each; true unless given. */
+  /** Whether to start a Shoal daemon on each host; true by default. */
   readonly withDaemons?: boolean;
   /** Gives each data root a file system of its own, of this size, that can be filled up. */
   readonly diskBytes?: number;
@@ -24,7 +24,10 @@ interface TestbedOptions {
  * Needs root and what test/run.sh installs. Everything ends with the testbed, and at the latest with the next one if this process is killed.
  */
 export class Testbed implements AsyncDisposable {
-  /** A web server that answers with its host name (see web.c), by its name at the registry: any host can pull it. */
+  /**
+   * The test image's name in the registry, from which any host can pull it. Its web server responds
+   * with its host name (see web.c).
+   */
   readonly image: string = `${registryAddress}/${testImage}`;
   readonly hosts: Host[] = [];
   readonly #network: Network;
@@ -55,19 +58,22 @@ export class Testbed implements AsyncDisposable {
     return host;
   }
 
-  /** Command and arguments that go before a command to run it on the hosts' network, but on none of them. */
+  /** The command prefix that runs a command on the hosts' network, but outside every host. */
   get outside(): readonly string[] {
     return this.#network.namespaces.inside;
   }
 
-  /** One request with curl from outside, as people make it. @returns the answer's body, or undefined when there was none */
+  /**
+   * Sends one request with curl from outside the hosts. @returns the response body, or undefined on
+   * failure
+   */
   async curl(host: Host, port: number, path = '/'): Promise<string | undefined> {
     const url = `http://${host.address}:${String(port)}${path}`;
     const result = await runCommand([...this.outside, 'curl', '-sS', '-f', '-m', '5', url], {});
     return result.code === 0 ? result.stdout : undefined;
   }
 
-  /** Loses every packet that `losses` name from now on, and no other: an empty list heals all. */
+  /** Drops exactly the packets that `losses` match from now on. An empty list heals the network. */
   async lose(losses: readonly Loss[]): Promise<void> {
     await this.#network.lose(losses);
   }

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-/** The real command. */
+/** Path of the real `shoal` launcher. */
 export const launcher: string = fileURLToPath(new URL('../../../../cli/shoal', import.meta.url));
 
 export interface Outcome {

@@ -1,4 +1,4 @@
-// Needs the right to raise a thread's priority, as root has it.
+// Tests raising a thread's priority, which needs root or CAP_SYS_NICE.
 import { execFileSync } from 'node:child_process';
 import { getPriority } from 'node:os';
 import { expect, test } from 'vitest';

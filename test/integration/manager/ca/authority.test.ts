@@ -1,4 +1,5 @@
-// Founds authorities with the real signer, and has what they sign judged by Node's parser and by `openssl verify -x509_strict`.
+// Creates certificate authorities with the real signer, and checks their certificates with Node's
+// parser and `openssl verify -x509_strict`.
 import { execFileSync } from 'node:child_process';
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -44,7 +45,7 @@ function pemFile(name: string, der: Uint8Array): string {
   return path;
 }
 
-/** What `openssl verify` says of the certificate under that root. */
+/** Returns the output of `openssl verify` for a certificate against the test's root. */
 function verify(certificateDer: Uint8Array, more: readonly string[] = []): string {
   const root = pemFile('root.pem', foundation.keys.rootCertificateDer);
   const args = ['verify', '-x509_strict', '-CAfile', root, ...more];
@@ -87,7 +88,7 @@ test('a thread that signed keeps no process from its end', () => {
     await new ThreadSigner().sign({}, new Uint8Array(), {}).catch(() => undefined);
     clearInterval(waits);`,
   );
-  // The thread stays for half a minute.
+  // An idle signer thread lives for 30 s, so a process that waited for it would hit this timeout.
   execFileSync(process.execPath, [script], { timeout: 20_000 });
 });
 

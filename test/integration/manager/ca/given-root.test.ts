@@ -1,4 +1,5 @@
-// Roots that OpenSSL made, as users supply them: which are refused and why, and that OpenSSL verifies what the others sign.
+// Tests user-supplied root certificates made with OpenSSL: which are refused and why, and that
+// OpenSSL verifies the certificates issued under the accepted ones.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -24,7 +24,7 @@ afterEach(async () => {
   await fs.rm(folder, { recursive: true });
 });
 
-/** A process that opens the root, says what came of it, and then lives on. */
+/** Starts a process that opens the data root, prints the outcome, and keeps running. */
 async function opener(): Promise<{ readonly child: ChildProcess; readonly said: string }> {
   const script = `
     const { DataRoot } = await import(${JSON.stringify(source)});
@@ -112,7 +112,7 @@ describe('a data root', () => {
     ['damaged', 'garbage\n'],
   ])('whose lock is %s is free', async (_, lock) => {
     await fs.mkdir(path);
-    // As an earlier version wrote it.
+    // Write the lock file as an earlier version did.
     await fs.writeFile(`${path}/LOCK`, lock);
     await (await DataRoot.open(path))[Symbol.asyncDispose]();
     if (lock !== '') await fs.symlink(lock, `${path}/LOCK`);

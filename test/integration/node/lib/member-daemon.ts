@@ -21,7 +21,7 @@ export interface Answer {
   readonly json: unknown;
 }
 
-/** What is read of `/info`. */
+/** The swarm fields of `/info` that tests read. */
 export interface SwarmFacts {
   readonly NodeID: string;
   readonly NodeAddr: string;
@@ -33,7 +33,7 @@ export interface SwarmFacts {
   readonly Managers?: number;
 }
 
-/** What is read of a node. */
+/** The fields of a node object that tests read. */
 export interface NodeRow {
   readonly ID: string;
   readonly Spec: { readonly Role: string };
@@ -52,7 +52,7 @@ export interface NodeRow {
  */
 export class MemberDaemon implements AsyncDisposable {
   readonly name: string;
-  /** Where its manager listens: 127.0.0.x:port. */
+  /** The address of this daemon's cluster port: 127.0.0.x:port. */
   address: string;
   readonly engine: FakeEngine;
   readonly directory: string;
@@ -128,14 +128,20 @@ export class MemberDaemon implements AsyncDisposable {
     });
   }
 
-  /** The machine has another address when the daemon starts again. @param options extra daemon flags */
+  /**
+   * Restarts the daemon on another address, as if its machine had moved.
+   * @param options extra daemon flags
+   */
   async move(address: string, options: Readonly<Record<string, string>> = {}): Promise<void> {
     await this.end('SIGKILL');
     this.address = address;
     await this.start({ '--advertise-addr': address, ...options });
   }
 
-  /** Sends a signal and waits for the end. @returns the exit code, or the signal that ended it */
+  /**
+   * Sends the daemon a signal and waits for it to exit. @returns the exit code, or the signal that
+   * ended it
+   */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | string> {
     const daemon = this.#process;
     this.#process = undefined;
@@ -185,7 +191,7 @@ export class MemberDaemon implements AsyncDisposable {
     if (status !== 200) throw new Error(`init: ${JSON.stringify(json)}`);
   }
 
-  /** Joins, or is refused: the status and the message. */
+  /** Tries to join a swarm, and returns the response's status and message. */
   async join(remotes: readonly string[], token: string, fields: object = {}): Promise<Answer> {
     return await this.ask('POST', '/swarm/join', {
       ListenAddr: this.address,
@@ -223,7 +229,7 @@ export class MemberDaemon implements AsyncDisposable {
     return new Map(rows.map((row) => [row.Description.Hostname, row]));
   }
 
-  /** Waits until `look` gives true. */
+  /** Polls until `look` returns true. */
   async until(what: string, look: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + answerLimitMs;
     while (!(await look())) {

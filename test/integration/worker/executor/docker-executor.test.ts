@@ -30,7 +30,8 @@ import { startDockerd, type Dockerd } from '../../lib/dockerd.ts';
 import { loadTestImage, testImage } from '../../lib/test-image.ts';
 import { MemoryFiles } from '../../../lib/memory-files.ts';
 
-// The executor on a real Docker Engine: a task's whole life, adoption, refusals in the engine's words, an engine that is killed.
+// Tests the executor on a real Docker Engine: a task's life cycle, container adoption, engine
+// errors, and a killed engine.
 
 const signal = new AbortController().signal;
 const nodeId = 'integrationnode1234567890';

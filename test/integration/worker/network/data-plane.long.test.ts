@@ -132,7 +132,7 @@ describe('the data plane', { timeout: 90_000 }, () => {
     await expect
       .poll(() => askUdp(bed.outside, '10.99.0.1', 8000), soon)
       .toBe(`api2 ${outsideAddress}`);
-    // The source port is the same as before.
+    // This datagram has the same source port as the earlier one.
     expect(await askUdp(bed.outside, '10.99.0.2', 8000)).toBe(`api2 ${outsideAddress}`);
     expect(await askUdp(bed.outside, '10.99.0.1', 8000)).toBe(`api2 ${outsideAddress}`);
     for (const node of ['10.99.0.1', '10.99.0.2']) {

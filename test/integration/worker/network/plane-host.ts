@@ -25,7 +25,7 @@ export class PlaneHost implements AsyncDisposable {
   readonly host: Host;
   readonly networks: NodeNetworks;
   readonly executor: DockerExecutor;
-  /** The commands so far. */
+  /** The commands that the data plane has run on the host so far. */
   readonly ran: Command[] = [];
   readonly repairs: Set<string> = new Set();
   readonly #parts;
@@ -107,7 +107,7 @@ export class PlaneHost implements AsyncDisposable {
     return (await this.host.engine.exec('sh', ['-ec', script])).stdout;
   }
 
-  /** Stops, and removes what `swarm leave` removes. */
+  /** Stops the data plane, and removes what `swarm leave` removes. */
   async leave(): Promise<void> {
     await this.#group[Symbol.asyncDispose]();
     await sweepNode(this.#parts, asId<'node'>(this.#parts.nodeId), signal);

@@ -15,7 +15,10 @@ import { Network } from '../../testbed/network.ts';
 import { serve } from './plane-host.ts';
 
 const soon = { timeout: 15_000, interval: 10 };
-/** Twice as long as it takes to find a peer silent. */
+/**
+ * How long each step watches the nodes, in milliseconds: twice the time needed to detect a silent
+ * peer.
+ */
 const observeMs = 2400;
 const all = ['t11', 't12', 't13', 't14'];
 

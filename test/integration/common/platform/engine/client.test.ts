@@ -15,7 +15,8 @@ import { fakeWebImage, webImage } from '../../../../lib/fake-engine/web-image.ts
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { loadTestImage } from '../../../lib/test-image.ts';
 
-// The client against a real engine, against the fake one behind a socket, and against servers that misbehave.
+// Tests the engine client against a real engine, the fake engine behind a socket, and servers that
+// misbehave.
 
 const signal = new AbortController().signal;
 

@@ -52,7 +52,7 @@ async function standing(): Promise<Standing> {
   return answer;
 }
 
-/** A frame of HTTP/2 (RFC 9113, 4.1). */
+/** Encodes an HTTP/2 frame (RFC 9113, 4.1). */
 function frame(
   type: number,
   flags: number,
@@ -74,7 +74,10 @@ const preface = Buffer.concat([
   frame(settings, 0, 0),
 ]);
 
-/** A header in clear (RFC 7541, 6.2): kept for later references, or not. Both texts are shorter than 127 bytes, or the value has 4000. */
+/**
+ * Encodes a literal HPACK header (RFC 7541, 6.2), indexed if `isKept`. Name and value must be under
+ * 127 bytes, or the value exactly 4000.
+ */
 function field(name: string, value: string, isKept = false): Buffer {
   const length = value.length < 127 ? [value.length] : [127, ((value.length - 127) % 128) | 128];
   const rest = value.length < 127 ? [] : [Math.floor((value.length - 127) / 128)];
@@ -95,10 +98,10 @@ const call = Buffer.concat([
   field('content-type', 'application/grpc'),
   field('te', 'trailers'),
 ]);
-/** One header that is kept, and 12,000 references to it: 48 MB for 16 KB. */
+/** An HPACK bomb: one indexed header and 12,000 references to it expand 16 KB to 48 MB. */
 const bomb = Buffer.concat([call, field('x', 'x'.repeat(4000), true), Buffer.alloc(12_000, 0xbe)]);
 
-/** What is sent in round `n`; each is a flood of its own. */
+/** The floods by name. Each function returns the bytes to send in round `n`. */
 const floods: Readonly<Record<string, (n: number) => Buffer>> = {
   'calls that are taken back at once': (n) => {
     const stream = 2 * n + 1;
@@ -130,7 +133,10 @@ async function connected(who: IssuedCertificate | undefined): Promise<TLSSocket>
   return socket;
 }
 
-/** Sends as fast as the port reads, and reads nothing itself; gives how much went out until the port hung up, or time was over. */
+/**
+ * Writes as fast as the port reads, and never reads. Returns how much was sent before the port
+ * closed the connection or time ran out.
+ */
 async function flood(socket: TLSSocket, next: (n: number) => Buffer): Promise<number> {
   const timer = setTimeout(() => socket.destroy(), floodMs);
   socket.pause();
@@ -148,7 +154,7 @@ async function flood(socket: TLSSocket, next: (n: number) => Buffer): Promise<nu
   return sent;
 }
 
-/** Calls like a cluster node, which redials when a connection fails. */
+/** Asserts that the port still serves a cluster node, which redials when a connection fails. */
 async function expectServed(): Promise<void> {
   const dialer = new GrpcDialer(worker, authority.clusterId);
   await using channel = dialer.dial({ nodeId: managerId, address: `127.0.0.1:${String(port)}` });
@@ -169,7 +175,8 @@ test.each(Object.keys(floods))(
     const sockets = await Promise.all([undefined, undefined, worker, worker].map(connected));
     const flooding = Promise.all(sockets.map((socket) => flood(socket, next)));
     const during = await standing();
-    // A hundred frames at least; how many more it takes before the port hangs up is a matter of time.
+    // Each flood sends at least a hundred frames; the exact count before the port disconnects
+    // depends on timing.
     for (const sent of await flooding) expect(sent).toBeGreaterThan(1000);
     await expectServed();
     const after = await standing();

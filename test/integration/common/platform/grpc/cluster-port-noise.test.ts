@@ -85,7 +85,10 @@ function channelOf(who: IssuedCertificate): DialedChannel {
   return new GrpcChannel(`127.0.0.1:${String(port)}`, credentials, 'n1');
 }
 
-/** The code of the error with which a call of `method` fails, or `answered`. @param bytes of the request; an empty one unless given */
+/**
+ * Calls `method`, and returns its error code or `answered`.
+ * @param bytes the request body; empty by default
+ */
 async function outcomeOf(
   channel: DialedChannel,
   method: AnyMethod,
@@ -162,7 +165,7 @@ describe('a connection', () => {
   );
 });
 
-/** What the other side says until it ends the connection. */
+/** Sends `bytes`, and returns what the server sends until it closes the connection. */
 async function endOf(socket: Socket, bytes?: string | Buffer): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   let heard = '';

@@ -36,7 +36,7 @@ const rpcFolder = new URL('../../../../../proto/rpc/', import.meta.url);
 const rpcModules = await Promise.all(
   readdirSync(rpcFolder).map((name) => import(new URL(name, rpcFolder).href)),
 );
-/** Read from the generated files, so that a new service is covered too. */
+/** All RPC methods, read from the generated files so that a new service is covered too. */
 const methods: readonly AnyMethod[] = rpcModules
   .flatMap((exports) => Object.entries(exports))
   .filter(([name]) => name.endsWith('Methods'))
@@ -107,7 +107,7 @@ function as(credentials: NodeCredentials): DialedChannel {
   return dialer.dial({ nodeId: serverId, address: `127.0.0.1:${String(port)}` });
 }
 
-/** Without a certificate, by `servername`. */
+/** Opens a channel without a client certificate, using the TLS server name `servername`. */
 function asNobody(servername: string): DialedChannel {
   const credentials = ChannelCredentials.createSsl(
     Buffer.from(authority.rootPem),
@@ -118,7 +118,7 @@ function asNobody(servername: string): DialedChannel {
   return new GrpcChannel(`127.0.0.1:${String(port)}`, credentials, servername);
 }
 
-/** Calls `method` with an empty request: `done`, or what it failed with. */
+/** Calls `method` with an empty request, and returns `done` or the error. */
 async function outcome(channel: DialedChannel, method: AnyMethod): Promise<string> {
   const request = method.decodeRequest(new Uint8Array());
   const { signal } = new AbortController();
@@ -155,7 +155,10 @@ describe('a certificate does not open the port', () => {
     organization: authority.clusterId,
   };
 
-  /** Every one is offered to a server that trusts `authority`; the stranger itself trusts the server. */
+  /**
+   * Invalid client certificates to offer to a server that trusts `authority`. Each client does
+   * trust the server.
+   */
   const strangers: Readonly<Record<string, () => Promise<NodeCredentials>>> = {
     'of another root of the same name': async () =>
       await (await TestAuthority.found(authority.clusterId)).issue(wish),
@@ -378,7 +381,7 @@ describe('who answers', () => {
   });
 });
 
-/** The first message of a client that asks for `servername`, as it would go over the network. */
+/** Returns the bytes of a TLS ClientHello for `servername`. */
 async function greetingFor(servername: string): Promise<Buffer> {
   const ear = createServer().listen(0, '127.0.0.1');
   await once(ear, 'listening');
@@ -400,7 +403,7 @@ async function greetingFor(servername: string): Promise<Buffer> {
 }
 
 describe('what is no call', () => {
-  /** Says `bytes` and waits until the port hangs up; how long it took in milliseconds. */
+  /** Sends `bytes`, and returns the milliseconds until the port closes the connection. */
   async function hungUp(bytes: Uint8Array): Promise<number> {
     const socket = createConnection({ host: '127.0.0.1', port });
     socket.on('error', () => undefined);
@@ -478,7 +481,7 @@ describe('what is no call', () => {
   });
 });
 
-/** A connection from an address of its own, on which nothing is said. */
+/** Opens a connection from `localAddress` that sends nothing. */
 async function silentFrom(localAddress: string): Promise<Socket> {
   const socket = createConnection({ host: '127.0.0.1', port, localAddress });
   socket.on('error', () => undefined);

@@ -73,7 +73,7 @@ async function heartbeat(): Promise<string> {
   );
 }
 
-/** Opens a stream. The result asks the server for its next message. */
+/** Opens a session stream, and returns a function that requests the server's next message. */
 async function openSession(): Promise<() => Promise<string>> {
   const stream = dispatcherClient(channel).session(newSessionRequest(), options);
   const messages = stream[Symbol.asyncIterator]();

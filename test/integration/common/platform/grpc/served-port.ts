@@ -1,5 +1,6 @@
-// A manager's port in a process of its own, so that its memory can be watched. Its parent tells it once who it is; each message after that is answered with
-// the bytes that it holds, and the names of the methods that were reached.
+// Runs a manager's cluster port in a child process, so that its memory can be measured. The
+// parent's first message gives it its identity. Each later message is answered with its memory use
+// and the names of the methods called.
 import { ClusterServer } from '../../../../../common/platform/grpc/cluster-server.ts';
 import type { NodeCredentials } from '../../../../../common/platform/tls/credentials.ts';
 import { asId } from '../../../../../common/pure/ids.ts';

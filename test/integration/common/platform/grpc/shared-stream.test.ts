@@ -1,5 +1,5 @@
-// Makes many calls of a method whose calls share one stream, over a real connection: each has its own answer, in whatever order the server is done with them,
-// and what ends one of them ends the others, but not the calls that come after.
+// Tests RPCs that are multiplexed on one stream over a real connection. Each call gets its own
+// response, in any order. A stream failure ends all calls in flight, but not later ones.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterServer } from '../../../../../common/platform/grpc/cluster-server.ts';
 import { GrpcDialer } from '../../../../../common/platform/grpc/dialer.ts';
@@ -16,7 +16,7 @@ import { joiningMethods, managersMethods } from '../../../../../proto/rpc/manage
 import { paddedId, TestAuthority } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 
-/** A call that the server works on; its number is how many sets it has. */
+/** A call that the server is handling. The number of change sets in its request identifies it. */
 interface Work {
   readonly number: number;
   readonly signal: AbortSignal;
@@ -65,7 +65,10 @@ async function work(request: unknown, { signal }: ServerCall): Promise<unknown> 
   return newSubmitResponse({ index: number });
 }
 
-/** Asks with so many sets; what the answer says, which is the same number, or the code of the error. */
+/**
+ * Makes a call with `number` change sets. Returns the number that the server echoes, or the error
+ * code.
+ */
 async function ask(number: number, signal: AbortSignal = never): Promise<number | string> {
   const request = newSubmitRequest({
     sets: Array.from({ length: number }, () => new Uint8Array()),
@@ -77,7 +80,7 @@ async function ask(number: number, signal: AbortSignal = never): Promise<number 
   }
 }
 
-/** Resolves once the server works on so many calls at the same time, or has done. */
+/** Waits until the server has handled `count` calls at the same time. */
 async function worksOn(count: number): Promise<void> {
   while (working.length < count) {
     arrived = Promise.withResolvers<void>();
