@@ -69,13 +69,13 @@ export interface Answer {
   readonly status: number;
   readonly headers: ReadonlyMap<string, string>;
   readonly text: string;
-  /** The text decoded, or undefined when it is no JSON. */
+  /** The response body parsed as JSON, or undefined if it is not JSON. */
   readonly json: unknown;
 }
 
 export interface AskOptions {
   readonly body?: unknown;
-  /** The body as it is, instead of `body`. */
+  /** A request body that is sent unchanged, instead of the JSON-encoded `body`. */
   readonly raw?: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
@@ -96,7 +96,7 @@ export class ApiFixture {
   readonly handler: Handler;
   nodeNetworks: readonly NodeNetwork[] = [];
 
-  /** @param served the node that answers, if that is not `control`. */
+  /** @param served the node that serves the API requests, if that is not `control`. */
   constructor(
     control: FakeNodeControl = FakeNodeControl.manager(),
     served: NodeControl = control,
@@ -141,14 +141,20 @@ export class ApiFixture {
     return await this.handler(request, caller);
   }
 
-  /** @throws when the request would pass through. */
+  /**
+   * Sends an API request and reads the whole response.
+   * @throws if the request would be forwarded to the engine.
+   */
   async ask(method: string, target: string, options: AskOptions = {}): Promise<Answer> {
     const answer = await this.tryAsk(method, target, options);
     if (answer === undefined) throw new Error(`${method} ${target} passes through`);
     return answer;
   }
 
-  /** Undefined when the request passes through. */
+  /**
+   * Sends an API request and reads the whole response. Undefined if the request would be forwarded
+   * to the engine.
+   */
   async tryAsk(
     method: string,
     target: string,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
-/** Debian's Chromium, driven without a window. */
+/** A headless instance of Debian's Chromium, for browser tests. */
 export class Chromium implements AsyncDisposable {
   /** Uncaught errors, opened alerts, and whatever the content security policy blocked. */
   readonly complaints: string[] = [];
@@ -17,7 +17,10 @@ export class Chromium implements AsyncDisposable {
     this.#directory = directory;
   }
 
-  /** @param inside a command prefix that enters the namespaces to run in */
+  /**
+   * Launches headless Chromium.
+   * @param inside a command prefix that enters the Linux namespaces to run in
+   */
   static async start(inside: readonly string[] = []): Promise<Chromium> {
     const directory = await mkdtemp(join(tmpdir(), 'shoal-browser-'));
     const executablePath = join(directory, 'chromium');
@@ -53,7 +56,7 @@ export async function submitToken(page: Page, token: string): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-/** Follows links by their names, one after the other. */
+/** Clicks the named links in order, and waits for each page's heading. */
 export async function follow(page: Page, ...names: readonly string[]): Promise<void> {
   for (const name of names) {
     await page.getByRole('link', { name }).first().click();

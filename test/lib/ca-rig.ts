@@ -41,7 +41,10 @@ const clusterId = paddedId<'cluster'>('cluster');
 export class CaRig {
   readonly proposer = new StoreProposer();
   readonly clock = new VirtualClock();
-  /** What the CA takes the time to be. Real at first, so that TLS accepts the certificates. */
+  /**
+   * The CA's wall-clock time, in Unix milliseconds. It starts at the real time, so that TLS accepts
+   * the certificates.
+   */
   wallMs = Date.now();
   #ids = 0;
   readonly #parts = {
@@ -109,7 +112,7 @@ export class CaRig {
     await this.api.updateCluster(context, meta.version, { ...spec, ...fields }, rotations);
   }
 
-  /** As `docker swarm ca --rotate`. */
+  /** Starts a root CA rotation, as `docker swarm ca --rotate` does. */
   async rotate(): Promise<void> {
     await this.update({ forceRotate: this.proposer.view.cluster().spec.forceRotate + 1 });
   }
@@ -125,7 +128,10 @@ export class CaRig {
     return this.report({ ...credentials, nodeId: asId<'node'>(response.nodeId) });
   }
 
-  /** Renews with a new key, without reporting it. */
+  /**
+   * Renews a node's certificate with a new key, without reporting the new certificate to the
+   * manager.
+   */
   async renew({ nodeId, role, trustRootPem }: Member): Promise<Member> {
     const key = await newNodeKey();
     const request = newRenewRequest({ publicKey: key.publicKey, levelMax: 2 });
@@ -141,7 +147,10 @@ export class CaRig {
     return { ...readCredentials(response, key, node.trustRootPem), nodeId: node.nodeId };
   }
 
-  /** Writes the description that the node's session would bring. */
+  /**
+   * Stores the node's description, with its certificate and trust root, as the node's session
+   * would.
+   */
   report(node: Member, state: NodeState = NodeState.nodeReady, canRenew = true): Member {
     const { nodeId, trustRootPem, certificatePem } = node;
     const description = newNodeDescription({
@@ -155,7 +164,10 @@ export class CaRig {
     return node;
   }
 
-  /** Runs the decider of a new leader `afterMs` after the last change, and applies its decision. */
+  /**
+   * Runs the root rotation decider of a new leader `afterMs` after the last change, and applies its
+   * decision.
+   */
   decide(afterMs = 0): Decision {
     const { view, fixture } = this.proposer;
     const now = { nowMs: 0, clusterMs: view.clusterMs + afterMs };
@@ -164,7 +176,10 @@ export class CaRig {
     return decision;
   }
 
-  /** A whole rotation, which only `nodes` follow. @returns them while they still trust both roots */
+  /**
+   * Runs a whole root CA rotation in which only `nodes` renew their certificates.
+   * @returns the renewed nodes, which still trust both roots
+   */
   async rotateWith(...nodes: readonly Member[]): Promise<Member[]> {
     await this.rotate();
     const renewed = await Promise.all(

@@ -7,12 +7,12 @@ import type { CertificateTemplate, Issuer, KeyPair } from '../../manager/ca/port
 import { X509Signer } from '../../manager/ca/signer/x509-signer.ts';
 import { nodeTemplate } from '../../manager/ca/templates.ts';
 
-/** 25 characters that begin with `name`. */
+/** A 25-character object id made of `name` padded with zeros. */
 export function paddedId<Kind extends string>(name: string) {
   return asId<Kind>(name.padEnd(25, '0'));
 }
 
-/** A certificate with its key, as files hold them. */
+/** A certificate and its private key, in both PEM and binary form. */
 export interface IssuedCertificate extends NodeCredentials {
   readonly certificateDer: Uint8Array;
   readonly keys: KeyPair;
@@ -23,13 +23,13 @@ interface NodeWish {
   readonly role?: 'manager' | 'worker';
   readonly raftId?: number;
   readonly clusterId?: ClusterId;
-  /** What the certificate says otherwise. */
+  /** Certificate fields that override the defaults of a node certificate. */
   readonly change?: Partial<CertificateTemplate>;
-  /** Signs it, instead of the root. */
+  /** The issuer that signs the certificate instead of the root CA. */
   readonly issuer?: Issuer;
 }
 
-/** A root and the certificates that it signs, real ones. */
+/** A root CA for tests that issues real X.509 node certificates. */
 export class TestAuthority {
   readonly clusterId: ClusterId;
   readonly foundation: NewAuthority;

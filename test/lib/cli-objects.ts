@@ -1,9 +1,11 @@
-/** Answers of the API as the command line reads them, filled with what a test does not care about. */
+/**
+ * Builders of API responses for CLI tests, with defaults for the fields that a test does not set.
+ */
 
-/** Wall time at which tests of the command line look, in milliseconds since the Unix epoch. */
+/** The fixed current time of CLI tests, in milliseconds since the Unix epoch. */
 export const nowMs: number = Date.UTC(2026, 10, 24, 12, 0, 0);
 
-/** The time `secondsAgo` before `nowMs`, as the API writes times. */
+/** The time `secondsAgo` before `nowMs`, as an RFC 3339 timestamp with nanoseconds. */
 function timeAgo(secondsAgo: number): string {
   return new Date(nowMs - secondsAgo * 1000).toISOString().replace('Z', '123456Z');
 }
@@ -19,7 +21,7 @@ export interface ServiceFacts {
   readonly spec?: Readonly<Record<string, unknown>>;
 }
 
-/** A replicated service in JSON. */
+/** Builds a replicated service as the Docker API returns it. */
 export function serviceJson(facts: ServiceFacts): Readonly<Record<string, unknown>> {
   const replicas = facts.replicas ?? 1;
   return {
@@ -37,7 +39,7 @@ export function serviceJson(facts: ServiceFacts): Readonly<Record<string, unknow
   };
 }
 
-/** A port in JSON. */
+/** Builds a published port as the Docker API returns it. */
 export function portJson(
   published: number,
   target: number,
@@ -61,13 +63,15 @@ export interface TaskFacts {
   readonly desired?: string;
   readonly error?: string;
   readonly image?: string;
-  /** When it was made and when its state changed. */
+  /**
+   * Seconds since the task was created (`createdAgo`) and since its state changed (`changedAgo`).
+   */
   readonly createdAgo?: number;
   readonly changedAgo?: number;
   readonly ports?: readonly Readonly<Record<string, unknown>>[];
 }
 
-/** A task in JSON. */
+/** Builds a task as the Docker API returns it. */
 export function taskJson(facts: TaskFacts): Readonly<Record<string, unknown>> {
   const state = facts.state ?? 'running';
   return {
@@ -96,7 +100,7 @@ export interface NodeFacts {
   readonly message?: string;
 }
 
-/** A node in JSON. */
+/** Builds a node as the Docker API returns it. */
 export function nodeJson(facts: NodeFacts): Readonly<Record<string, unknown>> {
   return {
     ID: facts.id,
@@ -107,7 +111,7 @@ export function nodeJson(facts: NodeFacts): Readonly<Record<string, unknown>> {
   };
 }
 
-/** `/info` of a manager in JSON. */
+/** Builds a manager's response to `GET /info`. */
 export function infoJson(
   swarm: Readonly<Record<string, unknown>> = {},
 ): Readonly<Record<string, unknown>> {

@@ -15,7 +15,7 @@ const envFileSection = [
   '',
 ];
 
-/** The page about the command line, made of its tree of commands. */
+/** Generates the Markdown reference of the CLI from its command tree. */
 export function renderReference(tree: CommandInfo): string {
   const commands = leaves(tree, 'shoal');
   return [
@@ -47,7 +47,10 @@ export function renderReference(tree: CommandInfo): string {
   ].join('\n');
 }
 
-/** The verbs whose insides are shown: those that are no groups. The daemon has a page of its own. */
+/**
+ * The commands that get a section in the CLI reference: those without subcommands. `shoal daemon`
+ * has its own page.
+ */
 function leaves(
   command: CommandInfo,
   path: string,

@@ -16,7 +16,7 @@ class LifeClock implements Clock {
   readonly #clock: VirtualClock;
   readonly #end = Promise.withResolvers<void>();
   #isOver = false;
-  /** Every sleeper wakes so much later than it asked to. */
+  /** Extra milliseconds added to every sleep on this clock. */
   lateMs = 0;
 
   constructor(clock: VirtualClock) {
@@ -27,7 +27,7 @@ class LifeClock implements Clock {
     return this.#isOver;
   }
 
-  /** Resolves when the life ends. */
+  /** Resolves when the simulated process ends. */
   get over(): Promise<void> {
     return this.#end.promise;
   }
@@ -51,7 +51,7 @@ class LifeClock implements Clock {
   }
 }
 
-/** Files by path. */
+/** A copy of a disk: file contents by path. */
 type DiskCopy = ReadonlyMap<string, Uint8Array>;
 
 interface Life {
@@ -64,7 +64,7 @@ export interface GroupOptions {
   readonly members?: number;
   readonly seed?: number;
   readonly changes?: Partial<DriverOptions>;
-  /** A call of a disk takes less than so long, milliseconds; default 4. */
+  /** Exclusive upper bound on the latency of a disk call, in milliseconds; default 4. */
   readonly diskMs?: number;
 }
 
@@ -82,7 +82,7 @@ export class ConsensusGroup {
   readonly #diskMs: number;
   readonly #lives = new Map<number, Life>();
   readonly #disks = new Map<number, MemoryDisk>();
-  /** Links that carry nothing, as `from>to`. */
+  /** Network links that drop all messages, written as `from>to` with Raft member ids. */
   readonly #cuts = new Set<string>();
   #starts = 0;
 
@@ -155,7 +155,7 @@ export class ConsensusGroup {
     return this.probe(id).all('members').at(-1)?.confState;
   }
 
-  /** Power off: what was not synced may be lost. */
+  /** Cuts a Raft member's power. Writes that were not synced may be lost. */
   crash(id: number): void {
     const life = this.#lives.get(id);
     if (life === undefined) return;
@@ -170,7 +170,7 @@ export class ConsensusGroup {
     if (life !== undefined) life.clock.lateMs = lateMs;
   }
 
-  /** How many bytes fit on the disk of a member that lives. */
+  /** Sets the disk capacity of a running Raft member, in bytes. */
   limitDisk(id: number, bytes: number): void {
     this.#lives.get(id)?.disk.setCapacity(bytes);
   }
@@ -189,7 +189,7 @@ export class ConsensusGroup {
     this.#lives.get(id)?.disk.resume();
   }
 
-  /** A copy of all that a member that is down has on its disk. */
+  /** Copies all Raft files from a stopped member's disk. */
   async copyDisk(id: number): Promise<DiskCopy> {
     const copy = new Map<string, Uint8Array>();
     await this.#atDisk(id, async (disk) => {
@@ -229,7 +229,7 @@ export class ConsensusGroup {
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Nothing reaches `id`, and nothing that it sends arrives. */
+  /** Cuts Raft member `id` off from all other members, in both directions. */
   isolate(id: number): void {
     for (const other of this.ids) {
       this.cut(id, other);
@@ -241,7 +241,9 @@ export class ConsensusGroup {
     this.#cuts.clear();
   }
 
-  /** The member that leads and knows it, and which most of its voters follow. */
+  /**
+   * The id of the member that reports itself as leader and that a majority of its voters follow.
+   */
   get leader(): number | undefined {
     return this.living.find((id) => {
       const told = this.probe(id).all('leadership').at(-1);
@@ -267,7 +269,7 @@ export class ConsensusGroup {
       .flatMap(({ entries }) => entries);
   }
 
-  /** Names in the folder of the member's snapshots. */
+  /** Lists the file names in a member's snapshot directory. */
   async files(id: number): Promise<readonly string[]> {
     const listed = this.#lives.get(id)?.disk.list('/raft/snap');
     await this.clock.advance(100);
@@ -278,7 +280,10 @@ export class ConsensusGroup {
     return this.probe(id).texts.filter((text) => text !== '');
   }
 
-  /** Chunk after chunk, each of which takes time and may find the link cut. */
+  /**
+   * Transfers a Raft snapshot between members in chunks. Each chunk takes time, and fails if the
+   * link is cut.
+   */
   async #carrySnapshot(
     {
       message,
@@ -330,7 +335,10 @@ async function readTree(
   }
 }
 
-/** A connection ends with the process at its other end. */
+/**
+ * Waits for `work`, but rejects like a broken connection if the process that owns `clock` ends
+ * first.
+ */
 async function unlessOver<T>(clock: LifeClock, work: Promise<T>): Promise<T> {
   const end = clock.over.then((): never => {
     throw new ShoalError('unavailable', 'the other end is gone');

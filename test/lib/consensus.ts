@@ -18,18 +18,18 @@ import { VirtualClock } from './virtual-clock.ts';
 export const clusterId: string = 'c'.repeat(25);
 export const memberId = 0x1234_5678_9abc;
 
-/** Entropy that repeats: for golden files and runs from a seed. */
+/** A deterministic source of random bytes, for golden files and seeded runs. */
 export function fixedEntropy(seed: number): Entropy {
   const random = seededRandom(seed);
   return { bytes: (length) => Uint8Array.from({ length }, () => random.below(256)) };
 }
 
-/** The real cipher under a key of the test's. */
+/** The production Raft log cipher, with a fixed test key. */
 export function testCipher(fill = 7): LogCipher {
   return new NodeLogCipher(new Uint8Array(32).fill(fill));
 }
 
-/** Small segments, so that a short test sees several. */
+/** Write-ahead log options with small segments, so that a short test fills several. */
 export const smallLog: WalOptions = {
   directory: '/raft/wal',
   clusterId,
@@ -53,7 +53,7 @@ export async function openLog(
   );
 }
 
-/** An entry whose bytes tell its index. */
+/** Builds a Raft log entry whose data spells out its index and term. */
 export function entryAt(index: number, term = 1, bytes = 20): Entry {
   const text = `entry ${index} of term ${term} `.padEnd(bytes, '.');
   return { index, term, type: 'EntryNormal', data: new TextEncoder().encode(text) };
@@ -78,17 +78,22 @@ export class ConsensusProbe {
   readonly port: LocalConsensusPort;
   readonly heard: FromConsensus[] = [];
   /**
-   * If true, acknowledges all entries as applied at once, releases their credit, and sends
-   * requested snapshots.
+   * If true, the probe acknowledges all Raft entries as applied at once, releases their
+   * flow-control credit, and sends requested snapshots.
    */
   appliesAll = false;
-  /** If true, responds to the driver's reports of the other members' progress. */
+  /**
+   * If true, the probe responds to the consensus driver's reports of the other members' progress.
+   */
   answers = true;
-  /** If true, acknowledges snapshot chunks. */
+  /** If true, the probe acknowledges each snapshot chunk that it receives. */
   takesChunks = true;
   #applied = { index: 0, term: 0 };
   #chunks: Uint8Array[] = [];
-  /** Text of each entry by index, as applied or as a snapshot told; kept only when it applies all. */
+  /**
+   * The fake state machine: the text of each applied or restored Raft entry, by index. Filled only
+   * when `appliesAll` is set.
+   */
   state = new Map<number, string>();
   #requestId = 0;
 
@@ -157,7 +162,7 @@ export class ConsensusProbe {
     this.post({ kind: 'applied', index });
   }
 
-  /** Proposes and gives the request's id. */
+  /** Proposes `text` as a Raft entry and returns the request id. */
   propose(text: string, term = 0): number {
     this.#requestId += 1;
     const data = new TextEncoder().encode(text);
@@ -165,7 +170,7 @@ export class ConsensusProbe {
     return this.#requestId;
   }
 
-  /** Asks for one change of the configuration and gives the request's id. */
+  /** Proposes one Raft membership change and returns the request id. */
   changeMembers(type: ChangeType, nodeId: number): number {
     this.#requestId += 1;
     const change = { transition: 'ConfChangeTransitionAuto', changes: [{ type, nodeId }] } as const;
@@ -179,7 +184,7 @@ export class ConsensusProbe {
     );
   }
 
-  /** Texts of the committed entries; those of consensus itself are empty. */
+  /** The text of each committed Raft entry. Raft's internal entries give empty strings. */
   get texts(): string[] {
     return this.all('committed').flatMap((message) =>
       message.entries.map((entry) => new TextDecoder().decode(entry.data)),
@@ -190,7 +195,10 @@ export class ConsensusProbe {
     return this.all('outcome').find((message) => message.requestId === requestId)?.outcome;
   }
 
-  /** Lets all that is ready run until `condition` holds. @throws when it does not come to hold. */
+  /**
+   * Runs the event loop until `condition` holds.
+   * @throws if the condition is still false after 2,000 iterations.
+   */
   async until(condition: () => boolean): Promise<void> {
     for (let turn = 0; turn < 2000; turn += 1) {
       if (condition()) return;

@@ -33,10 +33,10 @@ export const contractFolder: string = join(
   'proto',
 );
 
-/** A message of any type, for tests that go over all of them. */
+/** A protobuf message of any type, for tests that iterate over all message types. */
 export type AnyMessage = Readonly<Record<string, unknown>>;
 
-/** The generated functions of one message. */
+/** The generated constructor, encoder and decoder of one protobuf message. */
 export interface Codec {
   readonly create: (fields: AnyMessage) => AnyMessage;
   readonly encode: (value: AnyMessage) => Uint8Array;
@@ -70,14 +70,14 @@ const enums = new Map(files.flatMap((file) => file.enums).map((entry) => [entry.
 /** Names of all messages, in the order of the .proto files. */
 export const messageNames: readonly string[] = [...messages.keys()];
 
-/** What the .proto file says about message `name`. */
+/** The parsed .proto definition of message `name`. */
 export function messageSchema(name: string): SchemaMessage {
   const message = messages.get(name);
   if (message === undefined) throw new Error(`no message ${name}`);
   return message;
 }
 
-/** The generated functions of message `name`. */
+/** The generated constructor, encoder and decoder of protobuf message `name`. */
 export function codecOf(name: string): Codec {
   return {
     create: generated(`new${name}`) as Codec['create'],
@@ -99,7 +99,7 @@ const safeInteger = fc.oneof(
   fc.constantFrom(0, 1, -1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, -(2 ** 32), 2 ** 53 - 1, 1 - 2 ** 53),
 );
 
-/** Values of message `name` as its constructor makes them, whatever they hold. */
+/** A fast-check generator of protobuf message `name` with arbitrary field values. */
 export function messageArbitrary(name: string): fc.Arbitrary<AnyMessage> {
   const schema = messageSchema(name);
   const members = schema.members.map(

@@ -41,7 +41,7 @@ export const context: RequestContext = {
   signal: new AbortController().signal,
 };
 
-/** A replicated service of one image. */
+/** Builds the spec of a replicated nginx service. */
 export function spec(name: string, fields: Partial<ServiceSpec> = {}, replicas = 1): ServiceSpec {
   return newServiceSpec({
     name,
@@ -62,11 +62,11 @@ export const noLogs: ControlApiParts['logs'] = {
 export class ControlRig {
   readonly proposer = new StoreProposer();
   readonly clock = new VirtualClock();
-  /** Ids that services get, in order. */
+  /** The ids that newly created services get, in order. */
   ids: string[] = ['s1', 's2', 's3', 's4'];
   /** If set, every write fails with this error. */
   refusal: ShoalError | undefined;
-  /** Ids of managers that do not answer. */
+  /** Node ids of the managers that count as unreachable. */
   readonly silent = new Set<string>();
   readonly parts: ControlApiParts = {
     ca: noCa,
@@ -89,7 +89,7 @@ export class ControlRig {
     return (await this.api.createService(context, wanted)).id;
   }
 
-  /** The network that services need to publish ports. */
+  /** Stores the ingress network, which services need to publish ports. */
   addIngress(): void {
     const network = newNetwork({
       id: 'net1',
@@ -98,7 +98,10 @@ export class ControlRig {
     this.proposer.fixture.change({ ops: [createOp({ kind: 'network', value: network })] });
   }
 
-  /** Two nodes, a network, and a service that was scaled, with a task of each revision. */
+  /**
+   * Stores two nodes, the ingress network, and a scaled service with one task for each of its two
+   * spec revisions.
+   */
   async populate(): Promise<void> {
     const { fixture } = this.proposer;
     const status = newNodeStatus({

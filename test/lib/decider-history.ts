@@ -24,7 +24,7 @@ import type { DeciderRig } from './decider-rig.ts';
 import { parseServiceSpec } from './decider-words.ts';
 import { allDeciders } from './loop-bench.ts';
 
-/** Nodes of the world. */
+/** The node ids of the cluster that the property tests build. */
 export const nodeIds = ['n1', 'n2', 'n3'];
 const serviceIds = ['web', 'job', 'slow'];
 
@@ -47,7 +47,7 @@ export type Action =
   | { readonly kind: 'decide'; readonly decider: number; readonly key: number };
 
 const small = fc.nat({ max: 40 });
-/** Any action. */
+/** A fast-check generator of random cluster events. */
 export const action: fc.Arbitrary<Action> = fc.oneof(
   {
     weight: 2,
@@ -136,7 +136,10 @@ export const action: fc.Arbitrary<Action> = fc.oneof(
 
 const deciders = allDeciders();
 
-/** Three nodes, three services, an ingress network that is almost too small. */
+/**
+ * Builds a test cluster of three nodes, four services, and an ingress network that is almost too
+ * small for them.
+ */
 export function newWorld(rig: DeciderRig): DeciderRig {
   rig.fixture.change({
     ops: [
@@ -210,7 +213,9 @@ function pick<Item>(items: readonly Item[], at: number): Item | undefined {
   return items[at % Math.max(1, items.length)];
 }
 
-/** Applies `step`; does nothing if the object it needs does not exist. */
+/**
+ * Applies one random cluster event. Does nothing if the object that the event needs does not exist.
+ */
 export function perform(rig: DeciderRig, step: Action): void {
   if (step.kind === 'advance') rig.advance(step.ms);
   else if (step.kind === 'node') rig.nodeState(pick(nodeIds, step.node) ?? '', step.state);
@@ -251,7 +256,7 @@ function respec(rig: DeciderRig, at: number, image: number): void {
   rig.update(service.id, { ...spec, task: newTaskSpec({ ...spec.task, container }) });
 }
 
-/** A node reports about a task that it has; states only go forward. */
+/** Makes a node report a new state for one of its tasks. Task states only move forward. */
 function report(rig: DeciderRig, at: number, state: TaskState): void {
   const task = pick([...rig.view.tasks()].filter(isPlaced), at);
   if (task === undefined || state <= task.reportedState || isTerminal(task)) return;

@@ -1,7 +1,7 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { jobRunStateName, type ServiceJob } from '../../proto/gen/objects.ts';
 
-/** The runs of a job, one line each, and the state of its schedule. */
+/** Describes a job as text: one line for each run, then the state of its cron schedule. */
 export function describeRuns(job: ServiceJob | undefined): readonly string[] {
   if (job === undefined) return ['not a job'];
   const runs = job.runs.map(({ iteration, state, scheduledAtMs }) => {

@@ -19,7 +19,7 @@ export function describeDrain({ view }: DeciderRig, node: string, part: string):
   return tasks.map(drainProgress);
 }
 
-/** One line for each move of a stored plan. */
+/** Describes a stored rebalance plan, with one line for each task move. */
 export function describeMoves(rebalance: ServiceRebalance | undefined): readonly string[] {
   return (rebalance?.moves ?? []).map(({ slot, fromNodeId, toNodeId, state, message }) => {
     const name = moveStateName(state).replace(/^move_?/i, '');

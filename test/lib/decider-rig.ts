@@ -30,7 +30,10 @@ import {
 } from '../../proto/gen/specs.ts';
 import { StoreFixture } from './store-fixture.ts';
 
-/** What one call of a decider gave. */
+/**
+ * The result of one call of a decider: its change sets, its wake-up delay, and whether more work
+ * remains.
+ */
 export interface DecidedCall {
   readonly sets: readonly Draft[];
   readonly wakeInMs: number | undefined;
@@ -54,13 +57,16 @@ export class DeciderRig {
     return this.fixture.view;
   }
 
-  /** Advances time on both clocks. */
+  /** Advances both the monotonic clock and the wall clock by `byMs`. */
   advance(byMs: number): void {
     this.nowMs += byMs;
     this.fixture.wallMs += byMs;
   }
 
-  /** Decides once, without applying. Placeholders are replaced by ids. */
+  /**
+   * Calls a decider once without applying its change sets. Placeholders in the sets are replaced by
+   * ids.
+   */
   ask(decider: Decider, key: string, rows = 1_000_000): DecidedCall {
     const time = { nowMs: this.nowMs, clusterMs: this.fixture.wallMs };
     const decision = decider.decide(this.view, key, time, new RowBudget(rows));
@@ -72,7 +78,7 @@ export class DeciderRig {
     };
   }
 
-  /** Applies the sets; none may be refused. */
+  /** Applies change sets to the store, and throws if the store refuses one. */
   apply(sets: readonly Draft[]): void {
     for (const draft of sets) this.fixture.change(draft);
   }
@@ -97,7 +103,10 @@ export class DeciderRig {
     throw new Error(`${decider.name} does not come to rest for ${key}`);
   }
 
-  /** Decides, applies, decides again: the second time there is nothing to do. */
+  /**
+   * Calls a decider and applies its change sets, then asserts that a second call finds nothing to
+   * do.
+   */
   settleAtOnce(decider: Decider, key: string): DecidedCall {
     const call = this.ask(decider, key);
     this.apply(call.sets);
@@ -118,7 +127,7 @@ export class DeciderRig {
     throw new Error('the deciders do not come to rest together');
   }
 
-  /** A node that is ready, active, and whose engine answers, unless told otherwise. */
+  /** Stores a node that by default is ready and active, and has an available engine. */
   node(id: string, options: NodeOptions = {}): void {
     const { state = NodeState.nodeReady, spec = {}, description = {}, address = '' } = options;
     this.fixture.node(id, {
@@ -199,7 +208,7 @@ export class DeciderRig {
     });
   }
 
-  /** The node reports `state` of the task. */
+  /** Stores `state` as the task's status, as if its node had reported it. */
   report(task: TaskRow, state: TaskState, error = ''): void {
     const home = { table: Table.tasks, key: task.id, facet: Facet.status };
     const value = newTaskStatus({ state, error, appliedAtMs: this.fixture.wallMs });
@@ -212,7 +221,7 @@ export class DeciderRig {
     this.fixture.change({ ops: [putOp(home, { kind: 'taskDesired', value })] });
   }
 
-  /** Tasks of a service by slot, then by age. */
+  /** The tasks of a service, sorted by slot and then by creation time. */
   tasks(serviceId: string): readonly TaskRow[] {
     return this.view
       .tasksOfService(serviceId as never)

@@ -22,7 +22,10 @@ import {
   type UpdateConfig,
 } from '../../proto/gen/specs.ts';
 
-/** A command of a script: its name, the plain words after it, and its `name=value` words. */
+/**
+ * A parsed line of a decider script: the command name, its positional arguments, and its
+ * `name=value` options.
+ */
 export interface Command {
   readonly name: string;
   readonly words: readonly string[];
@@ -43,14 +46,14 @@ export function parseCommand(line: string): Command {
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-/** `5s`, `250ms` and the like, in milliseconds. */
+/** Parses a duration such as `5s` or `250ms` into milliseconds. */
 export function parseMs(text: string): number {
   const match = /^(\d+)(ms|s|m|h)$/.exec(text);
   if (match === null) throw new Error(`not a duration: ${text}`);
   return Number(match[1]) * (unitsMs[match[2] ?? ''] ?? 1);
 }
 
-/** `a:x,b:y` as a map. */
+/** Parses labels written as `a:x,b:y` into a map. */
 export function parseLabels(text: string | undefined): ReadonlyMap<string, string> {
   const pairs = list(text).map((pair) => pair.split(':') as [string, string]);
   return new Map(pairs);
@@ -60,7 +63,7 @@ export function list(text: string | undefined): readonly string[] {
   return text === undefined || text === '' ? [] : text.split(',');
 }
 
-/** A service's spec from the options of a `service` command. */
+/** Builds a service spec from the options of a script's `service` command. */
 export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<ServiceSpec> {
   const grace = options.get('grace');
   return {
@@ -100,7 +103,7 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
   };
 }
 
-/** The labels for the options `depends` and `stack`. */
+/** Builds the service labels for the script options `depends` and `stack`. */
 function dependencyLabels(options: ReadonlyMap<string, string>): (readonly [string, string])[] {
   const labels = { depends: 'shoal.depends-on', stack: 'com.docker.stack.namespace' };
   return Object.entries(labels).flatMap(([option, label]) => {
@@ -109,7 +112,7 @@ function dependencyLabels(options: ReadonlyMap<string, string>): (readonly [stri
   });
 }
 
-/** Undefined when nothing is said of updates. */
+/** Parses a script command's rolling-update options; undefined if it has none. */
 function parseUpdate(options: ReadonlyMap<string, string>): UpdateConfig | undefined {
   const words = ['parallel', 'pause', 'monitor', 'ratio', 'onfailure', 'order'];
   if (!words.some((word) => options.has(word))) return undefined;
@@ -145,7 +148,7 @@ function parseRestart(options: ReadonlyMap<string, string>): ReturnType<typeof n
   });
 }
 
-/** `8080:80`, `0:80/udp`, `host:8080:80`. */
+/** Parses a published port such as `8080:80`, `0:80/udp` or `host:8080:80`. */
 function parsePort(text: string): PortConfig {
   const match = /^(host:)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text);
   if (match === null) throw new Error(`not a port: ${text}`);
@@ -157,7 +160,10 @@ function parsePort(text: string): PortConfig {
   });
 }
 
-/** A replicated job takes `replicas` as its total, and `concurrent`. */
+/**
+ * Parses a script command's service mode. For a replicated job, `replicas` is the total completions
+ * and `concurrent` the concurrency limit.
+ */
 function parseMode(options: ReadonlyMap<string, string>): ServiceMode['mode'] {
   const replicas = Number(options.get('replicas') ?? '1');
   const mode = options.get('mode');
@@ -168,7 +174,10 @@ function parseMode(options: ReadonlyMap<string, string>): ServiceMode['mode'] {
   return { kind: 'replicatedJob', value: { maxConcurrent, totalCompletions: replicas } };
 }
 
-/** `schedule=30_2_*_*_* timezone=Europe/Berlin overlap=allow`; an empty value leaves the label out. */
+/**
+ * Builds cron labels from script options such as `schedule=30_2_*_*_* timezone=Europe/Berlin
+ * overlap=allow`. An empty value omits the label.
+ */
 function cronLabels(options: ReadonlyMap<string, string>): readonly [string, string][] {
   return ['schedule', 'timezone', 'overlap']
     .map((name): [string, string] => [`shoal.cron.${name}`, options.get(name) ?? ''])

@@ -63,10 +63,10 @@ type Handler = (command: Command) => readonly string[];
  */
 export class DeciderWorld {
   readonly #rig = new DeciderRig();
-  /** Names of tasks as they were given, also when the row is gone. */
+  /** The script name of each task, by task id. A name is kept after its task is deleted. */
   readonly #names = new Map<string, string>();
   readonly #ordinals = new Map<string, number>();
-  /** What the last command said of each service. */
+  /** The script options that each service was last created or updated with, by service id. */
   readonly #options = new Map<string, ReadonlyMap<string, string>>();
   readonly #deciders: Readonly<Record<string, () => Decider>> = {
     replicated: () => new ReplicatedDecider(),
@@ -123,7 +123,7 @@ export class DeciderWorld {
       return [];
     },
     status: ({ words: [id = ''] }) => [this.#status(id)],
-    // Nodes move their tasks towards the desired state, once.
+    // `work SERVICE` makes the nodes move the service's tasks to their desired states, once.
     work: ({ words: [id = ''] }) => {
       for (const task of this.#rig.tasks(id)) this.#workOn(task);
       return [];
@@ -150,7 +150,7 @@ export class DeciderWorld {
       this.#rig.desire(this.#taskNamed(name), TaskState[state as keyof typeof TaskState]);
       return [];
     },
-    // Advances time until `clock 2027-03-28T01:00:00Z`.
+    // `clock 2027-03-28T01:00:00Z` advances the clock to that time.
     clock: ({ words: [time = ''] }) => {
       this.#rig.advance(Date.parse(time) - this.#rig.fixture.wallMs);
       return [];
@@ -185,7 +185,7 @@ export class DeciderWorld {
     claims: ({ words: [prefix = ''] }) => this.#claims(prefix),
   };
 
-  /** Runs one line; gives what it prints. */
+  /** Runs one script command and returns its output lines. */
   run(line: string): readonly string[] {
     const command = parseCommand(line);
     const handler = this.#handlers[command.name];
@@ -276,7 +276,10 @@ export class DeciderWorld {
     ];
   }
 
-  /** `decide-late update service/web web.1#1 running`: the report comes between the decision and its effect. */
+  /**
+   * `decide-late update service/web web.1#1 running` makes a task report its state after a decider
+   * has decided, but before the decision is applied.
+   */
   #decideLate({ words: [name = '', scope = '', ...report] }: Command): readonly string[] {
     const { sets } = this.#rig.ask(this.#decider(name), scope);
     const lines = sets.map((draft) => this.#describe(draft));
@@ -350,7 +353,7 @@ export class DeciderWorld {
     return `${this.#named(status.message)}: slots=${status.slots}${failed}`;
   }
 
-  /** `text` with the names of tasks for their ids. */
+  /** Replaces the task ids in `text` with the tasks' script names. */
   #named(text: string): string {
     return text
       .split(' ')

@@ -49,7 +49,7 @@ import type { StoreFixture } from './store-fixture.ts';
 import { nodeId, StoreProposer } from './store-proposer.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** Reads one stream to its end and keeps what came. */
+/** Reads an RPC stream to its end and records the messages. */
 export class Reader<Message> {
   readonly messages: Message[] = [];
   /** Why the stream ended; undefined while it is open. */
@@ -69,7 +69,7 @@ export class Reader<Message> {
   }
 }
 
-/** A node as the dispatcher sees it. */
+/** A fake node that calls the dispatcher's RPCs, as an agent does. */
 export class NodeClient {
   readonly client: DispatcherClient;
   readonly #rig: DispatcherRig;
@@ -104,7 +104,7 @@ export class NodeClient {
     return this.read(this.client.endpoints(request, this.options));
   }
 
-  /** Acknowledges the endpoints of `version`. */
+  /** Tells the dispatcher that the node has applied the service endpoints of `version`. */
   async acknowledge(version: number): Promise<void> {
     const request = newAcknowledgeEndpointsRequest({ sessionId: this.sessionId, version });
     await this.client.acknowledgeEndpoints(request, this.options);
@@ -117,7 +117,7 @@ export class NodeClient {
     await this.client.describe(request, this.options);
   }
 
-  /** Advances time, with heartbeats. */
+  /** Advances virtual time by `durationMs` while the node sends a heartbeat every 5 seconds. */
   async live(durationMs: number): Promise<void> {
     for (let leftMs = durationMs; leftMs > 0; leftMs -= 5000) {
       await this.beat();
@@ -125,7 +125,9 @@ export class NodeClient {
     }
   }
 
-  /** Sends the last heartbeat before a restart or a leave. */
+  /**
+   * Sends a node's last heartbeat, which announces that the node restarts or leaves the cluster.
+   */
   async announce(intent: 'returning' | 'leaving'): Promise<void> {
     const request = newHeartbeatRequest({ sessionId: this.sessionId, [intent]: true });
     const answered = this.client.heartbeat(request, this.options);
@@ -194,7 +196,10 @@ export class DispatcherRig {
     this.lead(0, this.stop.signal);
   }
 
-  /** Serves nodes, without leading. */
+  /**
+   * Starts the dispatcher as on a follower: it serves node sessions but does not run the leader's
+   * liveness check.
+   */
   serve(): void {
     this.group.spawn('dispatcher', () => this.dispatcher.run(this.stop.signal));
   }
@@ -219,7 +224,7 @@ export class DispatcherRig {
     return this.fixture.view.task(asId<'task'>(id))?.reportedState;
   }
 
-  /** A service with a published port, whose tasks have addresses on the ingress network. */
+  /** Stores the ingress network and a service `web` with a published port. */
   web(): void {
     const network = newNetwork({
       id: 'ingress',

@@ -4,14 +4,14 @@ import { createConnection } from 'node:net';
 import dnsPacket, { type DecodedPacket, type Packet, type RecordType } from 'dns-packet';
 import { readMessages, withLength } from '../../worker/proxy/process/dns/tcp-messages.ts';
 
-/** A DNS server, and the address from which it is asked. */
+/** The address of a DNS server, and the source address for queries to it. */
 export interface DnsRoute {
   readonly host: string;
   readonly port: number;
   readonly from: string;
 }
 
-/** A loopback address of this test process alone, for a server whose port is fixed. */
+/** A loopback address unique to this test process, for a server whose port is fixed. */
 export const ownLoopback = `127.${String(100 + (process.pid >> 16))}.${String((process.pid >> 8) & 255)}.${String(process.pid & 255)}`;
 
 export function queryOf(name: string, type: RecordType = 'A', more: Packet = {}): Buffer {
@@ -23,7 +23,10 @@ export function queryOf(name: string, type: RecordType = 'A', more: Packet = {})
   });
 }
 
-/** Sends the messages and returns the first response. @throws when the port is closed, or after `waitMs` */
+/**
+ * Sends DNS messages over UDP and returns the first response.
+ * @throws if the port is closed, or after `waitMs` without a response
+ */
 export async function askUdp(
   route: DnsRoute,
   messages: Buffer | readonly Buffer[],
@@ -38,7 +41,7 @@ export async function askUdp(
   return dnsPacket.decode(response);
 }
 
-/** Sends the messages on one connection, ends it, and returns all responses. */
+/** Sends DNS messages on one TCP connection, half-closes it, and returns all responses. */
 export async function askTcp(
   { host, port, from }: DnsRoute,
   ...messages: readonly Buffer[]
@@ -50,7 +53,7 @@ export async function askTcp(
   return responses;
 }
 
-/** The data of the answers. */
+/** The record data of each answer in a DNS response. */
 export function dataOf(response: DecodedPacket | undefined): unknown[] {
   return (response?.answers ?? []).map((answer) => ('data' in answer ? answer.data : undefined));
 }

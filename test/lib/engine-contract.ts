@@ -10,13 +10,15 @@ import type {
 import { isShoalError, type ErrorCodeName } from '../../common/pure/errors.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 
-/** An engine that holds the test image and nothing else of a test's. */
+/**
+ * The engine under contract test. It starts with the test image and no test containers or networks.
+ */
 export interface ContractWorld {
   readonly engine: EngineApi;
   readonly image: string;
-  /** Waits for `call`, letting time pass where time is virtual. */
+  /** Waits for `call`, and advances the clock meanwhile if the engine runs on virtual time. */
   readonly run: <T>(call: Promise<T>) => Promise<T>;
-  /** Lets a little time pass. */
+  /** Waits briefly, in real or virtual time, between two polls of the engine. */
   readonly pause: () => Promise<void>;
   /** Force-disconnects a container from a network, as an operator might. */
   readonly disconnect: (network: string, container: string) => Promise<void>;
@@ -25,7 +27,7 @@ export interface ContractWorld {
 const signal = new AbortController().signal;
 let names = 0;
 
-/** A name that no other test of this process uses. */
+/** A container or network name that no other test of this process uses. */
 function uniqueName(): string {
   names += 1;
   return `contract-${process.pid}-${names}`;
@@ -537,7 +539,7 @@ async function collect(stream: AsyncIterable<EngineEvent>, into: EngineEvent[]):
   try {
     for await (const event of stream) into.push(event);
   } catch {
-    // The end that the test asked for.
+    // The test ends the event stream by aborting it, so the error is expected.
   }
 }
 

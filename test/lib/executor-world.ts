@@ -17,7 +17,7 @@ import { plainNetworks } from './plain-networks.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { MemoryFiles } from './memory-files.ts';
 
-/** Never aborts. */
+/** An abort signal that never fires. */
 export const signal: AbortSignal = new AbortController().signal;
 
 export const ingress: NodeNetwork = newNodeNetwork({
@@ -32,17 +32,20 @@ export function silent(): void {
   // The test ignores progress reports.
 }
 
-/** Executors of one node over a fake engine, on virtual time. */
+/** A test setup with one node's Docker executor over a fake engine, on virtual time. */
 export interface ExecutorWorld {
   readonly clock: VirtualClock;
   readonly engine: FakeEngine;
   readonly kernel: FakeKernel;
-  /** Of `executor`. They take overlay networks once they are probed. */
+  /**
+   * The network manager that `executor` uses. It supports overlay networks once it has probed the
+   * host.
+   */
   readonly networks: NodeNetworks;
   readonly executor: DockerExecutor;
-  /** Makes the executor of another daemon. */
+  /** Creates another executor on the same engine, as a second or restarted daemon would. */
   readonly makeExecutor: (networks?: NodeNetworks, nodeId?: string) => DockerExecutor;
-  /** Advances time until `call` is done. */
+  /** Advances virtual time until `call` settles. */
   readonly run: <T>(call: Promise<T>) => Promise<T>;
   /** Prepares and starts a task. */
   readonly launch: (assignment: Assignment) => Promise<void>;
@@ -100,7 +103,7 @@ export function onIngress(taskId: string, address: string): Assignment {
   );
 }
 
-/** Follows the executor's events in the background. */
+/** Records the executor's events in the background until `stop` is called. */
 export function follow(executor: DockerExecutor): {
   readonly seen: ExecutorEvent[];
   stop(): Promise<void>;

@@ -39,15 +39,18 @@ export class FakeManagers implements ClusterNets {
    * 10.0.0.9:2377`.
    */
   readonly moved: string[] = [];
-  /** What the next node becomes, or the node has become. */
+  /** The role that the fake managers grant in the next join or certificate renewal. */
   role: NodeRole = NodeRole.worker;
   raftId = 77;
-  /** How far the managers' clock is ahead; undefined for managers that do not tell their time. */
+  /**
+   * Milliseconds that the managers' clock is ahead of the node's; undefined if the managers do not
+   * report their time.
+   */
   skewMs: number | undefined = 0;
   managers: readonly ManagerAddress[] = [address('m1', 1), address('m2', 2)];
-  /** Follows the root in the unauthenticated response to `Root`. */
+  /** PEM text that is appended to the root certificate in the unauthenticated `Root` response. */
   appendedPem = '';
-  /** Changes an answer before it leaves. */
+  /** A hook that can alter a join or renewal response before the fake manager sends it. */
   spoil: (response: JoinResponse) => JoinResponse | Promise<JoinResponse> = (response) => response;
   readonly #clock: Clock;
   readonly #servers = new Map<string, MemoryRpcServer>();
@@ -169,7 +172,7 @@ export class FakeManagers implements ClusterNets {
   }
 }
 
-/** A manager as address books name it: `m1` is at `m1:2377`. */
+/** Builds a manager's address entry: manager `m1` listens at `m1:2377`. */
 export function address(nodeId: string, raftId: number): ManagerAddress {
   return newManagerAddress({ nodeId, address: `${nodeId}:2377`, raftId });
 }

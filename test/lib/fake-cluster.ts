@@ -51,12 +51,18 @@ import { ControlRig } from './control-rig.ts';
 export const fakeNodeId = 'node0000000000000000000a1';
 export const fakeNetworkId = 'net00000000000000000000a1';
 const fakeClusterId = 'cluster000000000000000a1a';
-/** 2026-01-01 00:00:00 UTC plus 1.5 s: shows how fractions are written. */
+/**
+ * The timestamp of all fake objects: 2026-01-01 00:00:01.5 UTC. The half second tests how fractions
+ * are formatted.
+ */
 export const fakeTimeMs = 1_767_225_601_500;
 
 /** An in-memory single-node cluster for API tests. It starts every task at once. */
 export class FakeCluster implements ClusterApi {
-  /** The real use cases, over a store of their own. */
+  /**
+   * The secret, config, move, route and token APIs are the production code, each over its own
+   * store.
+   */
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
   readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
@@ -64,12 +70,12 @@ export class FakeCluster implements ClusterApi {
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];
-  /** Thrown by the next call instead of an answer. */
+  /** If set, the next API call fails with this error. */
   failure: ShoalError | undefined;
   clusterSpec: ClusterSpec = newClusterSpec({ name: 'default', taskHistoryRetentionLimit: 5 });
   nodeSpec: NodeSpec = newNodeSpec({ role: NodeRole.manager });
   version = 10;
-  /** Of the last list of nodes or tasks. */
+  /** The filters passed to the last `listNodes` or `listTasks` call. */
   filters: Filters | undefined;
   #nextId = 0;
 
@@ -252,9 +258,9 @@ export class FakeCluster implements ClusterApi {
     return this.#do(`removeNetwork ${ref}`, () => undefined);
   }
 
-  /** What `logs` gives, after which it ends; unless it follows. */
+  /** The messages that `logs` yields. The stream then ends, unless the caller follows it. */
   logMessages: LogMessage[] = [];
-  /** What it was asked for last. */
+  /** The arguments of the last `logs` call. */
   logsAsked: { readonly selector: LogSelector; readonly options: LogOptions } | undefined;
   openLogs = 0;
 
@@ -374,7 +380,7 @@ function notFound(kind: string, ref: string): ShoalError {
   return new ShoalError('notFound', `${kind} not found`, { fields: { kind, ref } });
 }
 
-/** A node that becomes manager of a `FakeCluster` at once. */
+/** A fake node for API tests. `init` makes it the manager of a `FakeCluster` at once. */
 export class FakeNodeControl implements NodeControl {
   readonly api: FakeCluster = new FakeCluster();
   state: SwarmState = 'inactive';
@@ -382,12 +388,12 @@ export class FakeNodeControl implements NodeControl {
   warnings: string[] = [];
   lastInit: InitRequest | undefined;
   lastJoin: JoinRequest | undefined;
-  /** What joining ends with; the node becomes a worker when undefined. */
+  /** If set, `join` fails with this error. Otherwise the node joins as a worker. */
   joinFailure: ShoalError | undefined;
   readonly memory: EventHistory = new EventHistory();
   readonly #ended = new AbortController();
 
-  /** A node that is a manager already. */
+  /** Creates a fake node that is already an active manager. */
   static manager(): FakeNodeControl {
     const control = new FakeNodeControl();
     control.state = 'active';

@@ -3,13 +3,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** A request as the fake daemon saw it. */
+/** An HTTP request that the fake daemon received. */
 export interface SeenRequest {
   readonly method: string;
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: unknown;
-  /** The body as it came, for numbers that `body` cannot hold. */
+  /** The raw request body, for checking numbers that lose precision in the parsed `body`. */
   readonly text: string;
 }
 
@@ -21,12 +21,12 @@ export interface FakeAnswer {
   readonly status?: number;
   readonly json?: unknown;
   readonly text?: string;
-  /** Pieces that go out one after the other. */
+  /** Chunks of the response body, which are written one after the other. */
   readonly pieces?: readonly Uint8Array[];
-  /** Leaves the answer without an end after its pieces. */
+  /** If true, the response stays open after its last chunk. */
   readonly endless?: boolean;
   readonly hangUp?: boolean;
-  /** Leaves the client without an answer. */
+  /** If true, the daemon never responds to the request. */
   readonly silent?: boolean;
 }
 
@@ -49,7 +49,7 @@ export class FakeDaemon implements AsyncDisposable {
     });
   }
 
-  /** Starts one that has no routes yet. */
+  /** Starts a fake daemon that has no routes yet. */
   static async start(): Promise<FakeDaemon> {
     const daemon = new FakeDaemon(await mkdtemp(join(tmpdir(), 'shoal-cli-')));
     await new Promise<void>((resolve) => {
@@ -62,18 +62,18 @@ export class FakeDaemon implements AsyncDisposable {
     return join(this.folder, 'd.sock');
   }
 
-  /** What `--host` wants. */
+  /** The daemon's socket URL, as the CLI's `--host` flag takes it. */
   get host(): string {
     return `unix://${this.socketPath}`;
   }
 
-  /** Says how `route` is answered from now on. */
+  /** Sets the response to all later requests for `route`. */
   answer(route: string, answer: Answerer): this {
     this.#routes.set(route, answer);
     return this;
   }
 
-  /** The requests of one route, in their order. */
+  /** The requests that the daemon received for `route`, oldest first. */
   seen(route: string): readonly SeenRequest[] {
     return this.requests.filter((request) => `${request.method} ${request.path}` === route);
   }

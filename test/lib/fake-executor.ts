@@ -22,9 +22,11 @@ export class FakeExecutor implements Executor {
   readonly containers = new Map<string, ContainerView>();
   /** Tasks whose container a shutdown of the engine stopped. */
   readonly stoppedByEngine = new Set<string>();
-  /** Calls that change something, as `prepare a`, in order. */
+  /**
+   * A log of the executor calls that change containers, in order, such as `prepare a` for task `a`.
+   */
   readonly calls: string[] = [];
-  /** What a started container's health is. */
+  /** The health status that a container gets when it starts. */
   startHealth: ContainerView['health'] = 'none';
   description: NodeDescription = newNodeDescription({ hostname: 'one', engineAvailable: true });
   #isDown = false;
@@ -39,7 +41,10 @@ export class FakeExecutor implements Executor {
     this.#failures.set(call, [...(this.#failures.get(call) ?? []), error]);
   }
 
-  /** Calls of that kind wait until the result is called, or their signal aborts. */
+  /**
+   * Blocks executor calls of this kind until the returned function is called or their signal
+   * aborts.
+   */
   hold(call: ExecutorCall): () => void {
     const gate = Promise.withResolvers<void>();
     this.#gates.set(call, gate);
@@ -49,7 +54,7 @@ export class FakeExecutor implements Executor {
     };
   }
 
-  /** The engine goes, or comes back. */
+  /** Makes the fake engine available or unavailable, and emits the matching event. */
   setAvailable(isAvailable: boolean): void {
     this.#isDown = !isAvailable;
     this.description = { ...this.description, engineAvailable: isAvailable };

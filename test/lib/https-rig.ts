@@ -27,7 +27,7 @@ import { KeptLog } from './kept-log.ts';
 const realClock = new NodeClock();
 const platform = nodeHttpsPlatform(new X509Signer());
 
-/** A node's agent, and the table that its proxy would have. */
+/** A test node: its agent's RPC server, and the TLS certificate table that its proxy would hold. */
 interface RigNode {
   readonly table: CertificateTable;
   readonly calls: MemoryRpcServer;
@@ -43,18 +43,27 @@ export function until<Value>(check: () => Value | Promise<Value>): Promise<NonNu
   return vi.waitUntil(check, { timeout: 20_000, interval: 5 }) as Promise<NonNullable<Value>>;
 }
 
-/** A manager's certificates over a real store and real cryptography, with two nodes. It has no leader until `lead` is called. */
+/**
+ * A manager's HTTPS certificate service over a real store and real cryptography, with two nodes.
+ * There is no leader until `lead` is called.
+ */
 export class HttpsRig implements AsyncDisposable {
   readonly #control = new ControlRig();
   readonly proposer = this.#control.proposer;
   readonly log = new KeptLog();
   readonly nodes = new Map<string, RigNode>();
   readonly collectors = new Set<Collector>();
-  /** Answers the requests to ACME servers. It refuses them all unless a test replaces it. */
+  /**
+   * Handles the manager's requests to ACME servers. By default every request fails with "connection
+   * refused".
+   */
   request: HttpsPlatform['request'] = () => Promise.reject(new Error('connection refused'));
   requests = 0;
   #aheadMs = 0;
-  /** Real time. Polling is twenty times faster, and `lead` can move the wall clock. */
+  /**
+   * A real-time clock whose sleeps of up to 5 seconds run twenty times faster. `lead` and `skip`
+   * can move it forward.
+   */
   readonly clock: Clock = {
     nowMs: () => realClock.nowMs() + this.#aheadMs,
     wallMs: () => realClock.wallMs() + this.#aheadMs,
@@ -131,7 +140,7 @@ export class HttpsRig implements AsyncDisposable {
     return node;
   }
 
-  /** Replaces the leader, after `laterMs` have passed. */
+  /** Stops the current leader, moves the clock forward by `laterMs`, and starts a new leader. */
   async lead(laterMs = 0): Promise<void> {
     await this.#leading?.[Symbol.asyncDispose]();
     this.skip(laterMs);

@@ -1,6 +1,6 @@
 import type { Log, LogFields, LogLevel } from '../../common/ports/log.ts';
 
-/** A log that keeps its lines for the test to look at. */
+/** A logger that records its lines in memory for a test to inspect. */
 export class KeptLog implements Log {
   readonly lines: {
     readonly level: LogLevel;

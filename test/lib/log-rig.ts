@@ -44,10 +44,10 @@ export function containerOf(taskId: string): string {
   return `task-${taskId}`;
 }
 
-/** One reader of logs, as a client of the API is. */
+/** A client that reads a service's or task's log stream and records the messages. */
 export class LogClient {
   readonly texts: string[] = [];
-  /** What is missing. */
+  /** The notices in the stream that logs of a node or task are missing. */
   readonly missing: string[] = [];
   readonly messages: LogMessage[] = [];
   /** How the log stream ended; undefined while it is open. */
@@ -61,7 +61,7 @@ export class LogClient {
     return this.#abort.signal;
   }
 
-  /** Reads `count` more messages, then stalls. */
+  /** Lets the client read `count` more log messages, after which it stalls. */
   eat(count: number): void {
     this.#appetite = count;
     this.#hungry?.();
@@ -100,7 +100,7 @@ export class LogClient {
   }
 }
 
-/** A node whose worker can give logs. */
+/** A test node that serves container logs from a fake engine. */
 export class LogNode {
   readonly engine: FakeEngine;
   readonly server: LogServer;
@@ -130,7 +130,11 @@ export class LogNode {
     });
   }
 
-  /** Opens a session and listens until `disconnect`. @param over another way to the manager. @param to which manager */
+  /**
+   * Opens a session with a manager and serves log requests until `disconnect`.
+   * @param over wraps the channel to the manager
+   * @param to the manager to connect to
+   */
   connect(
     over: (channel: RpcChannel) => RpcChannel = (channel) => channel,
     to: LogManager = this.#rig.manager,
@@ -152,13 +156,13 @@ export class LogNode {
     this.#session.abort(new ShoalError('unavailable', 'the session ended'));
   }
 
-  /** Turns to another manager. */
+  /** Moves the node's session to another manager. */
   moveTo(manager: LogManager): void {
     this.disconnect();
     this.connect(undefined, manager);
   }
 
-  /** Streams of logs that the engine has open. */
+  /** The number of container log streams that are open on the node's engine. */
   get openStreams(): number {
     return this.engine.containers().reduce((sum, { log }) => sum + log.readerCount, 0);
   }
@@ -170,7 +174,7 @@ export class LogManager {
   readonly broker: LogBroker;
   readonly server: MemoryRpcServer;
   readonly elsewhere = new RemoteSessions();
-  /** Readers that other managers have had here. */
+  /** The number of log streams that other managers have opened on this manager. */
   relayed = 0;
   readonly #rig: LogRig;
   readonly #observed: { readonly managerId: string };
@@ -204,7 +208,7 @@ export class LogManager {
     );
   }
 
-  /** A connection of a node to this manager. */
+  /** Opens an RPC channel from a node to this manager. */
   channel(node: string, role: 'worker' | 'manager' = 'worker'): MemoryRpcChannel {
     return this.server.channel({ nodeId: nodeId(node), clusterId: asId<'cluster'>('c'), role });
   }
@@ -220,13 +224,16 @@ export class LogManager {
     return id;
   }
 
-  /** Its connections to other managers break; the next call connects again. */
+  /** Breaks this manager's connections to other managers. The next call reconnects. */
   breakLinks(): void {
     for (const link of this.#links) link.disconnect();
     this.#links.clear();
   }
 
-  /** Its process ends. Nodes with sessions are to be disconnected before, or after. */
+  /**
+   * Stops this manager. The caller must disconnect the nodes that have sessions with it, before or
+   * afterwards.
+   */
   async stop(): Promise<void> {
     if (this.#rig.managers.get(this.id) === this) this.#rig.managers.delete(this.id);
     this.broker[Symbol.dispose]();
@@ -266,7 +273,7 @@ export class LogRig implements AsyncDisposable {
   readonly group = new TaskGroup();
   readonly nodes = new Map<string, LogNode>();
   readonly managers = new Map<string, LogManager>();
-  /** The first. */
+  /** The first manager, which nodes and log clients use by default. */
   readonly manager: LogManager;
   readonly #replaced = new Set<() => void>();
   #isPassingOver = false;
@@ -301,14 +308,14 @@ export class LogRig implements AsyncDisposable {
     return this.manager.broker;
   }
 
-  /** To be added before nodes have sessions that it has to know of. */
+  /** Adds a manager. It learns only of the node sessions that open after this call. */
   addManager(id: string): LogManager {
     const manager = new LogManager(this, id);
     this.managers.set(id, manager);
     return manager;
   }
 
-  /** A connection of a node to the first manager. */
+  /** Opens an RPC channel from a node to the first manager. */
   channel(node: string): MemoryRpcChannel {
     return this.manager.channel(node);
   }
@@ -317,7 +324,7 @@ export class LogRig implements AsyncDisposable {
     return this.manager.openSession(node, signal);
   }
 
-  /** A node that is ready and has not connected yet. */
+  /** Adds a node in state `ready` that has not connected to a manager yet. */
   node(id: string): LogNode {
     const status = newNodeStatus({ state: NodeState.nodeReady });
     this.proposer.fixture.node(id, { status });
@@ -332,7 +339,10 @@ export class LogRig implements AsyncDisposable {
     return node;
   }
 
-  /** A task of `web` whose container runs, unless its state says otherwise. */
+  /**
+   * Stores a task of service `web` on node `on`, and starts its container if `state` is `starting`
+   * or later.
+   */
   async task(id: string, on: string, state: TaskState = TaskState.running): Promise<void> {
     this.proposer.fixture.task(id, {
       serviceId: 'web',
@@ -364,7 +374,10 @@ export class LogRig implements AsyncDisposable {
     this.proposer.fixture.change({ ops: [deleteOp(table, key)] });
   }
 
-  /** Reads logs; what is ready has come. @param at the first manager when absent */
+  /**
+   * Starts a log client, and returns it once the available messages have arrived.
+   * @param at the manager to read from; by default the first
+   */
   async read(
     options: Partial<LogOptions> = {},
     target: LogTarget = { kind: 'service', id: asId<'service'>('web') },

@@ -28,7 +28,10 @@ import { spreadPlanner } from '../../manager/plan/rebalance-plan.ts';
  */
 export type Fate = 'apply' | 'drop' | 'lose answer' | 'lose set';
 
-/** Applies each set after a while, or lets happen to it what the test says. */
+/**
+ * A proposer that applies each change set after 5 virtual milliseconds, unless the test makes it
+ * drop the set or lose the result.
+ */
 class SlowProposer implements ProposerPort {
   readonly sets: SetRequest[] = [];
   fate: (set: SetRequest) => Fate = () => 'apply';
@@ -71,11 +74,14 @@ export class LoopBench {
   /** The number of proposed sets at each point where the loop yielded. */
   readonly turns: number[] = [];
   controller = new AbortController();
-  /** Differs for each leadership, so that none repeats an id. */
+  /**
+   * The control loop's random seed. It changes with each leadership, so that no id is generated
+   * twice.
+   */
   #seed = 6;
   #ended: Promise<void> = Promise.resolve();
 
-  /** The deciders of one leadership. */
+  /** Starts a control loop that runs `deciders`, as a newly elected leader does. */
   lead(deciders: readonly Decider[] = allDeciders(), term = 1): void {
     const metrics: LoopMetrics = {
       decided: () => undefined,

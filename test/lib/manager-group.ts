@@ -33,10 +33,15 @@ import { MemoryDisk } from './memory-disk.ts';
 import { noSigner } from './no-signer.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** How long anything may take, in virtual milliseconds. */
+/**
+ * The time limit for each step of a manager group, such as a start or a join, in virtual
+ * milliseconds.
+ */
 const runLimitMs = 60_000;
 const managerToken = 'SWMTKN-1-manager';
-/** SubjectPublicKeyInfo of a key on P-256, up to the point. */
+/**
+ * The hex DER prefix of a P-256 SubjectPublicKeyInfo, which the curve point's coordinates follow.
+ */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';
 
 /** The state of a manager that survives a restart. */
@@ -45,15 +50,18 @@ interface Member {
   readonly nodeId: string;
   readonly raftId: number;
   readonly known: readonly ManagerAddress[];
-  /** Incarnation of the cluster, as the node keeps it. */
+  /**
+   * The cluster incarnation that the node has persisted. It grows when a cluster is recovered by
+   * force.
+   */
   incarnation: number;
-  /** The address of its machine. */
+  /** The IP address of the manager's machine. */
   host: string;
   disk: MemoryDisk;
   life: Life | undefined;
 }
 
-/** One process of a manager. */
+/** The in-memory state of one run of a manager's process. */
 interface Life {
   readonly admission: PeerAdmission;
   readonly manager: Manager;
@@ -61,7 +69,7 @@ interface Life {
   readonly server: MemoryRpcServer;
   readonly channels: Set<MemoryRpcChannel>;
   readonly ended: AbortController;
-  /** Where it sends to, by raft id. */
+  /** The addresses to which this manager sends Raft messages, by the peer's Raft id. */
   readonly places: Map<number, string>;
   /** The leadership that consensus last reported to the main thread. */
   leadership: Leadership;
@@ -71,7 +79,7 @@ interface Life {
 
 interface BeginOptions {
   readonly bootstrap?: Bootstrap;
-  /** Starts the manager as the only member of a recovered cluster. */
+  /** If true, the manager starts as the only member of a recovered cluster. */
   readonly recovers?: boolean;
 }
 
@@ -87,13 +95,13 @@ export interface ManagerGroupOptions {
 export class ManagerGroup {
   readonly clock = new VirtualClock();
   readonly members: Member[] = [];
-  /** What ended a manager, or would have. */
+  /** The fatal errors that the managers have reported. */
   readonly failures: unknown[] = [];
-  /** Numbers of the managers that had to end. */
+  /** The member numbers of the managers that reported a fatal error. */
   readonly failed = new Set<number>();
   readonly #random: Random;
   readonly #changes: Partial<DriverOptions>;
-  /** Numbers of the isolated members. */
+  /** The member numbers of the managers that are cut off from the network. */
   readonly #isolated = new Set<number>();
   readonly #latency: Random;
   #lives = 0;
@@ -104,7 +112,7 @@ export class ManagerGroup {
     this.#changes = changes;
   }
 
-  /** A group of so many managers that all vote. */
+  /** Creates a running cluster of `size` voting managers. */
   static async of(size: number, options: ManagerGroupOptions = {}): Promise<ManagerGroup> {
     const group = new ManagerGroup(options);
     await group.found();
@@ -143,7 +151,7 @@ export class ManagerGroup {
     await this.#begin(member, { bootstrap });
   }
 
-  /** Another manager joins through the first one that lives. */
+  /** Adds a manager that joins through the first running manager, and returns its member number. */
   async join(): Promise<number> {
     const number = this.members.length + 1;
     const [via = 1] = this.living;
@@ -193,7 +201,10 @@ export class ManagerGroup {
     if (member !== undefined) await this.#begin(member, options);
   }
 
-  /** Incarnation of the cluster that was recovered without that manager, as this one was told; undefined when it knows of none. */
+  /**
+   * The incarnation of a cluster that was recovered without manager `number`; undefined if that
+   * manager has not learned of one.
+   */
   leftBehindBy(number: number): number | undefined {
     return this.members[number - 1]?.life?.leftBehindBy;
   }
@@ -240,7 +251,9 @@ export class ManagerGroup {
     this.#isolated.clear();
   }
 
-  /** The number of the manager that leads, once all that live and are not cut off agree. */
+  /**
+   * Waits until all running, connected managers agree on a leader, and returns its member number.
+   */
   async untilLeader(limitMs = 10_000): Promise<number> {
     let leader: number | undefined;
     await this.clock.advanceUntil(() => {
@@ -368,8 +381,8 @@ export class ManagerGroup {
   }
 
   /**
-   * Dials like the real transport: at the address from the main thread, unless the peer has
-   * announced a newer one.
+   * Builds a manager's in-memory Raft transport. Like the real one, it dials the address from the
+   * main thread, unless the peer has announced a newer one.
    */
   #peers(member: Member, places: Map<number, string>): Peers {
     const told = new Map<number, string>();
@@ -416,7 +429,10 @@ export class ManagerGroup {
     };
   }
 
-  /** True if `to` accepts messages from `from`. Otherwise `from` receives the refusal. */
+  /**
+   * True if manager `to` accepts Raft messages from manager `from`. If it rejects the peer, `from`
+   * receives the refusal.
+   */
   #isHeard(from: Member, to: Member): boolean {
     if (!this.#carries(from, to)) return false;
     const [own, other] = [from.life?.admission, to.life?.admission];
@@ -481,7 +497,10 @@ export class ManagerGroup {
     };
   }
 
-  /** A channel that resolves the peer's current process for each call, like a reconnecting one. */
+  /**
+   * Opens an RPC channel that looks up the peer's current process for each call, like a channel
+   * that reconnects.
+   */
   #dial(from: number, toNow: () => number, role: 'manager' | 'anyone'): DialedChannel {
     const connect = (): MemoryRpcChannel => {
       const to = toNow();
@@ -514,7 +533,7 @@ export class ManagerGroup {
 
 const never = new AbortController().signal;
 
-/** Yields the content while both processes run, then ends the stream early. */
+/** Yields a snapshot's chunks, but fails as soon as the sending or receiving process ends. */
 async function* cutShort(
   content: AsyncIterable<Uint8Array>,
   gone: AbortSignal,

@@ -17,9 +17,9 @@ export interface MemoryFlow {
 
 /** The UDP sockets of one host, without a network: the test plays the clients and the tasks. */
 export class MemoryDatagrams implements Datagrams {
-  /** The open sockets to tasks, oldest first. */
+  /** The proxy's open UDP sockets to tasks, oldest first. */
   readonly flows: MemoryFlow[] = [];
-  /** What the listeners have sent, as `host:port text`. */
+  /** The datagrams that the proxy has sent to clients, as `host:port text`. */
   readonly replies: string[] = [];
   readonly #ports = new Map<number, (data: Uint8Array, from: UdpAddress) => void>();
 

@@ -16,27 +16,33 @@ export type DiskOperation =
   | 'makeDirectory'
   | 'syncDirectory';
 
-/** Which calls a planned failure hits, and how. */
+/** A planned disk failure: which call fails, and with which error. */
 export interface DiskFault {
   readonly operation: DiskOperation;
-  /** The call that fails, counting from 1 the calls that match from now on. Later ones work again. */
+  /**
+   * Which matching disk call fails, counting from 1 after the fault is planned. Later calls work
+   * again.
+   */
   readonly nth: number;
-  /** Only calls on paths that contain this text count. */
+  /** If set, only disk calls on paths that contain this text match the fault. */
   readonly pathPart?: string;
-  /** Default: an input/output error (`storageFailed`). */
+  /** The error that the disk call throws; by default an input/output error (`storageFailed`). */
   readonly error?: ShoalError;
 }
 
 export interface MemoryDiskOptions {
-  /** Decides what a crash keeps. */
+  /** The random source that decides which unsynced writes survive a crash. */
   readonly random: Random;
-  /** With `latencyMs`: the clock on which calls take time. */
+  /** The clock on which disk calls wait for `latencyMs`. */
   readonly clock?: Clock;
-  /** How long a call takes, in milliseconds; default 0. */
+  /** Returns the latency of a disk call, in milliseconds; default 0. */
   readonly latencyMs?: (operation: DiskOperation, path: string) => number;
-  /** Total bytes of files; a write beyond it fails as on a full disk. Default: no bound. */
+  /**
+   * The disk's capacity in bytes; unlimited by default. A write beyond it fails with "disk is
+   * full".
+   */
   readonly capacityBytes?: number;
-  /** Sees everything that is written. */
+  /** Called with the path and the bytes of every write to the disk. */
   readonly written?: (path: string, bytes: Uint8Array) => void;
 }
 
@@ -52,7 +58,10 @@ interface Place {
   readonly name: string;
 }
 
-/** A change of names that no `syncDirectory` has made durable yet. A rename is one change: kept or lost as a whole. */
+/**
+ * A directory entry change that no `syncDirectory` has made durable yet. A rename is one change,
+ * which a crash keeps or loses as a whole.
+ */
 interface NameChange {
   readonly from?: Place;
   readonly to?: Place;
@@ -86,12 +95,12 @@ export class MemoryDisk implements Disk {
     this.#capacityBytes = options.capacityBytes ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Calls that changed something (or synced it) so far: the boundaries that `stopAt` counts. */
+  /** The number of mutating disk calls so far, including syncs. `stopAt` uses the same count. */
   get mutations(): number {
     return this.#mutations;
   }
 
-  /** Files that were opened and not closed: each holds its space, also under no name. */
+  /** The number of open files. An open file keeps its disk space even after it is deleted. */
   get openFiles(): number {
     return this.#openFiles;
   }
@@ -106,12 +115,12 @@ export class MemoryDisk implements Disk {
     this.#stopAt = count;
   }
 
-  /** Plans one failure. */
+  /** Schedules one future disk call to fail. */
   failOn(fault: DiskFault): void {
     this.#faults.push({ fault, left: fault.nth });
   }
 
-  /** Makes all later calls hang until `resume`, like a stalled device. */
+  /** Makes all later disk calls hang until `resume`, like a stalled device. */
   hang(): void {
     this.#hanging ??= Promise.withResolvers<void>();
   }
@@ -121,7 +130,7 @@ export class MemoryDisk implements Disk {
     this.#hanging = undefined;
   }
 
-  /** Bytes of all files. */
+  /** The total size of all files on the disk, in bytes. */
   get usedBytes(): number {
     return usedBytes(this.#root);
   }
@@ -131,8 +140,9 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Ends the process, and with `power: 'cut'` (the default) the machine too.
-   * @returns the disk that the next incarnation finds. `kept` means kill -9: the cache survives.
+   * Simulates a crash. With `power: 'cut'` (the default) unsynced writes may be lost. With `kept`,
+   * as after kill -9, the page cache survives.
+   * @returns the disk that the restarted process finds.
    */
   crash(power: 'cut' | 'kept' = 'cut'): MemoryDisk {
     this.#isDead = true;
@@ -171,7 +181,7 @@ export class MemoryDisk implements Disk {
     return new MemoryFile(this, path, file);
   }
 
-  /** Used by open files, once each. */
+  /** Decrements the count of open files. Each file calls this once when it is closed. */
   noteClosed(): void {
     this.#openFiles -= 1;
   }
@@ -246,7 +256,9 @@ export class MemoryDisk implements Disk {
     return Math.max(0, this.#capacityBytes - usedBytes(this.#root));
   }
 
-  /** Used by open files: counts, delays, fails or ends here. */
+  /**
+   * Starts every disk call: counts it, and applies the configured latency, hang, failure or crash.
+   */
   async #enter(operation: DiskOperation, path: string, isMutation: boolean): Promise<void> {
     if (isMutation) this.#mutations += 1;
     if (this.#mutations >= this.#stopAt) this.#die();
@@ -413,7 +425,10 @@ function makeDurable(change: NameChange): void {
   if (change.to !== undefined) change.to.directory.durable.set(change.to.name, change.node);
 }
 
-/** Puts everything below `directory` back to what is durable, as `random` decides for unsynced bytes. */
+/**
+ * Reverts a directory tree to its durable state after a power cut. `random` decides which unsynced
+ * bytes survive.
+ */
 function revert(directory: Directory, random: Random): void {
   directory.live.clear();
   for (const [name, node] of directory.durable) {

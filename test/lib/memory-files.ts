@@ -1,10 +1,13 @@
 import type { TaskFile, TaskFiles } from '../../common/ports/task-files.ts';
 import type { ShoalError } from '../../common/pure/errors.ts';
 
-/** The tmpfs of one machine. It outlives daemons; `clear` is a reboot. */
+/**
+ * A fake of the tmpfs that holds one machine's task secrets and configs. It outlives daemon
+ * restarts; `clear` simulates a reboot.
+ */
 export class MemoryFiles implements TaskFiles {
   readonly ofTask = new Map<string, readonly TaskFile[]>();
-  /** While set, every write fails with it. */
+  /** While set, every write of a task's files fails with this error. */
   writeFailure: ShoalError | undefined;
 
   pathOf(taskId: string, index: number): string {

@@ -8,7 +8,10 @@ const firstEphemeralPort = 49_152;
 
 export interface MemoryNetworkOptions {
   readonly clock: VirtualClock;
-  /** How long bytes, connects and closes take between two hosts, in milliseconds; default 0. Order is kept whatever it says. */
+  /**
+   * The one-way latency between two hosts, in milliseconds; default 0. Streams stay in order at any
+   * latency.
+   */
   readonly latencyMs?: (from: string, to: string) => number;
 }
 
@@ -39,7 +42,7 @@ export class MemoryNetwork {
     this.#latencyMs = options.latencyMs ?? (() => 0);
   }
 
-  /** The network as the host `name` sees it; made with `addresses` at the first call. */
+  /** The `Net` interface of host `name`. The first call creates the host with `addresses`. */
   host(name: string, addresses: readonly string[] = []): Net {
     const known = this.#hosts.get(name) ?? this.#newHost(name, addresses);
     return {
@@ -65,7 +68,10 @@ export class MemoryNetwork {
     };
   }
 
-  /** Takes the host away as by power loss: its listeners are gone, its streams never speak again, dials to it hang. */
+  /**
+   * Simulates a host's power loss: its listeners close, its streams go silent, and dials to it
+   * hang.
+   */
   stopHost(name: string): void {
     const host = this.#hostNamed(name);
     host.isUp = false;
@@ -97,7 +103,7 @@ export class MemoryNetwork {
     this.#cut.delete(pairOf(one, other));
   }
 
-  /** Streams of all hosts that are not closed, for tests that look for leaks. Each connection has two. */
+  /** The number of open streams on all hosts, for leak tests. Each connection has two streams. */
   get openStreams(): number {
     let open = 0;
     for (const host of this.#hosts.values()) open += host.streams.size;
@@ -123,7 +129,7 @@ export class MemoryNetwork {
     return host;
   }
 
-  // The checks come before the first await, as a real bind does.
+  // Binds a listener. Address conflicts are checked synchronously, as in a real bind.
   async #listen(
     host: Host,
     asked: Address,
@@ -243,14 +249,17 @@ class MemoryStream implements ByteStream {
   readonly remote: Address;
   peer: MemoryStream | undefined;
   readonly #clock: VirtualClock;
-  /** How long what the peer sends takes to arrive here. */
+  /** Milliseconds that data from the peer takes to reach this end of the stream. */
   readonly #arrivalMs: number;
   readonly #open: Set<MemoryStream>;
   #sink: ByteSink | undefined;
   readonly #arrived: Arrival[] = [];
-  /** When the last thing sent to this side arrives: nothing overtakes it. */
+  /**
+   * The arrival time of the last data sent to this end of the stream. Later data never arrives
+   * earlier.
+   */
   #lastArrivalMs = 0;
-  /** Bytes sent by this side that the peer's sink has not been given. */
+  /** The number of bytes that this end has written and the peer has not yet read. */
   #unreadBytes = 0;
   #mustDrain = false;
   #isPaused = false;
@@ -314,7 +323,7 @@ class MemoryStream implements ByteStream {
     this.#close(undefined);
   }
 
-  /** The host is gone: nothing is sent or delivered any more. */
+  /** Stops the stream from sending or delivering anything, as when its host loses power. */
   silence(): void {
     this.#isSilent = true;
   }
@@ -354,7 +363,10 @@ class MemoryStream implements ByteStream {
     }
   }
 
-  /** The peer has handed over `bytes` that this side sent. */
+  /**
+   * Records that the peer has read `bytes` of this stream's data, and lifts backpressure once the
+   * backlog is small.
+   */
   taken(bytes: number): void {
     this.#unreadBytes -= bytes;
     if (!this.#mustDrain || this.#unreadBytes >= highWaterBytes / 2) return;

@@ -14,7 +14,7 @@ import {
 import { newTaskAddress } from '../../proto/gen/objects.ts';
 import { newPortConfig, PortProtocol, PublishMode } from '../../proto/gen/specs.ts';
 
-/** The overlay network 10.`second`.0.0/24. */
+/** Builds an overlay network with the subnet `10.<second>.0.0/24`. */
 export function overlay(
   name: string,
   second: number,
@@ -24,12 +24,15 @@ export function overlay(
   return newNodeNetwork({ id: name.padEnd(25, '0'), name, subnet, gateway, ...more });
 }
 
-/** Host number `host` of the network. */
+/** The IP address in a /24 network whose last octet is `host`. */
 function addressIn({ gateway }: NodeNetwork, host: number): string {
   return gateway.replace(/1$/, String(host));
 }
 
-/** Nodes `node1` to `node<count>`, at 10.99.0.N, with tunnel addresses 10.200.0.N. */
+/**
+ * Builds a topology of nodes `node1` to `node<count>`, with host addresses 10.99.0.N and tunnel
+ * addresses 10.200.0.N.
+ */
 export function topologyOf(networks: readonly NodeNetwork[], count = 2): Topology {
   const peers = Array.from({ length: count }, (_, index) =>
     newPeer({
@@ -41,7 +44,7 @@ export function topologyOf(networks: readonly NodeNetwork[], count = 2): Topolog
   return newTopology({ networks, peers, dataPathPort: 4790, tunnelSubnet: '10.200.0.0/16' });
 }
 
-/** A serving task `t<host>` on node number `node`, which is host number `host` of each network. */
+/** Builds a serving task `t<host>` on `node<node>`. Its address on each network ends in `host`. */
 export function memberOf(
   node: number,
   host: number,
@@ -53,7 +56,7 @@ export function memberOf(
   return newNetworkMember({ id: `t${host}`, nodeId: `node${node}`, addresses, serving: true });
 }
 
-/** A service whose VIP is host number `vip` of each network. */
+/** Builds a service's endpoint set. Its virtual IP on each network ends in `vip`. */
 export function serviceOf(
   vip: number,
   networks: readonly NodeNetwork[],
@@ -69,7 +72,10 @@ export function serviceOf(
   });
 }
 
-/** The service with TCP and UDP port `published` leading to port `target` of its serving members. Their first address is on ingress. */
+/**
+ * Copies a service's endpoint set, and publishes TCP and UDP port `published` to port `target` of
+ * its serving tasks. Each task's first address must be on the ingress network.
+ */
 export function publishing(set: EndpointSet, published: number, target: number): EndpointSet {
   const ports = [PortProtocol.tcp, PortProtocol.udp].map((protocol) =>
     newPortConfig({

@@ -14,10 +14,12 @@ import {
 } from '../../proto/gen/dispatcher.ts';
 import { newTaskAddress } from '../../proto/gen/objects.ts';
 
-/** The node under test. */
+/** The id of the node under test. */
 export const localNode = 'here';
 
-/** Network `n` has the subnet 127.n.0.0/16, so an address tells its network. */
+/**
+ * The test networks. Network `n` has the subnet 127.n.0.0/16, so an address identifies its network.
+ */
 const networks = [
   { id: '49', name: 'ingress', ingress: true },
   { id: '50', name: 'App_Front' },
@@ -33,7 +35,7 @@ function topologyOf(tunnelAddress = '127.0.0.1'): Topology {
   return newTopology({ networks, peers: [newPeer({ nodeId: localNode, tunnelAddress })] });
 }
 
-/** A serving member on another node, unless `more` says otherwise. */
+/** Builds a task's network membership. By default the task is serving and runs on a remote node. */
 export function memberOf(
   name: string,
   addresses: readonly string[],
@@ -51,7 +53,10 @@ export function memberOf(
   });
 }
 
-/** A service on the networks of its members and VIPs. */
+/**
+ * Builds the endpoint set of a service that is attached to every network of its tasks and virtual
+ * IPs.
+ */
 export function serviceOf(
   name: string,
   members: readonly NetworkMember[],
@@ -78,7 +83,7 @@ export function serviceOf(
   });
 }
 
-/** A service with one task on the node under test. */
+/** Builds the endpoint set of a service with one task, on the node under test. */
 export function localServiceOf(
   name: string,
   addresses: readonly string[],

@@ -2,7 +2,7 @@ import type { CertificateSigner, NodeSigner } from '../../manager/ca/port.ts';
 import type { CaParts } from '../../manager/controlapi/ca-update.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** Signs nothing: certificates are tested elsewhere. */
+/** A stub certificate signer without cryptography, for tests that do not check certificates. */
 export const noSigner: CertificateSigner & NodeSigner = {
   newKeyPair: () => Promise.reject(new Error('no keys here')),
   selfSign: () => Promise.reject(new Error('no roots here')),
@@ -14,7 +14,7 @@ export const noSigner: CertificateSigner & NodeSigner = {
   describe: () => ({ subject: new Uint8Array(), publicKey: new Uint8Array() }),
 };
 
-/** For a control API that rotates no root. */
+/** Stub CA dependencies, for tests of the control API that never rotate the root CA. */
 export const noCa: CaParts = {
   signer: noSigner,
   entropy: { bytes: (length) => new Uint8Array(length).fill(1) },

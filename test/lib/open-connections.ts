@@ -2,11 +2,11 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 
 /** Stands in for the proxy's knowledge of which tasks have open connections. */
 export class OpenConnections {
-  /** The tasks that were queried, in order. */
+  /** The task ids that callers have passed to `drained`, in order. */
   readonly asked: string[] = [];
   /** Number of callers that wait for connections to close. */
   waiting = 0;
-  /** If set, the next query fails with this error. */
+  /** While set, waiting for a task's connections to drain fails with this error. */
   failure: Error | undefined;
   readonly #open = new Set<string>();
   readonly #closed = new Wakeup();

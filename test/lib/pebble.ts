@@ -10,11 +10,14 @@ import { selfSignedPem } from './route-certificates.ts';
 import { freePort } from './sockets.ts';
 
 interface PebbleOptions {
-  /** Command and arguments that enter a network namespace. */
+  /** A command prefix that runs Pebble inside a network namespace. */
   readonly inside?: readonly string[];
   /** The address on which the ACME server listens. */
   readonly address?: string;
-  /** The address of every host name, and the port on which Pebble validates challenges there. */
+  /**
+   * The address to which Pebble's DNS server resolves every host name, and the port on which Pebble
+   * validates challenges.
+   */
   readonly target: { readonly address: string; readonly port: number };
 }
 
@@ -24,7 +27,7 @@ export class Pebble implements AsyncDisposable {
   /** The certificate of the ACME server itself, and a file that holds it. */
   serverPem = '';
   serverFile = '';
-  /** The root of the certificates that it issues, and a file that holds it. */
+  /** The root certificate of the certificates that Pebble issues, as PEM text and as a file. */
   rootPem = '';
   rootFile = '';
   #output = '';
@@ -47,12 +50,12 @@ export class Pebble implements AsyncDisposable {
     return pebble;
   }
 
-  /** The number of orders that were placed. */
+  /** The number of ACME orders that Pebble has received. */
   get orders(): number {
     return this.#output.split('Added order').length - 1;
   }
 
-  /** The number of certificates that were issued. */
+  /** The number of certificates that Pebble has issued. */
   get certificates(): number {
     return this.#output.split('Issued certificate').length - 1;
   }

@@ -6,7 +6,10 @@ import { FakeKernel } from './fake-kernel/fake-kernel.ts';
 import { KeptLog } from './kept-log.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** The networks of node `node1`. Until they are probed they use the engine only, as on a host without the kernel parts. */
+/**
+ * Creates the network manager of node `node1` over a fake kernel. Until it probes the host, it uses
+ * only the engine's networking, without overlay support.
+ */
 export function plainNetworks(
   engine: EngineApi,
   clock: Clock,

@@ -22,7 +22,7 @@ export class FakeConsensus implements ConsensusPort {
   #handler: ((message: FromConsensus) => void) | undefined;
   #index = 0;
   term = 1;
-  /** Whether questions for a read barrier are answered at once, with all that was committed. */
+  /** If true, read barrier requests complete at once, at the index of the last committed entry. */
   answersBarriers = false;
 
   post(message: ToConsensus): void {
@@ -41,7 +41,7 @@ export class FakeConsensus implements ConsensusPort {
     this.#handler?.(message);
   }
 
-  /** What was proposed and not yet looked at here. */
+  /** Returns and clears the Raft proposals that were posted since the last call. */
   takeProposals(): Propose[] {
     const proposals = this.posted.filter((message) => message.kind === 'propose');
     this.forget('propose');
@@ -62,13 +62,13 @@ export class FakeConsensus implements ConsensusPort {
     this.say({ kind: 'leadership', term: this.term, leader: self ? 1 : 2, self });
   }
 
-  /** The next entry of the log. */
+  /** Builds a Raft log entry with the next index and the current term. */
   entry(data: Uint8Array): CommittedEntry {
     this.#index += 1;
     return { index: this.#index, term: this.term, data };
   }
 
-  /** Commits `data` as the next entry and hands it over. */
+  /** Delivers `data` to the proposer as the next committed Raft entry. */
   commit(data: Uint8Array): void {
     this.say({ kind: 'committed', entries: [this.entry(data)] });
   }
@@ -95,7 +95,7 @@ export class ProposerRig implements AsyncDisposable {
     if (options.leads !== false) consensus.lead();
   }
 
-  /** A set that takes a key of its own. */
+  /** Builds a change set that claims a unique key, so that it conflicts with no other set. */
   request(fields: Partial<SetRequest> = {}): SetRequest {
     this.#sets += 1;
     return {
@@ -111,7 +111,10 @@ export class ProposerRig implements AsyncDisposable {
     };
   }
 
-  /** Submits, and says what came of it without waiting. */
+  /**
+   * Submits a change set without waiting. The returned object's `outcome` is filled in once it is
+   * known.
+   */
   submit(fields: Partial<SetRequest> = {}): { outcome: SetOutcome | undefined } {
     const result: { outcome: SetOutcome | undefined } = { outcome: undefined };
     void this.proposer.submit(this.request(fields), this.signal).then((outcome) => {

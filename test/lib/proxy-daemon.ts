@@ -20,7 +20,11 @@ export interface ProxyDaemon extends AsyncDisposable {
   leave(): Promise<void>;
 }
 
-/** @param directory the proxy's folder; a fresh one by default. On dispose the proxy is stopped and the folder removed. */
+/**
+ * Starts a real proxy process and the daemon's client for it. Disposing stops the proxy and removes
+ * its directory.
+ * @param directory the proxy's directory; a new temporary one by default
+ */
 export async function startProxyDaemon(directory?: string): Promise<ProxyDaemon> {
   const root = directory ?? join(await mkdtemp(join(tmpdir(), 'shoal-proxy-')), 'proxy');
   const spawner = new ProxyProcess(root, 'test');

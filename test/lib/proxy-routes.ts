@@ -9,7 +9,7 @@ import {
 } from '../../proto/gen/node.ts';
 import type { Backend, BackendGroup } from './sockets.ts';
 
-/** The route of a service that is named like its host. */
+/** Builds an HTTP route from `host` to the backends of a service with the same name. */
 export function routeTo(
   host: string,
   group: Pick<BackendGroup, 'port'> & {

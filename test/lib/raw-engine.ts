@@ -3,7 +3,7 @@ import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** One connection to the fake engine, byte by byte. */
+/** One end of a raw socket connection, which a test reads and writes byte by byte. */
 export class RawPeer {
   readonly socket: net.Socket;
   #received = '';
@@ -27,7 +27,7 @@ export class RawPeer {
     socket.on('error', () => undefined);
   }
 
-  /** All that came, one character a byte. */
+  /** All bytes received on the connection, as a Latin-1 string. */
   get received(): string {
     return this.#received;
   }
@@ -41,7 +41,7 @@ export class RawPeer {
     this.socket.write(text, 'latin1');
   }
 
-  /** Resolves when `holds` does; asked again whenever something happens on the connection. */
+  /** Waits until `holds` returns true. The condition is checked again after each socket event. */
   async until(holds: (peer: this) => boolean): Promise<void> {
     while (!holds(this)) {
       if (this.socket.destroyed) throw new Error(`connection closed after ${this.#received}`);
@@ -101,17 +101,19 @@ export class RawEngine implements AsyncDisposable {
     return join(this.folder, 'engine.sock');
   }
 
-  /** Connections that are open now. */
+  /** The number of open client connections to the fake engine. */
   get openConnections(): number {
     return this.peers.filter(({ socket }) => !socket.destroyed).length;
   }
 
-  /** What to do with each connection from now on. */
+  /** Sets the handler for each later client connection. */
   onPeer(action: (peer: RawPeer) => void): void {
     this.#onPeer = action;
   }
 
-  /** Answers each connection's first request with `answer` once its head is there. */
+  /**
+   * Sends `answer` on each new connection as soon as the headers of its first request have arrived.
+   */
   answersHead(answer: string): void {
     this.onPeer((peer) => {
       void peer.untilReceived('\r\n\r\n').then(() => {
@@ -121,7 +123,7 @@ export class RawEngine implements AsyncDisposable {
     });
   }
 
-  /** The next connection that no call of this has given yet. */
+  /** Waits for the next client connection that this method has not returned yet. */
   async nextPeer(): Promise<RawPeer> {
     const index = this.#given;
     this.#given += 1;
@@ -134,7 +136,7 @@ export class RawEngine implements AsyncDisposable {
     }
   }
 
-  /** Ends it as a crash would; its folder stays. */
+  /** Stops the fake engine and drops its connections, as a crash would. Its directory remains. */
   async stop(): Promise<void> {
     for (const { socket } of this.peers) socket.destroy();
     await new Promise<void>((resolve) => {
@@ -150,7 +152,7 @@ export class RawEngine implements AsyncDisposable {
   }
 }
 
-/** A client's connection to a unix socket, half-open. */
+/** Connects to a unix socket, with half-open connections allowed. */
 export async function connectRaw(path: string): Promise<RawPeer> {
   const socket = net.connect({ path, allowHalfOpen: true });
   await new Promise<void>((resolve, reject) => {

@@ -1,6 +1,6 @@
 import type { Random } from '../../common/pure/random.ts';
 
-/** What a disk writes as a whole or not at all. */
+/** The size of a disk sector in bytes. A disk writes each sector atomically. */
 const sectorBytes = 512;
 const zeros = Buffer.alloc(sectorBytes);
 
@@ -15,7 +15,7 @@ export class SectorFile {
   #liveBytes = 0;
   #durableBytes = 0;
 
-  /** Length as the process sees it. */
+  /** The file's length in bytes, including unsynced writes. */
   get bytes(): number {
     return this.#liveBytes;
   }
@@ -44,19 +44,19 @@ export class SectorFile {
     this.#liveBytes = bytes;
   }
 
-  /** Makes bytes and length durable. */
+  /** Makes the file's content and length durable, like fsync. */
   sync(): void {
     for (const sector of this.#dirty) put(this.#durable, sector, this.#live.get(sector));
     this.#dirty.clear();
     this.#durableBytes = this.#liveBytes;
   }
 
-  /** What a failed sync does: the bytes stay readable and will never be written. */
+  /** Simulates a failed fsync: the unsynced bytes stay readable but never become durable. */
   forgetDirty(): void {
     this.#dirty.clear();
   }
 
-  /** Cuts the power. */
+  /** Simulates a power cut: each unsynced sector of the file is randomly kept, lost or zeroed. */
   crash(random: Random): void {
     for (const sector of this.#dirty) this.#loseSector(sector, random);
     this.#dirty.clear();
@@ -83,7 +83,7 @@ export class SectorFile {
   #replace(sector: number, from: number, part: Uint8Array): void {
     this.#dirty.add(sector);
     const stored = this.#live.get(sector);
-    // Most writes fill a new log segment with zeros.
+    // Fast path for all-zero sectors, because most writes fill a new log segment with zeros.
     if (stored === undefined && part.length === sectorBytes && zeros.equals(part)) return;
     const copy = copyOf(stored);
     copy.set(part, from);
@@ -101,7 +101,7 @@ function copyOf(stored: Uint8Array | undefined): Uint8Array {
   return stored === undefined ? new Uint8Array(sectorBytes) : stored.slice();
 }
 
-/** Stores a sector; one of zeros is not kept. */
+/** Stores a sector in a sparse file image, which omits all-zero sectors. */
 function put(
   store: Map<number, Uint8Array>,
   sector: number,
@@ -111,7 +111,7 @@ function put(
   else store.set(sector, content);
 }
 
-/** Drops what lies beyond `bytes`. */
+/** Truncates a sparse file image to `bytes`. */
 function cut(store: Map<number, Uint8Array>, bytes: number): void {
   for (const [sector, content] of store) {
     const keep = bytes - sector * sectorBytes;

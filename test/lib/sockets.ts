@@ -1,7 +1,7 @@
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { once } from 'node:events';
 
-/** A port that was free a moment ago on every address. */
+/** Finds a TCP port that was free on every local address a moment ago. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0);
   await once(server, 'listening');
@@ -17,15 +17,18 @@ function portOf(server: Server): number {
   return address.port;
 }
 
-/** One task of a test: a server on a loopback address of its own, since all tasks of a service share their port. */
+/**
+ * A TCP server that stands in for one task. It has its own loopback address, since all tasks of a
+ * service use the same port.
+ */
 export interface Backend extends AsyncDisposable {
   readonly taskId: string;
   readonly address: string;
   readonly server: Server;
   readonly sockets: Set<Socket>;
-  /** Connections accepted so far. */
+  /** The number of connections that this backend has accepted. */
   accepted(): number;
-  /** Stops listening and drops all connections. */
+  /** Stops the backend's listener and resets all its connections. */
   kill(): void;
 }
 
@@ -36,7 +39,7 @@ export interface BackendGroup extends AsyncDisposable {
 
 type Serve = (socket: Socket, taskId: string) => void;
 
-/** Starts `count` tasks on 127.0.0.2 and up, all on one port. */
+/** Starts `count` TCP backends on 127.0.0.2 and the following addresses, all on one port. */
 export async function startBackends(count: number, serve: Serve): Promise<BackendGroup> {
   for (;;) {
     const port = await freePort();
@@ -96,21 +99,21 @@ async function startBackend(options: {
   };
 }
 
-/** Connects to a port of this machine. */
+/** Opens a TCP connection to `port` on 127.0.0.1. */
 export async function connectTo(port: number): Promise<Socket> {
   const socket = createConnection({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true });
   await once(socket, 'connect');
   return socket;
 }
 
-/** Sends `text`, ends, and gives all that comes back. */
+/** Sends `text` to a local TCP port, half-closes the connection, and returns the whole response. */
 export async function exchange(port: number, text: string): Promise<string> {
   const socket = await connectTo(port);
   socket.end(text);
   return await readAll(socket);
 }
 
-/** All that the other side sends until it ends. */
+/** Reads a socket as text until the peer closes it. */
 export async function readAll(socket: Socket): Promise<string> {
   let received = '';
   for await (const chunk of socket) received += String(chunk);

@@ -8,14 +8,17 @@ import { StoreFixture } from './store-fixture.ts';
 
 type Answer = (set: SetRequest, signal: AbortSignal) => Promise<SetOutcome> | SetOutcome;
 
-/** A proposer over a store in this process: commits at once, unless the next answers were planned. */
+/**
+ * A proposer that applies change sets directly to a local store, unless the test has scripted their
+ * outcomes.
+ */
 export class StoreProposer implements ProposerPort {
   readonly fixture: StoreFixture;
-  /** All that was asked for, in order. */
+  /** All change sets that were submitted to the proposer, in order. */
   readonly requests: SetRequest[] = [];
   readonly #answers: Answer[] = [];
   #sets = 0;
-  /** Read barriers that were asked for. */
+  /** The number of read barriers that callers have requested. */
   barriers = 0;
   #barrier: Promise<void> | undefined;
   #stale: StoreView | undefined;
@@ -50,12 +53,15 @@ export class StoreProposer implements ProposerPort {
     };
   };
 
-  /** The next set gets this answer, and is not applied unless the answer does it. */
+  /**
+   * Scripts the outcome of the next submitted change set. The set is not applied, unless the
+   * `answer` function applies it.
+   */
   answerOnce(answer: SetOutcome | Answer): void {
     this.#answers.push(typeof answer === 'function' ? answer : () => answer);
   }
 
-  /** The next set is applied only when the result is called. */
+  /** Holds back the next submitted change set until the returned function is called. */
   holdOnce(): () => void {
     const gate = Promise.withResolvers<void>();
     this.answerOnce(async (set) => {
@@ -87,7 +93,7 @@ export class StoreProposer implements ProposerPort {
     this.#stale = undefined;
   }
 
-  /** Applies a set in an entry of its own. */
+  /** Applies a change set to the store as its own Raft entry. */
   commit(set: SetRequest): SetOutcome {
     const { outcome } = this.fixture.apply({ ...set, actor: actorName(set.actor) });
     if (outcome.kind === 'done') return { kind: 'done', revision: outcome.revision };
@@ -95,7 +101,7 @@ export class StoreProposer implements ProposerPort {
   }
 }
 
-/** Ids of nodes as text, where a test names them. */
+/** Casts a string to the `NodeId` type. */
 export function nodeId(text: string): NodeId {
   return asId<'node'>(text);
 }

@@ -41,7 +41,7 @@ import {
 } from '../../manager/store/ops.ts';
 import { putValue } from './store-fixture.ts';
 
-/** Few ids, so that sets meet one another. */
+/** The generators use only a few ids, so that random change sets often touch the same rows. */
 const nodeId = fc.constantFrom('n1', 'n2', 'n3');
 const serviceId = fc.constantFrom('s1', 's2', 's3');
 const networkId = fc.constantFrom('w1', 'w2');
@@ -64,7 +64,10 @@ const spec = fc
     return newServiceSpec({ name, task: newTaskSpec({ networks }), endpoint });
   });
 
-/** Names are unique by claims, which these sets do not make: so each service has names of its own. */
+/**
+ * Prefixes a service's name with its id. Generated change sets do not claim names, so the store
+ * would not keep them unique.
+ */
 function named(id: string, value: ServiceSpec): ServiceSpec {
   return { ...value, name: `${id}-${value.name}` };
 }
@@ -192,7 +195,10 @@ const read: fc.Arbitrary<Read> = fc.oneof(
     .map(({ name, version }) => readBucket(name, version)),
 );
 
-/** One set over few ids: most take effect, many do not. */
+/**
+ * A fast-check generator of change sets over a few ids. The store accepts most of them and refuses
+ * many.
+ */
 export const anySet: fc.Arbitrary<Partial<ChangeSet>> = fc.record({
   term: fc.constantFrom(0, 0, 0, 1, 2),
   reads: fc.oneof({ arbitrary: fc.constant([]), weight: 5 }, fc.array(read, { maxLength: 2 })),
@@ -200,7 +206,7 @@ export const anySet: fc.Arbitrary<Partial<ChangeSet>> = fc.record({
   ops: fc.array(op, { maxLength: 4 }),
 });
 
-/** Entries of sets, as a log has them. */
+/** A fast-check generator of Raft logs, in which each entry is a batch of random change sets. */
 export const anyEntries: fc.Arbitrary<Partial<ChangeSet>[][]> = fc.array(
   fc.array(anySet, { minLength: 1, maxLength: 4 }),
   { minLength: 1, maxLength: 40 },

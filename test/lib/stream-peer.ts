@@ -1,6 +1,8 @@
 import type { ByteSink, ByteStream } from '../../common/ports/net.ts';
 
-/** The far end of a stream in a test: keeps what it receives, does only what it is told. */
+/**
+ * The remote end of a byte stream in a test. It records what it receives and sends only on command.
+ */
 export class StreamPeer implements ByteSink {
   readonly stream: ByteStream;
   readonly #chunks: string[] = [];
@@ -9,7 +11,7 @@ export class StreamPeer implements ByteSink {
   isClosed = false;
   error: Error | undefined;
   drains = 0;
-  /** Called with each chunk, after it is kept. */
+  /** Called with each received chunk, after the chunk is recorded. */
   onData: ((text: string) => void) | undefined;
   onEnd: (() => void) | undefined;
 
@@ -18,7 +20,7 @@ export class StreamPeer implements ByteSink {
     stream.start(this);
   }
 
-  /** All that was received, as text. */
+  /** All data received on the stream, as text. */
   get text(): string {
     return this.#chunks.join('');
   }

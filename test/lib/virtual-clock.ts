@@ -1,11 +1,14 @@
 import type { Clock } from '../../common/ports/clock.ts';
 
-/** Midnight of 2026-01-01 UTC: where the wall clock of every virtual run begins unless told otherwise. */
+/** The default start of the virtual wall clock: midnight UTC on 2026-01-01. */
 const defaultWallStartMs = 1_767_225_600_000;
 
 interface Timer {
   readonly dueMs: number;
-  /** Order of creation: breaks ties, so that runs repeat. */
+  /**
+   * The timer's position in creation order. It breaks ties between equal deadlines, so that runs
+   * are deterministic.
+   */
   readonly sequence: number;
   action: (() => void) | undefined;
 }
@@ -34,7 +37,7 @@ export class VirtualClock implements Clock {
     return this.#nowMs + this.#wallOffsetMs;
   }
 
-  /** Moves wall time by `byMs` (either way) without moving monotonic time: a clock that was set. */
+  /** Steps the wall clock forward or back by `byMs`, without moving monotonic time. */
   shiftWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }
@@ -55,7 +58,10 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Runs `action` after `delayMs`. The result cancels it; cancelling late is harmless. */
+  /**
+   * Runs `action` after `delayMs` of virtual time. Returns a cancel function, which does nothing
+   * once the timer has fired.
+   */
   schedule(delayMs: number, action: () => void): () => void {
     const timer: Timer = {
       dueMs: this.#nowMs + Math.max(0, delayMs),
@@ -69,13 +75,19 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** When the next timer fires, on `nowMs`; undefined when none waits. */
+  /**
+   * The monotonic time at which the next timer fires, in milliseconds; undefined if no timer is
+   * pending.
+   */
   nextDueMs(): number | undefined {
     this.#dropCancelled();
     return this.#timers[0]?.dueMs;
   }
 
-  /** Fires the next timer, moving time to its deadline, and settles. False when none waits. */
+  /**
+   * Advances virtual time to the next timer, fires it, and runs all microtasks. Returns false if no
+   * timer is pending.
+   */
   async step(): Promise<boolean> {
     await this.settle();
     this.#dropCancelled();
@@ -100,8 +112,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances time until `condition` holds, at most `limitMs`.
-   * @throws when it does not hold by then, or nothing waits any more.
+   * Advances virtual time until `condition` holds, by at most `limitMs`.
+   * @throws if the condition is still false at the limit, or no timer is pending.
    */
   async advanceUntil(condition: () => boolean, limitMs: number): Promise<void> {
     const endMs = this.#nowMs + limitMs;
@@ -114,7 +126,7 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Lets every microtask run that is ready or becomes ready by it. Time stands still. */
+  /** Runs microtasks until none is left, without advancing virtual time. */
   async settle(): Promise<void> {
     await new Promise<void>((resolve) => {
       setImmediate(resolve);
@@ -131,7 +143,7 @@ function isEarlier(left: Timer, right: Timer): boolean {
   return left.sequence < right.sequence;
 }
 
-/** Adds to a binary heap whose first element is the earliest timer. */
+/** Adds a timer to a binary min-heap that is ordered by deadline. */
 function push(heap: Timer[], timer: Timer): void {
   let position = heap.length;
   heap.push(timer);

@@ -14,7 +14,7 @@ import type { MemoryNetwork } from './memory-net.ts';
 
 const never = new AbortController().signal;
 
-/** The proxy process of one host of a virtual network: same code, no process. */
+/** Runs the production proxy code for one host of a virtual network, inside the test process. */
 export class VirtualProxyProcess implements ProxySpawner {
   readonly socketPath = '/proxy/proxy.sock';
   readonly snapshotPath = '/proxy/endpoints.bin';
@@ -23,9 +23,9 @@ export class VirtualProxyProcess implements ProxySpawner {
   readonly #host: string;
   readonly #disk: Disk;
   #listener: StreamListener | undefined;
-  /** Processes started so far; the number of the newest is its pid. */
+  /** The number of proxy processes started so far, which is also the newest one's pid. */
   spawned = 0;
-  /** The running one. */
+  /** The running proxy; undefined while its process is stopped. */
   proxy: Proxy | undefined;
   /** The DNS records of the running process. There is no DNS server: ask `names.zone`. */
   names: NameTable | undefined;
@@ -66,7 +66,7 @@ export class VirtualProxyProcess implements ProxySpawner {
     this.names = names;
     this.#control = control;
     await control.restore(never);
-    // Killed while it started: it would listen, and follow nothing.
+    // If the proxy was killed during startup, it must not open its control socket.
     if (this.#control !== control) return;
     this.#listener = await net.listen({ kind: 'unix', path: this.socketPath }, (stream) => {
       control.accept(stream);

@@ -25,7 +25,7 @@ export class ApiRig {
   readonly cluster: ControlRig = new ControlRig();
   readonly api: ApiFixture;
 
-  /** @param isManager false: the node is in no swarm. */
+  /** @param isManager if false, the node under test is in no swarm. */
   constructor(isManager = true) {
     const node = isManager ? FakeNodeControl.manager() : new FakeNodeControl();
     this.cluster.ids = Array.from({ length: 20 }, (_, index) => `s${index + 1}`);
@@ -48,7 +48,7 @@ export class ApiRig {
     return this.cluster.proposer.fixture;
   }
 
-  /** The cluster itself, with its tokens. */
+  /** Stores the cluster object and its join tokens, as `swarm init` does. */
   found(): void {
     const spec = readClusterSpec(undefined);
     const keys = newAuthorityKeys({
@@ -66,7 +66,7 @@ export class ApiRig {
     });
   }
 
-  /** A task of a service that says something in every field. */
+  /** Stores a failed task of the service with every status field set. */
   runTask(serviceId: string): void {
     const port = newPortConfig({
       targetPort: 80,

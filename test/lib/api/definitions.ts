@@ -19,10 +19,10 @@ const definitionsPath = resolve(
 
 /** A mismatch between an API response and its definition. */
 export interface Problem {
-  /** `GET /services/{id}` */
+  /** The API route of the response, such as `GET /services/{id}`. */
   readonly route: string;
   readonly status: number;
-  /** JSON pointer with `*` for every index of a list; empty for the whole. */
+  /** JSON pointer to the mismatched field, with `*` for list indexes; empty for the whole body. */
   readonly at: string;
   readonly text: string;
 }
@@ -31,14 +31,14 @@ type Finding = Pick<Problem, 'at' | 'text'>;
 
 interface Parameter {
   readonly name: string;
-  /** `query`, `path`, `header` or `body`. */
+  /** Where a request carries the parameter: `query`, `path`, `header` or `body`. */
   readonly in: string;
 }
 
 interface Operation {
   readonly route: string;
   readonly path: RegExp;
-  /** Names of its parameters in the query. */
+  /** Names of the route's query parameters. */
   readonly query: readonly string[];
   readonly responses: JsonObject;
 }
@@ -46,10 +46,10 @@ interface Operation {
 /** A recorded API response to validate. */
 export interface Answered {
   readonly method: string;
-  /** Without version and query. */
+  /** The request path, without API version and query. */
   readonly path: string;
   readonly status: number;
-  /** Undefined when the answer was empty. */
+  /** The decoded response body; undefined if the body was empty. */
   readonly body: JsonValue | undefined;
 }
 
@@ -73,7 +73,7 @@ export class ApiDefinitions {
     this.#ajv.addSchema({ $id: definitionsId, definitions });
   }
 
-  /** Returns undefined and prints a notice if the definition file is absent. */
+  /** Loads Docker's API definition. Returns undefined and prints a notice if the file is absent. */
   static load(): ApiDefinitions | undefined {
     if (existsSync(definitionsPath)) {
       return new ApiDefinitions(parse(readFileSync(definitionsPath, 'utf8')) as JsonObject);
@@ -82,12 +82,14 @@ export class ApiDefinitions {
     return undefined;
   }
 
-  /** `GET /services/{id}` and the like. */
+  /** All routes in Docker's API definition, such as `GET /services/{id}`. */
   get routes(): readonly string[] {
     return this.#operations.map(({ route }) => route);
   }
 
-  /** The route that answers, `GET /services/{id}`; undefined when none is defined. */
+  /**
+   * The defined route that matches a request, such as `GET /services/{id}`; undefined if none does.
+   */
   routeOf(method: string, path: string): string | undefined {
     return this.#operationOf(method, path)?.route;
   }
@@ -97,7 +99,10 @@ export class ApiDefinitions {
     return this.#operations.find((operation) => operation.route === route)?.query ?? [];
   }
 
-  /** Every field below a definition that holds no further ones, as `TaskTemplate.ContainerSpec.Env`; `*` is any element of a list. */
+  /**
+   * The paths of all leaf fields of an API type, such as `TaskTemplate.ContainerSpec.Env`; `*` is
+   * any element of a list.
+   */
   leavesOf(name: string): readonly string[] {
     return leavesBelow(objectIn(this.#definitions, name), this.#definitions, []);
   }
@@ -126,7 +131,7 @@ export class ApiDefinitions {
     if (!isJsonObject(schema)) {
       return body === undefined ? [] : [{ at: '', text: 'body is not defined' }];
     }
-    // A stream of bytes, which may be none, and may look like anything.
+    // A binary response body may be empty or hold anything, so it is not validated.
     if (schema['format'] === 'binary') return [];
     const validate = this.#validator(`${route} ${status}`, schema);
     if (validate(body)) return [];
@@ -176,7 +181,9 @@ function findingOf({ instancePath, message = '', params }: ErrorObject): Finding
   return { at: `${at}/${extra}`, text: 'field is not defined' };
 }
 
-/** Fixed paths come before those with a name in them. */
+/**
+ * Lists the operations of the API definition, with fixed paths before paths that have parameters.
+ */
 function operationsOf(document: JsonObject): readonly Operation[] {
   const operations = Object.entries(objectIn(document, 'paths')).flatMap(([path, methods]) =>
     Object.entries(isJsonObject(methods) ? methods : {}).map(([method, operation]) =>

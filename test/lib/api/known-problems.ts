@@ -3,9 +3,9 @@ import type { Problem } from './definitions.ts';
 /** An accepted mismatch between Docker's published API definition and real responses. */
 export interface KnownProblem {
   readonly route: RegExp;
-  /** Undefined = any. */
+  /** The HTTP status of the response; undefined matches any status. */
   readonly status?: number;
-  /** Of the JSON pointer. */
+  /** A pattern for the JSON pointer to the mismatched field. */
   readonly at: RegExp;
   readonly text: string;
   readonly reason: string;
@@ -149,7 +149,7 @@ export const knownOfEngines: readonly KnownProblem[] = [
   },
 ];
 
-/** Returns the problems that are not in the known list, as unique strings. */
+/** Returns the API schema mismatches that are not in the accepted list, as unique strings. */
 export function unknownProblems(
   problems: readonly Problem[],
   known: readonly KnownProblem[],
@@ -160,7 +160,9 @@ export function unknownProblems(
   ].sort();
 }
 
-/** Returns the known problems that did not occur and can be deleted. */
+/**
+ * Returns the accepted API schema mismatches that did not occur, so their entries can be deleted.
+ */
 export function unusedKnown(
   problems: readonly Problem[],
   known: readonly KnownProblem[],

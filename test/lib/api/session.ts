@@ -13,7 +13,10 @@ export type Ask = (
   body?: JsonValue,
 ) => Promise<{ readonly status: number; readonly text: string } | undefined>;
 
-/** Keeps every answer, decoded, for `ApiDefinitions`. */
+/**
+ * An API client that records every decoded response, for validation against Docker's API
+ * definition.
+ */
 export class Session {
   readonly answers: Answered[] = [];
   readonly #ask: Ask;
@@ -22,7 +25,11 @@ export class Session {
     this.#ask = ask;
   }
 
-  /** @returns the body of the answer; undefined when it was empty or no JSON. */
+  /**
+   * Sends an API request and records the response.
+   * @returns the decoded response body; undefined if it was empty or the request would be forwarded
+   *   to the engine.
+   */
   async ask(method: string, target: string, body?: JsonValue): Promise<JsonValue | undefined> {
     const answer = await this.#ask(method, target, body);
     if (answer === undefined) return undefined;
@@ -37,7 +44,7 @@ export class Session {
     return await this.ask('GET', target);
   }
 
-  /** The answer is one JSON text a line, each of which is defined. */
+  /** Requests a newline-delimited JSON stream, and records each line as a response to validate. */
   async lines(target: string): Promise<void> {
     const answer = await this.#ask('GET', target);
     if (answer === undefined) return;
@@ -49,7 +56,7 @@ export class Session {
   }
 }
 
-/** Text that is no JSON stands for itself: a stream of logs is one. */
+/** Parses a response body as JSON. Other text, such as a log stream, is returned unchanged. */
 function decode(text: string): JsonValue {
   try {
     return JSON.parse(text) as JsonValue;
@@ -85,7 +92,10 @@ export async function readAll(session: Session): Promise<void> {
   }
 }
 
-/** The objects of each list one by one, services with their defaults too, and what their tasks wrote. */
+/**
+ * Inspects every node, service (also with defaults inserted), task and network, and reads the
+ * service and task logs.
+ */
 export async function readEach(session: Session): Promise<void> {
   for (const kind of ['nodes', 'services', 'tasks', 'networks'] as const) {
     for (const object of listed(await session.get(`/${kind}`))) {
@@ -124,7 +134,10 @@ export async function askWrongly(session: Session): Promise<void> {
   await ask('GET', '/events?since=20&until=10');
 }
 
-/** Makes, changes, rolls back and removes a service of `spec`, in order and out of it. */
+/**
+ * Creates, updates, rolls back and removes a service, and also sends conflicting and
+ * out-of-sequence requests.
+ */
 export async function changeService(session: Session, spec: JsonObject): Promise<void> {
   const created = await session.ask('POST', '/services/create', spec);
   await session.ask('POST', '/services/create', spec);
@@ -178,7 +191,7 @@ export function fullService(name: string): JsonObject {
     if (!('kept' in sample) || isAlone) continue;
     spec = withValue(spec, path.replace('HealthCheck', 'Healthcheck').split('.'), sample.kept);
   }
-  // A profile needs this mode.
+  // A seccomp profile is valid only in the `custom` mode.
   spec = withValue(spec, 'TaskTemplate.ContainerSpec.Privileges.Seccomp.Mode'.split('.'), 'custom');
   const path = ['TaskTemplate', 'ContainerSpec', 'Mounts'];
   return withValue({ ...(spec as JsonObject), Name: name }, path, mounts) as JsonObject;
@@ -201,7 +214,7 @@ const mounts: JsonValue = [
   { Type: 'tmpfs', Target: '/scratch', TmpfsOptions: { SizeBytes: 1_048_576, Mode: 0o1770 } },
 ];
 
-/** A text of an answer; empty where there is none. */
+/** A string field of an API response; empty if the field is missing. */
 export function textAt(answer: JsonValue | undefined, field: string): string {
   const value = valueAt(answer, [field]);
   return typeof value === 'string' ? value : '';

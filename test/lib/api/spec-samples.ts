@@ -7,9 +7,9 @@ import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/ht
 export type Sample =
   | { readonly kept: JsonValue }
   | { readonly refused: JsonValue; readonly as: string }
-  /** No service may have it, in swarm mode either. */
+  /** A value that is invalid in any service spec, also in Docker's swarm mode. */
   | { readonly invalid: JsonValue }
-  /** Asks the CA for another root. */
+  /** A value that requests a rotation of the root CA. */
   | { readonly rotates: JsonValue }
   | { readonly unread: JsonValue; readonly why: string };
 
@@ -38,7 +38,7 @@ const credentials = 'TaskTemplate.ContainerSpec.Privileges.CredentialSpec';
 const plugin = 'TaskTemplate.PluginSpec';
 const generic = 'TaskTemplate.Resources.Reservations.GenericResources';
 
-/** Of each field below `TaskTemplate.ContainerSpec`. */
+/** A sample value for each field below `TaskTemplate.ContainerSpec`. */
 const containerSamples: Samples = {
   Image: kept('shoal-test/web:1'),
   Labels: kept({ 'com.example.tier': 'front' }),
@@ -132,7 +132,7 @@ function referenceSamples(kind: 'Secret' | 'Config'): Samples {
   };
 }
 
-/** Of each field of a ServiceSpec: every one that the API's definitions have. */
+/** A sample value for each ServiceSpec field in Docker's API definition. */
 export const serviceSamples: Samples = {
   Name: kept('web'),
   Labels: kept({ 'com.example.team': 'a' }),
@@ -203,7 +203,7 @@ function updateSamples(field: string, failureAction: string): Samples {
   });
 }
 
-/** Of each field of a cluster's spec. */
+/** A sample value for each field of a cluster's spec. */
 export const clusterSamples: Samples = {
   Name: kept('default'),
   Labels: kept({ site: 'north' }),
@@ -227,7 +227,7 @@ export const clusterSamples: Samples = {
   'TaskDefaults.LogDriver.Options': kept({ 'max-file': '2' }),
 };
 
-/** Of each field of a node's spec. */
+/** A sample value for each field of a node's spec. */
 export const nodeSamples: Samples = {
   Name: kept('north-1'),
   Labels: kept({ zone: 'a' }),
@@ -241,7 +241,10 @@ function below(prefix: string, samples: Samples): Samples {
   );
 }
 
-/** `base` with `value` at `path`; lists on the way get one element if they have none. */
+/**
+ * Copies the JSON value `base` with `value` set at `path`. A `*` step selects a list's first
+ * element, creating it if needed.
+ */
 export function withValue(base: JsonValue, path: readonly string[], value: JsonValue): JsonValue {
   const [step, ...rest] = path;
   if (step === undefined) return value;
@@ -253,7 +256,10 @@ export function withValue(base: JsonValue, path: readonly string[], value: JsonV
   return { ...fields, [step]: withValue(fields[step] ?? (rest[0] === '*' ? [] : {}), rest, value) };
 }
 
-/** What stands at `path`, of lists in their first element; undefined where nothing does. */
+/**
+ * The JSON value at `path`, or undefined if there is none. A `*` step selects a list's first
+ * element.
+ */
 export function valueAt(
   root: JsonValue | undefined,
   path: readonly string[],

@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/http/json.ts';
 
-/** Under this name all definitions are known to the validator. */
+/** The schema id under which the validator knows all of Docker's API type definitions. */
 export const definitionsId = 'definitions';
 
 const kept = [
@@ -18,9 +18,9 @@ const kept = [
 ] as const;
 
 /**
- * A schema of Swagger 2.0 as JSON Schema that allows no field without a definition: what is joined by `allOf` becomes one object, and what is
- * `x-nullable` may be null.
- * @param definitions what `$ref` refers to.
+ * Converts a Swagger 2.0 schema to a JSON Schema that rejects undefined fields. `allOf` parts are
+ * merged into one object, and `x-nullable` fields may be null.
+ * @param definitions the schemas that `$ref` refers to.
  */
 export function strictSchema(schema: JsonObject, definitions: JsonObject): JsonObject {
   const plain = plainSchema(schema, definitions);
@@ -50,7 +50,7 @@ function plainSchema(schema: JsonObject, definitions: JsonObject): JsonObject {
   return strict;
 }
 
-/** The definitions themselves, all strict. */
+/** Converts each Swagger schema of a map to a JSON Schema that rejects undefined fields. */
 export function mapSchemas(schemas: JsonObject, definitions: JsonObject): JsonObject {
   const entries = Object.entries(schemas).map(([key, schema]): [string, JsonValue] => [
     key,
@@ -59,7 +59,10 @@ export function mapSchemas(schemas: JsonObject, definitions: JsonObject): JsonOb
   return Object.fromEntries(entries);
 }
 
-/** Properties and requirements of all `parts` as one object; a single part stands for itself. */
+/**
+ * Merges the properties and required fields of `allOf` parts into one object schema. A single part
+ * is returned unchanged.
+ */
 function joined(parts: readonly JsonValue[], definitions: JsonObject): JsonObject {
   const resolvedParts = parts.filter(isJsonObject).map((part) => resolved(part, definitions));
   const [only, second] = resolvedParts;
@@ -73,7 +76,7 @@ function joined(parts: readonly JsonValue[], definitions: JsonObject): JsonObjec
   return { type: 'object', properties, ...(required.length > 0 ? { required } : {}) };
 }
 
-/** What a schema is when references and joints are followed. */
+/** Resolves a schema by following `$ref` and merging `allOf` parts. */
 export function resolved(schema: JsonObject, definitions: JsonObject): JsonObject {
   const name = refName(schema);
   if (name !== undefined) {
@@ -84,7 +87,7 @@ export function resolved(schema: JsonObject, definitions: JsonObject): JsonObjec
   return Array.isArray(parts) ? joined(parts as readonly JsonValue[], definitions) : schema;
 }
 
-/** `X` of `{$ref: '#/definitions/X'}` */
+/** The type name that a schema refers to: `X` for `{$ref: '#/definitions/X'}`. */
 function refName(schema: JsonObject): string | undefined {
   const ref = schema['$ref'];
   return typeof ref === 'string' ? ref.replace('#/definitions/', '') : undefined;

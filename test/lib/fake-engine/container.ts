@@ -15,9 +15,12 @@ export interface FakeContainer {
   readonly id: string;
   readonly name: string;
   readonly body: ContainerCreateBody;
-  /** Networks that it joins when it starts, by name or id as they were given. */
+  /**
+   * The networks that the container joins when it starts, keyed by the name or id that the client
+   * gave.
+   */
   readonly networks: Map<string, EndpointSettings>;
-  /** Order of creation. */
+  /** The container's position in the engine's order of creation. */
   readonly sequence: number;
   status: ContainerStatus;
   pid: number;
@@ -30,13 +33,13 @@ export interface FakeContainer {
   starts: number;
   program: FakeProgram;
   ports: Record<string, readonly PortBinding[]>;
-  /** Of the networks that it is attached to now, by the network's name. */
+  /** The container's endpoints on the networks that it is attached to now, by network name. */
   endpoints: Record<string, EndpointDetails>;
-  /** Ends its timers. Replaced at each start. */
+  /** Cancels the timers of the container's current run. Replaced at each start. */
   run: AbortController;
-  /** Called when it is over. */
+  /** Callbacks that run when the container exits. */
   readonly waiters: Set<() => void>;
-  /** What its process wrote. */
+  /** The output of the container's process. */
   readonly log: FakeLog;
 }
 
@@ -88,13 +91,16 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
   };
 }
 
-/** The engine names a container's networks also while it does not run. */
+/**
+ * Lists a container's networks without addresses, as Docker does for a container that is not
+ * running.
+ */
 function joinedNetworks({ networks }: FakeContainer): ContainerDetails['Networks'] {
   const detached = { NetworkID: '', IPAddress: '', IPPrefixLen: 0, Gateway: '' };
   return Object.fromEntries([...networks.keys()].map((name) => [name, detached]));
 }
 
-/** The engine's form of a time; year 1 for never. */
+/** Formats a timestamp as the Docker Engine does. An unset time becomes the year 1. */
 function formatTime(wallMs: number | undefined): string {
   if (wallMs === undefined) return '0001-01-01T00:00:00Z';
   return new Date(wallMs).toISOString();

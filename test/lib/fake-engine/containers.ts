@@ -14,7 +14,7 @@ import type { FakeProgram } from './program.ts';
 /** First host port that the engine gives to a binding without one. */
 const firstEphemeralPort = 49_153;
 
-/** Something that a test or a virtual network may follow: a container got or lost its addresses. */
+/** A notification that a fake container started or stopped, and so gained or lost its addresses. */
 export interface FakeContainerChange {
   readonly kind: 'started' | 'stopped';
   readonly container: FakeContainer;
@@ -47,7 +47,9 @@ export class FakeContainers {
     return [...this.#byId.values()];
   }
 
-  /** By id, name (with or without a slash), or a prefix of an id that only one has. */
+  /**
+   * Finds a container by id, by name (with or without a leading slash), or by a unique id prefix.
+   */
   find(container: string): FakeContainer {
     const exact = this.#byId.get(container) ?? this.#byName(container.replace(/^\//, ''));
     if (exact !== undefined) return exact;
@@ -72,7 +74,7 @@ export class FakeContainers {
     return container;
   }
 
-  /** Starts it, or leaves the reason in it and throws. */
+  /** Starts a container. On failure, records the error in the container's state and throws. */
   start(container: FakeContainer, program: FakeProgram): void {
     container.program = program;
     container.starts += 1;
@@ -90,14 +92,17 @@ export class FakeContainers {
     this.#run(container);
   }
 
-  /** Whether there is such a network shows when the container runs. */
+  /**
+   * Connects a container to a network. A missing network causes an error only once the container
+   * runs.
+   */
   connect(container: FakeContainer, network: string, address: string | undefined): void {
     const settings = address === undefined ? {} : { IPAMConfig: { IPv4Address: address } };
     container.networks.set(network, settings);
     if (container.status === 'running') this.#attach(container, network, address);
   }
 
-  /** Takes it off a network, whether it runs or not. */
+  /** Disconnects a running or stopped container from a network. */
   disconnect(container: FakeContainer, name: string): void {
     const network = this.#options.networks.find(name);
     if (!container.networks.delete(name)) {
@@ -109,7 +114,7 @@ export class FakeContainers {
     this.#publishLeft(container, network);
   }
 
-  /** The process ends: `die` is published, addresses and ports are free. */
+  /** Ends a container's process: publishes the `die` event and releases its addresses and ports. */
   exit(container: FakeContainer, exitCode: number, isOutOfMemory = false): void {
     if (container.status !== 'running') return;
     container.run.abort(new Error('container is over'));
@@ -128,7 +133,10 @@ export class FakeContainers {
     this.#options.onChange({ kind: 'stopped', container });
   }
 
-  /** Asks the process to end, as `program` says. */
+  /**
+   * Sends a signal to a container. SIGKILL ends it at once; its fake program decides how it reacts
+   * to other signals.
+   */
   signal(container: FakeContainer, signalName: string): void {
     this.#publish(container, 'kill', { signal: signalName });
     if (signalName === 'SIGKILL' || signalName === '9') {

@@ -12,7 +12,7 @@ interface Subscriber {
   failure: ShoalError | undefined;
 }
 
-/** The event stream of one fake engine: a short memory, and any number of readers. */
+/** The event stream of one fake engine, with a short history and any number of subscribers. */
 export class EventBus {
   readonly #clock: Clock;
   readonly #subscribers = new Set<Subscriber>();
@@ -37,7 +37,10 @@ export class EventBus {
     }
   }
 
-  /** Ends every stream, as a lost connection does; `forget` drops the memory too, as a restart does. */
+  /**
+   * Ends every event stream, as a lost connection does. `forget` also drops the event history, as
+   * an engine restart does.
+   */
   breakStreams(forget: boolean): void {
     if (forget) this.#memory = [];
     for (const subscriber of this.#subscribers) {
@@ -50,7 +53,10 @@ export class EventBus {
     this.#subscribers.clear();
   }
 
-  /** Subscribes at once; the events come when the result is iterated, each `delayMs()` late. */
+  /**
+   * Subscribes to engine events at once. Iterating the result yields them, each delayed by
+   * `delayMs()`.
+   */
   subscribe(
     sinceMs: number,
     filters: EngineFilters,
@@ -101,7 +107,10 @@ export class EventBus {
   }
 }
 
-/** The filters of `GET /events` that Shoal uses: type, event, label, container. */
+/**
+ * True if an event passes the `GET /events` filters that Shoal uses: type, event, label and
+ * container.
+ */
 function matches(event: EngineEvent, filters: EngineFilters): boolean {
   return Object.entries(filters).every(([key, values]) => {
     if (key === 'type') return values.includes(event.Type);
@@ -115,7 +124,10 @@ function matches(event: EngineEvent, filters: EngineFilters): boolean {
   });
 }
 
-/** `health_status` stands for `health_status: healthy` and the rest. */
+/**
+ * True if an event's action matches a filter value. The filter `health_status` also matches
+ * `health_status: healthy`.
+ */
 function matchesAction(action: string, wanted: string): boolean {
   return action === wanted || action.startsWith(`${wanted}:`);
 }

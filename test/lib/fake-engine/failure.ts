@@ -5,13 +5,16 @@ const codes: ReadonlyMap<number, ErrorCodeName> = new Map([
   [409, 'conflict'],
 ]);
 
-/** A refusal as `EngineApi` gives it, with the engine's own status and words. */
+/**
+ * Builds the error that `EngineApi` throws for a refused request, with the engine's HTTP status and
+ * message.
+ */
 export function engineFailure(statusCode: number, message: string): ShoalError {
   const code = codes.get(statusCode) ?? 'engineRefused';
   return new ShoalError(code, message, { fields: { statusCode } });
 }
 
-/** The engine that cannot be reached, or does not answer. */
+/** Builds the error for an engine that is unreachable or does not respond. */
 export function unreachable(message: string): ShoalError {
   return new ShoalError('engineUnavailable', message);
 }

@@ -70,9 +70,12 @@ export class FakeEngine implements EngineApi {
   readonly #images = new Map<string, HeldImage>();
   readonly #observers = new Set<(change: FakeContainerChange) => void>();
   readonly #newId: () => string;
-  /** When `start` last brought it back, which is when the engine creates its default network. */
+  /**
+   * The wall time of the engine's last restart, which is reported as the creation time of its
+   * default network.
+   */
   #restartedAtMs = 0;
-  /** What every pull fails with; undefined while the registry answers. */
+  /** The error that every image pull fails with; undefined while the registry works. */
   #registryFailure: { readonly statusCode: number; readonly message: string } | undefined;
 
   constructor(options: FakeEngineOptions) {
@@ -95,20 +98,20 @@ export class FakeEngine implements EngineApi {
     for (const image of options.images ?? []) this.addImage(image);
   }
 
-  // For the test.
+  // Methods that tests use to set up and disturb the fake engine.
 
   addImage(image: FakeImage): void {
     const held = { image, id: `sha256:${this.#newId()}`, isLocal: image.isLocal ?? true };
     this.#images.set(familiarReference(image.reference), held);
   }
 
-  /** Forgets the local copy; a pull may bring it back. */
+  /** Deletes the engine's local copy of an image. A pull can fetch it again. */
   dropImage(reference: string): void {
     const held = this.#images.get(familiarReference(reference));
     if (held !== undefined) held.isLocal = false;
   }
 
-  /** Every pull fails with this from now on, until it is taken back with undefined. */
+  /** Makes every later image pull fail with `failure`. Pass undefined to make pulls work again. */
   failPulls(failure: { readonly statusCode: number; readonly message: string } | undefined): void {
     this.#registryFailure = failure;
   }
@@ -143,12 +146,12 @@ export class FakeEngine implements EngineApi {
     };
   }
 
-  /** The container's process ends by itself. */
+  /** Makes a container's process exit by itself with `exitCode`. */
   exitContainer(container: string, exitCode: number, isOutOfMemory = false): void {
     this.#containers.exit(this.#containers.find(container), exitCode, isOutOfMemory);
   }
 
-  /** The container's process writes a line; its end of line is added. */
+  /** Appends a line to a container's log, adding the newline. */
   write(container: string, text: string, source: 'stdout' | 'stderr' = 'stdout'): void {
     const found = this.#containers.find(container);
     found.log.write({ source, wallMs: this.#clock.wallMs(), text: `${text}\n`, details: '' });
@@ -158,7 +161,10 @@ export class FakeEngine implements EngineApi {
     this.#containers.setHealth(this.#containers.find(container), health);
   }
 
-  /** The engine goes away. Its containers end with it (137), unless it runs with live restore. */
+  /**
+   * Stops the engine. Its containers exit with code 137, unless `containersSurvive` simulates live
+   * restore.
+   */
   stop(containersSurvive = false): void {
     this.#gate.close();
     this.#events.breakStreams(true);
@@ -167,13 +173,16 @@ export class FakeEngine implements EngineApi {
     this.#events.breakStreams(true);
   }
 
-  /** The engine comes back. */
+  /** Starts the engine again after `stop`. */
   start(): void {
     this.#restartedAtMs = this.#clock.wallMs();
     this.#gate.open();
   }
 
-  /** The engine takes calls and answers none, until `resume` or `stop`. Event streams stay open and silent. */
+  /**
+   * Makes the engine accept calls without responding, until `resume` or `stop`. Event streams stay
+   * open.
+   */
   hang(): void {
     this.#gate.hang();
   }
@@ -182,7 +191,7 @@ export class FakeEngine implements EngineApi {
     this.#gate.open();
   }
 
-  /** Ends the event streams and forgets what they would have told. */
+  /** Breaks all event streams and drops the event history. */
   breakEvents(): void {
     this.#events.breakStreams(true);
   }
@@ -196,7 +205,7 @@ export class FakeEngine implements EngineApi {
     this.#gate.setFaults(faults);
   }
 
-  // EngineApi.
+  // The `EngineApi` methods, which Shoal calls.
 
   async ping(signal: AbortSignal): Promise<EnginePing> {
     const answer = { ApiVersion: '1.41', OSType: 'linux' };

@@ -4,13 +4,13 @@ import { unreachable } from './failure.ts';
 
 /** Random faults and latency of the fake engine. Probabilities are in [0, 1). */
 export interface FakeFaults {
-  /** A call fails before it takes effect. */
+  /** The probability that an engine call fails before it takes effect. */
   readonly refusedCalls: number;
-  /** A call takes effect, but its answer is lost. */
+  /** The probability that an engine call takes effect but its response is lost. */
   readonly lostAnswers: number;
-  /** Each call takes from 0 to this long. */
+  /** The maximum random latency of an engine call, in milliseconds. */
   readonly callMsMax: number;
-  /** Each event comes up to this late, in order. */
+  /** The maximum random delay of an engine event, in milliseconds. Events stay in order. */
   readonly eventMsMax: number;
 }
 
@@ -23,7 +23,10 @@ export class Gate {
   #faults: FakeFaults;
   #state: 'open' | 'closed' | 'hung' = 'open';
   readonly #counts = new Map<string, number>();
-  /** Aborted when the state changes; a call under way when the engine stops is lost. */
+  /**
+   * Aborted whenever the engine starts, stops or hangs, to wake the calls that wait on a hung
+   * engine.
+   */
   #epoch = new AbortController();
 
   constructor(clock: Clock, random: Random, faults: Partial<FakeFaults>) {
@@ -57,12 +60,15 @@ export class Gate {
     if (this.#state === 'closed') throw unreachable('cannot connect to the engine');
   }
 
-  /** Calls of this name that came through so far, failed ones included. */
+  /** The number of calls named `call` that have reached the engine, including failed ones. */
   count(call: string): number {
     return this.#counts.get(call) ?? 0;
   }
 
-  /** Runs `action`, once, at the moment the engine would; within `limitMs`. */
+  /**
+   * Runs one engine call with the injected latency and faults. On a hung engine the call fails
+   * after `limitMs`.
+   */
   async pass<T>(call: string, limitMs: number, signal: AbortSignal, action: () => T): Promise<T> {
     signal.throwIfAborted();
     this.checkOpen();

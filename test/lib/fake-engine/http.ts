@@ -14,7 +14,7 @@ import type { FakeEngine } from './fake-engine.ts';
 
 export interface FakeHttpRequest {
   readonly method: string;
-  /** Path and query, with or without a version. */
+  /** The request's path and query, with or without an API version prefix. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
@@ -23,11 +23,11 @@ export interface FakeHttpRequest {
 export interface FakeHttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Text, or pieces that come over time. */
+  /** The response body: a string, or a stream of chunks. */
   readonly body: string | AsyncIterable<string | Uint8Array>;
 }
 
-/** What a route gets: the parts of its path that vary, the query, the parsed body. */
+/** The input of a route handler: path parameters, query, headers and parsed body. */
 interface Call {
   readonly engine: FakeEngine;
   readonly parts: readonly string[];
@@ -43,7 +43,10 @@ interface Route {
   readonly handle: (call: Call) => Promise<FakeHttpResponse>;
 }
 
-/** Answers as `dockerd` would: the same statuses, bodies and headers, as far as clients of Shoal see them. */
+/**
+ * Handles an HTTP request as `dockerd` would, with the statuses, bodies and headers that Shoal
+ * relies on.
+ */
 export async function handleFakeHttp(
   engine: FakeEngine,
   request: FakeHttpRequest,
@@ -186,7 +189,10 @@ async function stop({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
   return empty(before.State.Status === 'running' ? 204 : 304);
 }
 
-/** A refusal before the first line becomes a status, one after it a line with `error`, as the engine does it. */
+/**
+ * Serves an image pull. As in Docker, an error before the first progress line becomes an HTTP
+ * status, and a later one becomes a line with `error`.
+ */
 async function pull({ engine, query, headers, signal }: Call): Promise<FakeHttpResponse> {
   const tag = query.get('tag') ?? '';
   const separator = tag.includes(':') ? '@' : ':';
@@ -219,7 +225,10 @@ async function events({ engine, query, signal }: Call): Promise<FakeHttpResponse
   return { status: 200, headers: { 'content-type': 'application/json' }, body: body() };
 }
 
-/** As frames, with time and details before each line. */
+/**
+ * Serves container logs as Docker's multiplexed frames, with a timestamp and details before each
+ * line.
+ */
 async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpResponse> {
   const flag = (name: string): boolean => query.get(name) === '1';
   const tail = query.get('tail') ?? 'all';
@@ -246,7 +255,7 @@ async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
   return { status: 200, headers: {}, body: body() };
 }
 
-/** A container as `GET /containers/{id}/json` nests it. */
+/** Converts container details to the JSON shape of `GET /containers/{id}/json`. */
 function dockerContainer(details: ContainerDetails): unknown {
   const { State: state, Labels, Ports, Networks, Image, ...rest } = details;
   const { Health: health, ...plain } = state;
@@ -258,7 +267,7 @@ function dockerContainer(details: ContainerDetails): unknown {
   };
 }
 
-/** A container as `GET /containers/json` nests it. */
+/** Converts a container summary to the JSON shape of `GET /containers/json`. */
 function dockerSummary({ FixedAddresses: fixed, ...rest }: ContainerSummary): unknown {
   const networks = Object.entries(fixed).map(
     ([name, address]) => [name, { IPAMConfig: { IPv4Address: address } }] as const,

@@ -8,14 +8,14 @@ interface Entry {
   readonly details: string;
 }
 
-/** What one container wrote. Readers see each line once, in order. */
+/** The output log of one fake container. Readers see each line once, in order. */
 export class FakeLog {
   readonly #entries: Entry[] = [];
   readonly #readers = new Set<() => void>();
-  /** Lines that readers took. */
+  /** The total number of log lines delivered to readers. */
   linesRead = 0;
 
-  /** Streams that are open now. */
+  /** The number of open log streams of this container. */
   get readerCount(): number {
     return this.#readers.size;
   }
@@ -25,7 +25,7 @@ export class FakeLog {
     this.wake();
   }
 
-  /** Lets readers look again: the container may be over. */
+  /** Wakes the log's readers, so that they check for new lines and for the container's exit. */
   wake(): void {
     for (const wake of this.#readers) wake();
   }
@@ -66,7 +66,10 @@ export class FakeLog {
     }
   }
 
-  /** The last lines of those that count. */
+  /**
+   * The index of the first log entry to read, so that only the last `tail` matching lines are
+   * returned.
+   */
   #firstIndex(options: ContainerLogsOptions): number {
     if (options.tail === undefined) return 0;
     const wanted = this.#entries.flatMap((entry, index) =>

@@ -1,7 +1,7 @@
 import type { NetworkCreateBody, StringMap } from '../../../common/ports/engine-api.ts';
 import { engineFailure } from './failure.ts';
 
-/** An address in use on a network. */
+/** A container's attachment to a fake network, with its IP address. */
 export interface FakeEndpoint {
   readonly containerId: string;
   readonly name: string;
@@ -16,11 +16,14 @@ export interface FakeNetwork {
   readonly gateway: string;
   readonly options: StringMap;
   readonly labels: StringMap;
-  /** By container id; of running containers only. */
+  /** The endpoints of the running containers on this network, by container id. */
   readonly endpoints: Map<string, FakeEndpoint>;
 }
 
-/** The networks of one fake engine: names, subnets that must not overlap, and who has which address. */
+/**
+ * The networks of one fake engine. It enforces unique names, non-overlapping subnets and unique
+ * addresses.
+ */
 export class FakeNetworks {
   readonly #byId = new Map<string, FakeNetwork>();
   #nextPool = 18;
@@ -71,7 +74,7 @@ export class FakeNetworks {
     this.#byId.delete(network.id);
   }
 
-  /** Gives `container` an address, `wanted` or the lowest free one. */
+  /** Attaches a container to a network, with the address `wanted` or else the lowest free one. */
   attach(
     network: FakeNetwork,
     container: { readonly id: string; readonly name: string },
@@ -131,7 +134,7 @@ function parseCidr(cidr: string): Range {
   return { first: Math.floor(parseAddress(address) / size) * size, size };
 }
 
-/** Length of the prefix of a CIDR; 0 of an empty one. */
+/** The prefix length of a CIDR subnet; 0 for an empty string. */
 export function prefixLength(cidr: string): number {
   return Number(cidr.split('/')[1] ?? '0');
 }

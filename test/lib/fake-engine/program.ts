@@ -1,50 +1,70 @@
 import type { StringMap } from '../../../common/ports/engine-api.ts';
 
-/** How the process of a container behaves. Nothing set: it starts at once, runs forever, and ends at once with 0 when asked to stop. */
+/**
+ * The behaviour of a fake container's process. By default it starts at once, runs forever, and
+ * exits at once with code 0 when stopped.
+ */
 export interface FakeProgram {
-  /** The start call fails with this, and the container stays `created` with the text as its error. */
+  /** If set, starting the container fails with this error, and the container stays `created`. */
   readonly startError?: { readonly statusCode: number; readonly message: string };
-  /** What it writes when it starts, a line each. */
+  /** The log lines that the process writes when it starts. */
   readonly lines?: readonly string[];
-  /** Ends by itself after this long. */
+  /** Milliseconds after which the process exits by itself. */
   readonly exitAfterMs?: number;
   readonly exitCode?: number;
-  /** From the stop signal to the end; `Infinity` ignores the signal and waits for the kill. */
+  /**
+   * Milliseconds from the stop signal until the process exits. With `Infinity` it ignores the
+   * signal and must be killed.
+   */
   readonly stopMs?: number;
   readonly stopExitCode?: number;
-  /** What its health check finds, this long after the start. Without it, a container with a health check stays `starting`. */
+  /**
+   * The result of the container's health check, and its delay after the start. If unset, a
+   * container with a health check stays `starting`.
+   */
   readonly health?: { readonly afterMs: number; readonly status: 'healthy' | 'unhealthy' };
 }
 
-/** What a program may look at to behave differently from one container to the next. */
+/**
+ * The container settings from which a fake image chooses the behaviour of the container's process.
+ */
 export interface FakeProgramInput {
   readonly name: string;
-  /** What replaces the image's own; empty when nothing does. */
+  /** The container's entrypoint override; empty if it uses the image's entrypoint. */
   readonly entrypoint: readonly string[];
   readonly env: readonly string[];
   readonly labels: StringMap;
-  /** Starts of this container so far, this one included. */
+  /** How often this container has been started, including the current start. */
   readonly starts: number;
 }
 
 export interface FakeImage {
-  /** `name@digest` of the repositories that it came from; none for an image that exists only locally. */
+  /**
+   * The image's `name@digest` in each repository that it came from; none for an image that exists
+   * only locally.
+   */
   readonly repoDigests?: readonly string[];
-  /** `web:1`; compared as the engine does: `web`, `web:latest` and `docker.io/library/web` are one. */
+  /**
+   * The image reference, such as `web:1`. As in Docker, `web`, `web:latest` and
+   * `docker.io/library/web` are equal.
+   */
   readonly reference: string;
-  /** On the engine from the beginning; otherwise only a pull brings it. Default true. */
+  /**
+   * If true (the default), the engine has the image from the start. Otherwise the image must be
+   * pulled.
+   */
   readonly isLocal?: boolean;
-  /** As Go names it; `amd64` when nothing is said. */
+  /** The image's CPU architecture, as a GOARCH name; default `amd64`. */
   readonly architecture?: string;
   readonly pullMs?: number;
-  /** Every pull of it fails. */
+  /** If set, every pull of the image fails with this error. */
   readonly pullError?: { readonly statusCode: number; readonly message: string };
-  /** The image itself names a health check. */
+  /** True if the image defines its own health check. */
   readonly hasHealthcheck?: boolean;
   readonly program?: FakeProgram | ((input: FakeProgramInput) => FakeProgram);
 }
 
-/** The form in which the engine keeps references: short name, always a tag or a digest. */
+/** Normalizes an image reference as Docker does: the short name, always with a tag or a digest. */
 export function familiarReference(reference: string): string {
   const short = reference.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
   const at = short.indexOf('@');

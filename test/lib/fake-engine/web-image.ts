@@ -3,7 +3,10 @@ import type { FakeImage, FakeProgram, FakeProgramInput } from './program.ts';
 /** Name of the test image, the real one as well as the fake one. */
 export const webImage = 'shoal-test/web:1';
 
-/** The fake of the test image: heeds the same variables of the environment (EXIT_AFTER_MS, EXIT_CODE, IGNORE_TERM, TERM_CODE, SAY). */
+/**
+ * A fake of the test web image. It honours the same environment variables as the real one:
+ * EXIT_AFTER_MS, EXIT_CODE, IGNORE_TERM, TERM_CODE and SAY.
+ */
 export function fakeWebImage(more: Partial<FakeImage> = {}): FakeImage {
   return { reference: webImage, program: webProgram, ...more };
 }

@@ -35,7 +35,7 @@ type Tables = Readonly<
 >;
 
 export class FakeDevices {
-  /** Those of the VXLAN device inside WireGuard. */
+  /** The routes, neighbours and forwarding entries of the VXLAN device that runs over WireGuard. */
   readonly encrypted: Tables = {
     routes: new Map(),
     replyRoutes: new Map(),
@@ -43,13 +43,22 @@ export class FakeDevices {
     fdb: new Map(),
   };
   hasWireGuardModule = false;
-  /** The host's own devices and the VXLAN device. */
+  /**
+   * The network devices that the Docker Engine did not create, such as `lo` and the VXLAN device,
+   * by name.
+   */
   readonly own: Map<string, FakeLink> = new Map([['lo', newLink('lo', { mtu: 65_536 })]]);
-  /** Gateway by destination; empty for none. */
+  /**
+   * The VXLAN device's routes: the gateway for each destination, or an empty string for a direct
+   * route.
+   */
   readonly routes: Map<string, string> = new Map();
   /** The gateway of the default route, by routing table. */
   readonly replyRoutes: Map<string, string> = new Map();
-  /** The mark of each routing rule, by routing table. Rules outlive the device. */
+  /**
+   * The firewall mark of each policy routing rule, by routing table. The rules outlive the VXLAN
+   * device.
+   */
   readonly rules: Map<string, string> = new Map();
   readonly neighbours: Map<string, string> = new Map();
   readonly fdb: Map<string, string> = new Map();
@@ -83,14 +92,14 @@ export class FakeDevices {
     return name === 'shvxe' ? this.encrypted : this;
   }
 
-  /** The output of `ip -j -d address show`. */
+  /** Lists the fake network devices in the format of `ip -j -d address show`. */
   list(master: string | undefined): string {
     if (master !== undefined) this.find(master);
     const links = this.all().filter((link) => master === undefined || link.master === master);
     return JSON.stringify(links.map(jsonOf));
   }
 
-  /** One line of `ip -batch` or `bridge -batch`. */
+  /** Runs one line of `ip -batch` or `bridge -batch` input against the fake devices. */
   run(line: string): void {
     const words = line.split(' ');
     const [object, verb, key = ''] = words;

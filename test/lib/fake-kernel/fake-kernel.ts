@@ -8,7 +8,7 @@ import { FakeWireGuard } from './wireguard.ts';
 interface FakeKernelOptions {
   /** The engine whose bridges are in this kernel. */
   readonly engine?: { networks(): readonly FakeNetwork[] };
-  /** The address of `eth0`. */
+  /** The IP address of the fake host's `eth0` interface. */
   readonly address?: string;
   readonly mtu?: number;
 }
@@ -17,12 +17,15 @@ interface FakeKernelOptions {
 export class FakeKernel implements Commands {
   readonly devices: FakeDevices;
   readonly nftables: FakeNftables = new FakeNftables();
-  /** The rules of DOCKER-USER. */
+  /** The rules in the iptables chain DOCKER-USER. */
   readonly userRules: string[] = ['-j RETURN'];
-  /** Programs that are not installed. */
+  /** The programs that are not installed on the fake host. */
   readonly missing: Set<Program> = new Set(['wg', 'wireguard-go']);
   readonly wireGuard: FakeWireGuard;
-  /** Called with every command. It may return the command's output; `conntrack` has no other. */
+  /**
+   * A hook that sees every command and may return its output. It is the only source of `conntrack`
+   * output.
+   */
   intercept: (command: Command) => string | undefined = () => undefined;
 
   constructor({ engine, address, mtu = 1500 }: FakeKernelOptions = {}) {
@@ -31,7 +34,7 @@ export class FakeKernel implements Commands {
     this.devices.own.set('eth0', newLink('eth0', { addresses: address ? [address] : [], mtu }));
   }
 
-  /** The backends of a VIP. */
+  /** The backend addresses that nftables load-balances a service's virtual IP to. */
   backends(vip: string): string[] {
     const elements = [...this.nftables.elements('backends')];
     return elements.filter(([key]) => key.startsWith(`${vip} `)).map(([, address]) => address);
@@ -46,7 +49,10 @@ export class FakeKernel implements Commands {
     return elements.filter(([one]) => one.startsWith(`${key} `)).map(([, target]) => target);
   }
 
-  /** Names what the product has left in this kernel, apart from the engine's bridges. */
+  /**
+   * Lists the devices, tables and rules that Shoal has left in this kernel, apart from the engine's
+   * bridges.
+   */
   traces(): string[] {
     return [
       ...[...this.devices.own.keys()].filter((name) => name !== 'lo' && name !== 'eth0'),
@@ -56,7 +62,7 @@ export class FakeKernel implements Commands {
     ];
   }
 
-  /** Loses the VXLAN device and all rules, as a reboot does. */
+  /** Simulates a host reboot by deleting the VXLAN device and all routing and firewall rules. */
   reboot(): void {
     if (this.devices.own.has('shvx')) this.devices.run('link del dev shvx');
     this.devices.rules.clear();

@@ -1,4 +1,5 @@
-// A model of the table `ip shoal`. It takes the scripts that the product writes, and refuses what nft refuses of them.
+// A model of the nftables table `ip shoal`. It runs the scripts that Shoal writes, and rejects them
+// where `nft` would.
 
 interface Collection {
   readonly kind: string;
@@ -6,18 +7,18 @@ interface Collection {
 }
 
 interface Table {
-  /** The rules of each chain. */
+  /** The nftables rules of each chain, by chain name. */
   readonly chains: Map<string, string[]>;
   readonly collections: Map<string, Collection>;
 }
 
-/** A command that the modelled program refuses. */
+/** The error of a simulated command (such as `ip` or `nft`) that exits with a failure. */
 export class Refusal extends Error {}
 
 export class FakeNftables {
   table: Table | undefined;
 
-  /** All of the script takes effect, or nothing. */
+  /** Runs an nft script atomically: if one line fails, the table stays unchanged. */
   transact(script: string, isCheckOnly = false): void {
     const before = this.table;
     this.table = structuredClone(before);
@@ -34,12 +35,12 @@ export class FakeNftables {
     return this.table?.collections.get(name)?.elements ?? new Map();
   }
 
-  /** The elements in the output of `nft list set`. */
+  /** The elements of an nftables set, formatted as in the output of `nft list set`. */
   listSet(name: string): string {
     return [...present(this.table?.collections.get(name)).elements.keys()].join(', ');
   }
 
-  /** The output of `nft -j list table`. */
+  /** The fake table in the format of `nft -j list table`. */
   list(): string {
     const { chains, collections } = present(this.table);
     const nftables = [
@@ -95,7 +96,10 @@ export class FakeNftables {
     }
   }
 
-  /** Refuses a text that names a chain or set that does not exist. */
+  /**
+   * Returns an nft rule or map value unchanged, or throws if it names a chain or set that does not
+   * exist.
+   */
   #resolved(text: string): string {
     const { chains, collections } = present(this.table);
     for (const [, chain = ''] of text.matchAll(/\b(?:goto|jump) (\w+)/g))

@@ -5,18 +5,18 @@ type Settings = Map<string, string>;
 
 interface Device {
   readonly settings: Settings;
-  /** By public key. */
+  /** The settings of each WireGuard peer, by public key. */
   readonly peers: Map<string, Settings>;
 }
 
-/** A well-formed key made of one letter. */
+/** A well-formed WireGuard key made of one repeated letter. */
 export function fakeKey(letter: string): string {
   return `${letter.repeat(42)}A=`;
 }
 
 /** A model of `wg` and `wireguard-go` on a host whose only key pair is `fakeKey('S')` and `fakeKey('P')`. */
 export class FakeWireGuard {
-  /** True while another program has the port. */
+  /** If true, setting WireGuard's listen port fails as if another program had bound it. */
   isPortTaken = false;
   readonly #devices: FakeDevices;
   readonly #state = new WeakMap<FakeLink, Device>();
@@ -25,7 +25,7 @@ export class FakeWireGuard {
     this.#devices = devices;
   }
 
-  /** `wireguard-go NAME`. */
+  /** Simulates `wireguard-go NAME`, which creates a WireGuard device. */
   start(name: string): string {
     this.#devices.own.set(name, newLink(name, { isUp: false }));
     return '';
@@ -38,7 +38,7 @@ export class FakeWireGuard {
     return device;
   }
 
-  /** `wg ARGS`. */
+  /** Simulates the `wg` command and returns its output. */
   run([verb, name = '', ...rest]: readonly string[], input: string): string {
     if (verb === '--version') return '';
     if (verb === 'genkey') return `${fakeKey('S')}\n`;

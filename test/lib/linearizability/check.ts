@@ -1,9 +1,12 @@
 import type { Operation } from './history.ts';
 import { Search, type Model } from './search.ts';
 
-/** Far more than a history of a few clients takes, and seconds at most. */
+/**
+ * The default step limit of the linearizability search. It is far more than a history of a few
+ * clients needs, and takes seconds at most.
+ */
 const defaultStepsMax = 500_000;
-/** Operations before the one that cannot follow, in an explanation. */
+/** How many preceding operations the explanation of a linearizability violation shows. */
 const explainedOperations = 12;
 
 export interface CheckOptions<State, Input, Output> {
@@ -22,7 +25,7 @@ export type Verdict<Input, Output> =
   | {
       readonly kind: 'not linearizable';
       readonly object: string;
-      /** The longest order that was found. */
+      /** The longest valid order of operations that the search found. */
       readonly order: readonly Operation<Input, Output>[];
       /**
        * The operation that cannot be linearized next, although it returned before all remaining
@@ -33,10 +36,10 @@ export type Verdict<Input, Output> =
   | { readonly kind: 'unknown'; readonly object: string };
 
 /**
- * Whether `history` is linearizable: whether each of its operations may have taken effect at one moment between its invocation and its return, so that
- * all the answers are those of `model`. `unknown` when that took more than `stepsMax` steps to find out.
- *
- * @throws Error where an operation returned before it was invoked
+ * Checks whether `history` is linearizable: whether each operation can take effect at one moment
+ * between its invocation and its return, so that all outputs match `model`. The verdict is
+ * `unknown` if the search needs more than `stepsMax` steps.
+ * @throws Error if an operation returned before it was invoked
  */
 export function checkHistory<State, Input, Output>(
   { model, objectOf = () => '', stepsMax = defaultStepsMax }: CheckOptions<State, Input, Output>,
@@ -58,7 +61,10 @@ export function checkHistory<State, Input, Output>(
   return verdict;
 }
 
-/** The verdict in words, with what came before the operation that cannot follow. Empty for a history that is linearizable. */
+/**
+ * Explains a linearizability verdict as text, listing the operations before the one that cannot be
+ * ordered. Empty for a linearizable history.
+ */
 export function explain<Input, Output>(verdict: Verdict<Input, Output>): string {
   if (verdict.kind === 'linearizable') return '';
   if (verdict.kind === 'unknown')

@@ -1,24 +1,27 @@
 /** One client operation and its result. */
 export interface Operation<Input, Output> {
-  /** For people: who called. */
+  /** The name of the client that made the call, used only in failure messages. */
   readonly client: string;
   readonly input: Input;
   /**
-   * A monotonic timestamp. An operation invoked at or before another's return may be linearized
-   * before it.
+   * The monotonic time of the invocation. An operation invoked at or before another's return may be
+   * linearized before it.
    */
   readonly invokedAt: number;
   /**
-   * Undefined if the outcome is unknown: the operation took effect at any time after its
-   * invocation, or never.
+   * The operation's return time and output. Undefined if the outcome is unknown: the operation took
+   * effect at any time after its invocation, or never.
    */
   readonly returned: { readonly at: number; readonly output: Output } | undefined;
 }
 
-/** A call that is under way. */
+/** A recorded client operation that has not returned yet. */
 export interface PendingOperation<Output> {
   readonly returns: (output: Output) => void;
-  /** It certainly took no effect and told nothing: the history is the same without it. */
+  /**
+   * Removes the operation from the history, because it certainly had no effect and revealed no
+   * state.
+   */
   readonly hadNoEffect: () => void;
 }
 

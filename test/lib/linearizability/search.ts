@@ -3,18 +3,27 @@ import type { Operation } from './history.ts';
 /** The sequential specification of one object. States are immutable and never undefined. */
 export interface Model<State, Input, Output> {
   readonly initial: State;
-  /** The state after `input` was answered with `output`; undefined if it cannot be answered so in `state`. */
+  /**
+   * The model's state after `input` returned `output`; undefined if that output is impossible in
+   * `state`.
+   */
   readonly step: (state: State, input: Input, output: Output) => State | undefined;
   /** The state after `input` took effect with an unknown output. */
   readonly effect: (state: State, input: Input) => State;
-  /** The same for two states if and only if they are equal. */
+  /** Serializes a model state. Two states have the same key if and only if they are equal. */
   readonly key: (state: State) => string;
 }
 
 export type SearchResult<Input, Output> =
-  /** `order` is one in which all that returned, and some of the others, may have taken effect. */
+  /**
+   * The history is linearizable. `order` holds all completed operations and some with an unknown
+   * outcome.
+   */
   | { readonly kind: 'found'; readonly order: readonly Operation<Input, Output>[] }
-  /** `order` is the longest that was found, and nothing lets `stuck` follow, which had returned before all that is left. */
+  /**
+   * The history is not linearizable. `order` is the longest valid prefix; `stuck` returned before
+   * all remaining operations but cannot come next.
+   */
   | {
       readonly kind: 'none';
       readonly order: readonly Operation<Input, Output>[];
@@ -22,11 +31,17 @@ export type SearchResult<Input, Output> =
     }
   | { readonly kind: 'gave up' };
 
-/** An operation that was placed, and the state before it. */
+/** An operation that the search has placed in the linear order, and the model state before it. */
 interface Placed<State> {
-  /** Of its call, among the events; undefined for one of the open operations. */
+  /**
+   * The index of the operation's invocation in the event list; undefined if the operation never
+   * returned.
+   */
   readonly event: number | undefined;
-  /** Its place among those that returned, or among the open ones. */
+  /**
+   * The operation's index in the list of completed operations, or in the list of those that never
+   * returned.
+   */
   readonly at: number;
   readonly before: State;
 }
@@ -56,12 +71,15 @@ export class Search<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
   readonly #completed: readonly Completed<Input, Output>[];
   readonly #open: readonly Operation<Input, Output>[];
-  /** By event, from 1 on: the operation that it invokes, or -1 - the operation that returns. */
+  /**
+   * The history's events, from index 1. An invocation holds its operation's index; a return holds
+   * -1 minus that index.
+   */
   readonly #events: readonly number[];
-  /** Events that are left, in a circle through the head. */
+  /** The forward links of a circular list of the events whose operations are not yet linearized. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
-  /** By operation: the event of its return. */
+  /** The index of each completed operation's return event. */
   readonly #returns: Int32Array;
   readonly #isPlaced: Uint8Array;
   readonly #isOpenPlaced: Uint8Array;
@@ -69,7 +87,7 @@ export class Search<State, Input, Output> {
   readonly #stack: Placed<State>[] = [];
   #state: State;
   #stepsLeft: number;
-  /** All that returned before this one in the list are placed. */
+  /** The index of the first completed operation that is not yet linearized. */
   #lowest = 0;
   #highest = -1;
 
@@ -125,7 +143,10 @@ export class Search<State, Input, Output> {
     return { kind: 'none', order: best.order, stuck };
   }
 
-  /** Places the next operation from `cursor` on that may come now and was not tried. */
+  /**
+   * Linearizes the next eligible, untried operation at or after `cursor`. Returns false if there is
+   * none.
+   */
   #place(cursor: Cursor): boolean {
     let { event } = cursor;
     for (; this.#code(event) >= 0; event = this.#after(event)) {
@@ -168,7 +189,8 @@ export class Search<State, Input, Output> {
   #placeOpen(at: number, input: Input): boolean {
     this.#stepsLeft -= 1;
     const after = this.#model.effect(this.#state, input);
-    // Without an effect it is the same as never.
+    // Skip an operation with an unknown outcome that leaves the state unchanged: it might as well
+    // never have run.
     if (this.#model.key(after) === this.#model.key(this.#state)) return false;
     this.#isOpenPlaced[at] = 1;
     if (this.#isNew(after)) {
@@ -198,7 +220,10 @@ export class Search<State, Input, Output> {
     return { event: this.#after(event), open: 0 };
   }
 
-  /** False if what is placed now led to this state before. */
+  /**
+   * Memoizes the search position. Returns false if the same set of linearized operations has
+   * reached this state before.
+   */
   #isNew(state: State): boolean {
     const runs: string[] = [];
     for (let at = this.#lowest; at <= this.#highest; at += 1) {
@@ -255,13 +280,16 @@ function hasReturned<Input, Output>(
   return operation.returned !== undefined;
 }
 
-/** The head, then calls and returns in the order of their moments: of those that share one, calls come first. */
+/**
+ * Builds the event list: a sentinel, then all invocations and returns in time order. On a tie,
+ * invocations come first.
+ */
 function eventsOf<Input, Output>(completed: readonly Completed<Input, Output>[]): number[] {
   const events = completed.flatMap(({ invokedAt, returned }, at) => [
     { moment: invokedAt, code: at },
     { moment: returned.at, code: -1 - at },
   ]);
   events.sort((a, b) => a.moment - b.moment || b.code - a.code);
-  // The head ends every walk as a return does.
+  // The sentinel is encoded as a return event, so that every scan of the list stops there.
   return [-1 - completed.length, ...events.map(({ code }) => code)];
 }

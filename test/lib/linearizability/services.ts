@@ -5,7 +5,10 @@ import { HistoryRecorder } from './history.ts';
 import type { PendingOperation } from './history.ts';
 import type { Model } from './search.ts';
 
-/** What a client asks about the service of one name. Every `value` is another: specs carry it as a label. */
+/**
+ * A client's request about one named service. Each write has a unique `value`, which the spec
+ * carries as a label.
+ */
 export type ServiceInput =
   | { readonly kind: 'create'; readonly name: string; readonly value: string }
   | { readonly kind: 'inspect'; readonly name: string }
@@ -19,7 +22,7 @@ export type ServiceInput =
 
 export type ServiceOutput =
   | { readonly kind: 'created'; readonly id: string }
-  /** Whose it is, where that is said. */
+  /** The service name is in use. `id` is the service that holds it, if the error says so. */
   | { readonly kind: 'nameTaken'; readonly id?: string }
   | SeenService
   | { readonly kind: 'absent' }
@@ -34,16 +37,19 @@ export interface SeenService {
   readonly value: string;
 }
 
-/** A service as far as clients can know it. */
+/** The model state of one service name, limited to what clients can have observed. */
 export type ServiceState =
   | { readonly isThere: false; readonly versionAbove: number }
   | {
       readonly isThere: true;
       readonly value: string;
-      /** Undefined until a client has seen the id. */
+      /** The service's id; undefined until a client has seen it. */
       readonly id: string | undefined;
       readonly version: number | undefined;
-      /** Whatever has the name from now on has a newer version than this: versions are revisions of the whole store. */
+      /**
+       * Every later version of a service with this name is greater than this, because versions are
+       * revisions of the whole store.
+       */
       readonly versionAbove: number;
     };
 
@@ -123,7 +129,7 @@ function seen(state: There, { id, version, value }: SeenService): ServiceState |
   return withId({ ...state, version }, id);
 }
 
-/** What clients ask of a manager. */
+/** The part of a manager's API that the linearizability clients call. */
 export type ServiceDoor = Pick<
   ClusterApi,
   'createService' | 'getService' | 'listServices' | 'updateService' | 'removeService'
@@ -142,7 +148,7 @@ const never = new AbortController().signal;
  */
 export class ServiceClients {
   readonly recorder = new HistoryRecorder<ServiceInput, ServiceOutput>();
-  /** What was an answer to nothing that was asked. */
+  /** Errors that the service model does not expect from any operation. */
   readonly unexpected: unknown[] = [];
   readonly #names: readonly string[];
   readonly #patience: () => AbortSignal;
@@ -165,7 +171,10 @@ export class ServiceClients {
     });
   }
 
-  /** Gives what was seen. */
+  /**
+   * Inspects a service and records the operation. Returns the service, or undefined if the call
+   * failed.
+   */
   async inspect(client: string, door: ServiceDoor, name: string): Promise<SeenService | undefined> {
     let found: SeenService | undefined;
     await this.#note(client, { kind: 'inspect', name }, async () => {
@@ -196,7 +205,7 @@ export class ServiceClients {
     });
   }
 
-  /** One list is an inspection of every name. */
+  /** Lists the services, and records the result as one inspect operation for each service name. */
   async list(client: string, door: ServiceDoor): Promise<void> {
     const pending = this.#names.map((name) => ({
       name,
@@ -254,7 +263,7 @@ export class ServiceClients {
   }
 }
 
-/** As `ClusterApi` promises. */
+/** The error codes for which `ClusterApi` guarantees that the request had no effect. */
 const withoutEffect: ReadonlySet<string> = new Set([
   'lostQuorum',
   'tooBusy',

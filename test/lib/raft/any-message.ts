@@ -30,7 +30,7 @@ const types: readonly MessageType[] = [
   'MsgForgetLeader',
 ];
 
-/** Numbers that are invalid as a term, an index or an id. */
+/** Numbers that are invalid as a Raft term, log index or member id. */
 export const absurdNumbers: readonly number[] = [
   NaN,
   -1,

@@ -8,7 +8,10 @@ const types: Readonly<Record<string, ChangeType>> = {
   u: 'ConfChangeUpdateNode',
 };
 
-/** Reads changes as the scripts write them: `v1 l2 r3 u4`. */
+/**
+ * Parses Raft membership changes such as `v1 l2 r3 u4`: add voter 1, add learner 2, remove 3,
+ * update 4.
+ */
 export function parseChanges(text: string): readonly SingleChange[] {
   const words = text.split(/\s+/).filter((word) => word !== '');
   return words.map((word) => {

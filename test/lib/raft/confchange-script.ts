@@ -11,7 +11,7 @@ import { emptyConfig, type Config } from '../../../manager/raft/tracker/config.t
 import type { ProgressMap } from '../../../manager/raft/tracker/tracker.ts';
 import { booleanOf, valueOf, type Directive } from './datadriven.ts';
 
-/** Runs the directives of one file under `confchange/`: one configuration, changed step by step. */
+/** Runs a test script under `confchange/`, which changes one Raft configuration step by step. */
 export class ConfChangeScript {
   #config: Config = emptyConfig;
   #progress: ProgressMap = new Map();

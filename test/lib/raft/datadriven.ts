@@ -1,15 +1,15 @@
 /** One directive of a data-driven file: a command, its input, and what it must print. */
 export interface Directive {
   readonly command: string;
-  /** In the order in which they stand. */
+  /** The command's arguments, in the order of the script. */
   readonly args: readonly Arg[];
   readonly input: string;
   readonly expected: string;
-  /** Of the command, from 1. */
+  /** The line number of the command in its script, from 1. */
   readonly line: number;
 }
 
-/** `key`, `key=value` or `key=(value, …)`. */
+/** An argument of a script command: `key`, `key=value` or `key=(value, …)`. */
 export interface Arg {
   readonly key: string;
   readonly values: readonly string[];
@@ -43,7 +43,10 @@ export function parseDirectives(text: string): readonly Directive[] {
   return directives;
 }
 
-/** Up to a blank line, or, if it begins with a second `----`, up to two of them. */
+/**
+ * Parses a directive's expected output. It ends at a blank line or, if it starts with a second
+ * `----` line, at two `----` lines.
+ */
 function parseExpected(lines: readonly string[], start: number): { text: string; end: number } {
   let at = start;
   const taken: string[] = [];
@@ -59,7 +62,7 @@ function parseExpected(lines: readonly string[], start: number): { text: string;
   return { text: taken.map((line) => `${line}\n`).join(''), end: at };
 }
 
-/** A blank ends an argument, except between parentheses. */
+/** Splits a script line into command and arguments at whitespace outside parentheses. */
 function parseCommand(head: string): { command: string; args: readonly Arg[] } {
   const words: string[] = [];
   let depth = 0;
@@ -87,7 +90,7 @@ function parseArg(word: string): Arg {
   return { key, values: splitTopLevel(value.slice(1, -1)) };
 }
 
-/** Splits at commas that stand in no parentheses. */
+/** Splits `text` at the commas outside parentheses. */
 function splitTopLevel(text: string): readonly string[] {
   const parts: string[] = [];
   let depth = 0;
@@ -105,7 +108,10 @@ function splitTopLevel(text: string): readonly string[] {
   return text.trim() === '' ? parts : [...parts, part.trim()];
 }
 
-/** Runs one directive; the text is compared byte for byte. */
+/**
+ * Runs one script directive and returns its output, which is compared byte for byte with the
+ * expected text.
+ */
 export type Handler = (directive: Directive) => string;
 
 export interface Mismatch {
@@ -113,7 +119,10 @@ export interface Mismatch {
   readonly actual: string;
 }
 
-/** Runs all directives of a file in order; undefined: each printed what it must. */
+/**
+ * Runs a script's directives in order. Returns the first output mismatch, or undefined if there is
+ * none.
+ */
 export function runDirectives(
   directives: readonly Directive[],
   handle: Handler,
@@ -126,7 +135,7 @@ export function runDirectives(
   return undefined;
 }
 
-/** The file as it would be if everything printed were right. */
+/** Returns a script's text with each expected output replaced by the actual output. */
 export function renderDirectives(text: string, handle: Handler): string {
   const directives = parseDirectives(text);
   const lines = text.split('\n');
@@ -153,7 +162,7 @@ export function hasArg(directive: Directive, key: string): boolean {
   return directive.args.some((arg) => arg.key === key);
 }
 
-/** The arguments without a value, in order. */
+/** A directive's positional arguments (those without `=value`), in order. */
 export function plainArgs(directive: Directive): readonly string[] {
   return directive.args.filter(({ values }) => values.length === 0).map(({ key }) => key);
 }
@@ -163,7 +172,7 @@ export function numberOf(text: string | undefined): number {
   return Number(text);
 }
 
-/** As Go's ParseBool. */
+/** Parses a boolean as Go's `strconv.ParseBool` does. */
 export function booleanOf(text: string | undefined): boolean {
   if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text ?? '')) return true;
   if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text ?? '')) return false;

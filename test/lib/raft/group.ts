@@ -5,7 +5,10 @@ import type { Outcome } from '../../../manager/raft/outcome.ts';
 import type { Ready } from '../../../manager/raft/ready.ts';
 import type { ScriptMember } from './script-member.ts';
 
-/** Members, with ids from 1 on, and all messages that are on their way between them, oldest first. */
+/**
+ * A test Raft group: its members, with ids from 1, and the messages in flight between them, oldest
+ * first.
+ */
 export class RaftGroup {
   readonly members: ScriptMember[] = [];
   messages: Message[] = [];
@@ -37,7 +40,7 @@ export class RaftGroup {
     this.messages.push(...(this.member(id).doApplyWork()?.responses ?? []));
   }
 
-  /** Takes a message out; undefined if there are not so many. */
+  /** Removes and returns the in-flight message at `position`; undefined if there is none. */
   take(position: number): Message | undefined {
     const taken = this.messages[position];
     if (taken !== undefined) this.messages.splice(position, 1);
@@ -55,7 +58,10 @@ export class RaftGroup {
   }
 }
 
-/** Sent by a member, or by its storage, to itself. */
+/**
+ * True for a local Raft message: one that a member or its storage thread sends to the member
+ * itself.
+ */
 export function isOwn({ from, to }: Message): boolean {
   return from === to || from === appendThread || from === applyThread;
 }

@@ -35,13 +35,16 @@ const transitions: Readonly<Record<string, Transition>> = {
   explicit: 'ConfChangeTransitionJointExplicit',
 };
 
-/** To whom messages are delivered, and whether they arrive. */
+/**
+ * A Raft member named in a `deliver-msgs` command, and whether its messages are dropped instead of
+ * delivered.
+ */
 interface Recipient {
   readonly id: MemberId;
   readonly drop: boolean;
 }
 
-/** The text of what went wrong, if something did. */
+/** The handler of a script command. It returns an error message if the command failed. */
 type Command = (directive: Directive) => string | undefined | void;
 
 /**
@@ -111,7 +114,7 @@ export class Interaction {
       this.#first(directive).node.reportUnreachable(numberOf(wordAt(directive, 1))),
   };
 
-  /** What the directive prints. */
+  /** Runs one script directive and returns its output. */
   run(directive: Directive): string {
     this.#output.take();
     const command = this.#commands[directive.command];
@@ -167,7 +170,7 @@ export class Interaction {
     if (count === 0) this.#output.println('no messages');
   }
 
-  /** Delivers, or drops, all that waits for a member. How many there were. */
+  /** Delivers or drops all queued Raft messages for one member, and returns their number. */
   #deliver(recipient: Recipient, type?: string): number {
     const isMeant = (one: Message): boolean =>
       one.to === recipient.id &&
@@ -184,7 +187,7 @@ export class Interaction {
     return taken.length;
   }
 
-  /** What becomes of one message, by its place in the bag. */
+  /** Delivers, duplicates or drops one Raft message, chosen by its position in the queue. */
   #one(directive: Directive, what: 'deliver' | 'duplicate' | 'drop'): void {
     const position = numberOf(plainArgs(directive)[0]);
     const one = this.#group.messages[position];
@@ -199,7 +202,10 @@ export class Interaction {
     if (problem !== undefined) this.#output.println(problem);
   }
 
-  /** Does something for each member named; with several, under a title for each. */
+  /**
+   * Calls `run` for each member that the directive names. With several members, each one's output
+   * gets a heading.
+   */
   #each(directive: Directive, title: string, run: (id: MemberId) => void): void {
     const ids = plainArgs(directive).map(numberOf);
     for (const id of ids) {
@@ -275,7 +281,10 @@ export class Interaction {
     this.#output.level = level;
   }
 
-  /** One round of everything. False: there was nothing left to do. */
+  /**
+   * Runs one round of Ready handling, message delivery and storage work. Returns false if no member
+   * had work.
+   */
   #stabilizeOnce(ids: readonly MemberId[]): boolean {
     let isBusy = false;
     const under = (title: string, run: () => void): void => {
@@ -353,7 +362,10 @@ function isLocal({ from, to }: Message): boolean {
   return from === to || isLocalThread(from) || isLocalThread(to);
 }
 
-/** In the order in which they are named, those to be dropped too. */
+/**
+ * Parses the recipients of a `deliver-msgs` command in order, including those whose messages are
+ * dropped.
+ */
 function recipientsOf(directive: Directive): readonly Recipient[] {
   return directive.args.flatMap(({ key, values }: Arg): readonly Recipient[] => {
     if (key === 'drop') return values.map((value) => ({ id: numberOf(value), drop: true }));

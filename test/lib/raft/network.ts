@@ -22,12 +22,12 @@ export function bytes(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** A command at this place of the log. */
+/** Builds a normal Raft log entry with the given term, index and text. */
 export function entry(term: number, index: number, text = ''): Entry {
   return { type: 'EntryNormal', term, index, data: bytes(text) };
 }
 
-/** Empty commands from `first` on, one of each term given. */
+/** Builds empty Raft entries with consecutive indexes from `first`, one for each given term. */
 export function entriesOf(terms: readonly number[], first = 1): readonly Entry[] {
   return terms.map((term, position) => entry(term, first + position));
 }
@@ -40,18 +40,24 @@ export function snapshotOf(term: number, index: number, state: ConfState): Snaps
   return { data: bytes(''), term, index, confState: state };
 }
 
-/** What a member starts with; whatever is left out is as small as can be. */
+/**
+ * The initial state of a test Raft member. By default its log is empty and member 1 is the only
+ * voter.
+ */
 export interface MemberStart {
   readonly options?: Partial<Omit<RaftOptions, 'id' | 'storage' | 'trace'>>;
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
-  /** Terms of the entries that the log has, from index 1, or behind the snapshot. */
+  /**
+   * The term of each entry in the member's initial log, which starts at index 1 or after the
+   * snapshot.
+   */
   readonly terms?: readonly number[];
   readonly hardState?: Partial<HardState>;
   readonly snapshot?: Snapshot;
 }
 
-/** What a member begins with unless a test says otherwise. */
+/** The default Raft options of test members. */
 export const usualOptions: Omit<RaftOptions, 'id' | 'storage' | 'trace'> = {
   randomness: { below: () => 0 },
   electionTicks: 10,
@@ -86,11 +92,11 @@ export class TestMember {
   node: RawNode;
   readonly id: MemberId;
   readonly storage: MemoryStorage;
-  /** What was applied, in order. */
+  /** The Raft entries that this member has applied, in order. */
   readonly applied: Entry[] = [];
-  /** What may be read, in order. */
+  /** The results of this member's ReadIndex requests, in order. */
   readonly reads: ReadState[] = [];
-  /** What the member logged. */
+  /** The log messages that this member's Raft core has written. */
   readonly lines: string[] = [];
   readonly readies: Ready[] = [];
   readonly #options: RaftOptions;
@@ -123,7 +129,9 @@ export class TestMember {
     return this.node.softState.leader;
   }
 
-  /** Terms of the whole log, durable or not, from its first index on. */
+  /**
+   * The term of each entry in this member's Raft log, including entries that are not yet durable.
+   */
   get terms(): readonly number[] {
     const { lastIndex } = this.node.status();
     const terms: number[] = [];
@@ -133,20 +141,20 @@ export class TestMember {
     return terms;
   }
 
-  /** The commands that were applied, without the empty ones of leaders. */
+  /** The text of each applied Raft entry, without the empty entries that new leaders append. */
   get commands(): readonly string[] {
     const texts = this.applied.map(({ type, data }) => (type === 'EntryNormal' ? data : bytes('')));
     return texts.map((data) => decoder.decode(data)).filter((text) => text !== '');
   }
 
-  /** Handles all pending work and returns the outgoing messages. */
+  /** Handles all of the member's pending `Ready`s and returns the outgoing Raft messages. */
   work(): readonly Message[] {
     const sent: Message[] = [];
     while (this.node.hasReady) sent.push(...this.#doReady());
     return sent;
   }
 
-  /** A message from outside, and what comes of it. */
+  /** Delivers a Raft message to this member and returns the messages that it sends in response. */
   receive(fields: Omit<MessageFields, 'to'>): readonly Message[] {
     this.node.step(message({ ...fields, to: this.id }));
     return this.work();
@@ -171,7 +179,7 @@ export class TestMember {
     return this.work();
   }
 
-  /** The process ends, and another begins with what was durable; the state machine is empty again. */
+  /** Restarts the member from its durable storage, with an empty state machine. */
   restart(): void {
     this.applied.length = 0;
     this.node = new RawNode({ ...this.#options, applied: 0 });
@@ -205,9 +213,9 @@ export class TestMember {
 /** Raft members on a network that delivers messages instantly or drops them. */
 export class TestNetwork {
   readonly members = new Map<MemberId, TestMember>();
-  /** Pairs `from-to` between whom everything is lost. */
+  /** The links that drop all Raft messages, written as `from-to` with member ids. */
   readonly #cut = new Set<string>();
-  /** Returns true for messages to drop. */
+  /** A filter that returns true for the Raft messages that the network must drop. */
   loses: (one: Message) => boolean = () => false;
 
   constructor(...members: readonly TestMember[]) {
@@ -258,13 +266,13 @@ export class TestNetwork {
     this.deliver(this.member(id).propose(text));
   }
 
-  /** So many ticks of one member, everything delivered after each. */
+  /** Ticks one Raft member `count` times, and delivers all resulting messages after each tick. */
   tick(id: MemberId, count = 1): void {
     for (let done = 0; done < count; done += 1) this.deliver(this.member(id).ticks(1));
   }
 }
 
-/** A group in which all are voters and nothing has happened. */
+/** Creates a fresh Raft group of `size` voters, with empty logs and no leader. */
 export function groupOf(size: number, options: MemberStart['options'] = {}): TestNetwork {
   const voters = Array.from({ length: size }, (_, position) => position + 1);
   return new TestNetwork(...voters.map((id) => new TestMember(id, { voters, options })));

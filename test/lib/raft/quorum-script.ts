@@ -7,7 +7,10 @@ import type { MemberId } from '../../../manager/raft/member.ts';
 import type { Directive } from './datadriven.ts';
 import { numberOf } from './datadriven.ts';
 
-/** Runs a directive of the files under `quorum/`: who commits what, and who wins. */
+/**
+ * Runs a directive of a script under `quorum/`, which computes a commit index or an election
+ * result.
+ */
 export function runQuorumDirective(directive: Directive): string {
   const voters = votersOf(directive);
   const ids = idsInOrder(directive);
@@ -46,14 +49,20 @@ function votersOf(directive: Directive): JointVoters {
   };
 }
 
-/** Values are given to the members in the order in which these are named, each once. */
+/**
+ * The distinct member ids of a quorum directive in order of appearance. Its votes or indexes are
+ * listed in the same order.
+ */
 function idsInOrder(directive: Directive): readonly MemberId[] {
   const outgoing = valuesOf(directive, 'cfgj');
   const named = [...valuesOf(directive, 'cfg'), ...(isZero(outgoing) ? [] : outgoing)];
   return [...new Set(named.map(numberOf))];
 }
 
-/** A bar for each member, as long as its rank. */
+/**
+ * Draws the voters' acknowledged log indexes as a text bar chart. A bar's length is the rank of the
+ * index.
+ */
 function describeIndexes(voters: JointVoters, indexes: ReadonlyMap<MemberId, number>): string {
   const ids = [...new Set([...voters.incoming, ...voters.outgoing])].sort((a, b) => a - b);
   if (ids.length === 0) return '<empty majority quorum>';

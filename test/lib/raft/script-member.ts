@@ -7,7 +7,7 @@ import { RawNode } from '../../../manager/raft/raw-node.ts';
 import type { Ready } from '../../../manager/raft/ready.ts';
 import { isEmptyHardState, type HardState, type Snapshot } from '../../../manager/raft/snapshot.ts';
 
-/** What a member's state machine makes of a command. */
+/** A test state machine: returns the new state after applying one command. */
 export type Fold = (state: Uint8Array, command: Uint8Array) => Uint8Array;
 
 export interface MemberSetup {
@@ -17,7 +17,10 @@ export interface MemberSetup {
   readonly observer?: MemberObserver;
 }
 
-/** Who watches what becomes durable and what is applied. */
+/**
+ * Callbacks for the entries that a Raft member persists or applies, and the snapshots that it
+ * restores.
+ */
 export interface MemberObserver {
   appended(id: number, entries: readonly Entry[]): void;
   applied(id: number, entry: Entry): void;
@@ -30,7 +33,7 @@ export interface MemberObserver {
  */
 class HistoryStorage extends MemoryStorage {
   history: Snapshot[];
-  /** What a restart finds. */
+  /** The last persisted snapshot, from which the member restarts. */
   kept: Snapshot;
 
   constructor(first: Snapshot) {
@@ -50,14 +53,14 @@ class HistoryStorage extends MemoryStorage {
   }
 }
 
-/** A member, with its storage, its state machine and its queued work. */
+/** A scripted Raft member, with its storage, its state machine and its queued work. */
 export class ScriptMember {
   node: RawNode;
   readonly storage: HistoryStorage;
   readonly isAsync: boolean;
   appendWork: Message[] = [];
   applyWork: Message[] = [];
-  /** Counts restarts. */
+  /** The number of times that this member has restarted. */
   lives = 0;
   readonly #setup: MemberSetup;
 
@@ -71,7 +74,9 @@ export class ScriptMember {
       original?.node.clone(this.storage) ?? new RawNode({ ...options, storage: this.storage });
   }
 
-  /** An independent copy, with the same observer. */
+  /**
+   * Copies the Raft member with all its state. The copy shares only the observer and the options.
+   */
   clone(): ScriptMember {
     const copy = new ScriptMember(this.#setup, this);
     copy.appendWork = [...this.appendWork];
@@ -90,14 +95,19 @@ export class ScriptMember {
     return state;
   }
 
-  /** With synchronous writes, does all that is asked for, but to send the messages. */
+  /**
+   * Persists and applies a `Ready`, but does not send its messages. Does nothing if storage writes
+   * are asynchronous.
+   */
   doReady(ready: Ready): void {
     if (this.isAsync) return;
     this.write(ready.hardState, ready.entries, ready.snapshot);
     this.apply(ready.committedEntries);
   }
 
-  /** Does the oldest piece of queued writing; undefined if there is none. */
+  /**
+   * Performs the oldest queued storage write and returns its request; undefined if none is queued.
+   */
   doAppendWork(): Message | undefined {
     const work = this.appendWork.shift();
     if (work !== undefined) {
@@ -113,14 +123,17 @@ export class ScriptMember {
     return work;
   }
 
-  /** The process ends in the middle of a write: the snapshot and so many entries are durable, the rest is not. */
+  /**
+   * Simulates a crash during a storage write: only the snapshot and the first `entries` entries
+   * become durable.
+   */
   writePartly(entries: number): void {
     const work = this.appendWork.shift();
     if (work === undefined) return;
     this.write(undefined, work.entries.slice(0, entries), work.snapshot);
   }
 
-  /** The process ends, and starts from what was durable. */
+  /** Restarts the Raft member from its durable state and drops its queued work. */
   restart(): void {
     this.lives += 1;
     this.appendWork = [];
@@ -137,7 +150,7 @@ export class ScriptMember {
   keepSnapshot(trailing: number): boolean {
     const { state, storage } = this;
     const { applied } = this.node.status();
-    // Only what the member knows to be applied may be forgotten.
+    // Only entries that the Raft node knows to be applied may be compacted.
     if (state.index > applied || state.index <= storage.kept.index) return false;
     storage.noteSnapshot(state);
     storage.kept = state;
@@ -169,7 +182,7 @@ export class ScriptMember {
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const previous = this.state;
-      // A snapshot may have overtaken entries that were on their way.
+      // Skip entries that a snapshot has already covered while they were queued.
       if (entry.index <= previous.index) continue;
       const change = decodeConfChange(entry);
       this.storage.history.push({
@@ -186,7 +199,7 @@ export class ScriptMember {
   }
 }
 
-/** Strings all commands together. */
+/** A test state machine that appends each command's bytes to its state. */
 export function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
   const both = new Uint8Array(a.length + b.length);
   both.set(a);

@@ -3,7 +3,10 @@ import type { Trace, Line } from '../../../manager/raft/trace.ts';
 const levels = ['DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL', 'NONE'] as const;
 export type Level = (typeof levels)[number];
 
-/** What a directive prints: its own lines, and those that the core tells, from a level on. */
+/**
+ * Collects a script directive's output: its own lines, and the Raft core's log lines at or above
+ * the set level.
+ */
 export class ScriptOutput {
   level: Level = 'DEBUG';
   #text = '';
@@ -19,7 +22,7 @@ export class ScriptOutput {
     return this.level === 'NONE';
   }
 
-  /** At level NONE even a command says nothing. */
+  /** Appends text to the directive's output, unless the log level is NONE. */
   print(text: string): void {
     if (!this.isSilent) this.#text += text;
   }
@@ -34,7 +37,7 @@ export class ScriptOutput {
     return text;
   }
 
-  /** Whatever `print` prints meanwhile, indented by two more. */
+  /** Calls `run` and indents all output that it prints by two spaces. */
   indented(run: () => void): void {
     const before = this.take();
     run();

@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs';
 
-/** Where the scripts of etcd's raft are: `SHOAL_RAFT_VECTORS`, or beside the repository; undefined: nowhere. */
+/**
+ * The directory of etcd raft's test scripts: `SHOAL_RAFT_VECTORS`, or a default beside the
+ * repository. Undefined if it does not exist.
+ */
 export function vectorsDirectory(): string | undefined {
   const beside = new URL('../../../../shared/reference/raft-vectors', import.meta.url).pathname;
   const directory = process.env['SHOAL_RAFT_VECTORS'] ?? beside;
   return existsSync(directory) ? directory : undefined;
 }
 
-/** Our own scripts in the same format, for what those do not reach. */
+/** The directory of Shoal's own Raft test scripts, which cover cases that etcd's scripts miss. */
 export const ownScripts: string = new URL('../../testdata/raft', import.meta.url).pathname;

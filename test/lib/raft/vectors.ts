@@ -5,7 +5,7 @@ import { parseDirectives, runDirectives, type Handler, type Mismatch } from './d
 import { Interaction } from './interaction.ts';
 import { runQuorumDirective } from './quorum-script.ts';
 
-/** All scripts under a directory, as paths relative to it, in order. */
+/** The sorted relative paths of all Raft test scripts under a directory. */
 export function scriptsUnder(directory: string): readonly string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith('.txt'))
@@ -13,7 +13,10 @@ export function scriptsUnder(directory: string): readonly string[] {
     .sort();
 }
 
-/** The folder says what a script is about, as in etcd's raft. Each script has an interpreter of its own. */
+/**
+ * Creates a fresh interpreter for a Raft test script. As in etcd's raft, the script's folder
+ * selects the kind.
+ */
 export function interpreterOf(path: string): Handler {
   const folders = path.split(/[/\\]/);
   if (folders.includes('quorum')) return runQuorumDirective;
@@ -25,7 +28,10 @@ export function interpreterOf(path: string): Handler {
   return (directive) => interaction.run(directive);
 }
 
-/** Undefined: the script printed all that it must, byte for byte. */
+/**
+ * Runs a Raft test script. Returns the first output mismatch, or undefined if all output matches
+ * byte for byte.
+ */
 export function replay(directory: string, path: string): Mismatch | undefined {
   const directives = parseDirectives(readFileSync(join(directory, path), 'utf8'));
   return runDirectives(directives, interpreterOf(path));
