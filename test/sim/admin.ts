@@ -3,13 +3,16 @@ import { HttpClient } from './http-client.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** What is changed of the spec of a node, as the Docker API names it. */
+/** A change to a node's spec, with the field names of the Docker API. */
 export interface NodeChange {
   readonly Availability?: 'active' | 'pause' | 'drain';
   readonly Role?: 'manager' | 'worker';
 }
 
-/** Attempts, and the pause between them in virtual milliseconds, for a change that must succeed. */
+/**
+ * The maximum number of attempts at a node change that must succeed, and the pause between them in
+ * virtual milliseconds.
+ */
 const triesMax = 100;
 const retryMs = 1000;
 /** The longest pause between two rotations of the unlock key, in virtual milliseconds. */
@@ -25,7 +28,10 @@ export class Admin {
     this.#http = new HttpClient(world, 'admin');
   }
 
-  /** Tries the change once. Returns false if it failed or its outcome is unknown. */
+  /**
+   * Tries once to update a node's spec. Returns false if the update failed or its outcome is
+   * unknown.
+   */
   async change(node: Pick<SimNode, 'nodeId' | 'name'>, change: NodeChange): Promise<boolean> {
     if (node.nodeId === '') return false;
     const got = await this.#http.ask('GET', `/nodes/${node.nodeId}`);
@@ -43,8 +49,8 @@ export class Admin {
   }
 
   /**
-   * Retries the change until it is acknowledged, so that a lost response does not leave the node
-   * changed for good.
+   * Retries a node update until it is acknowledged, so that a lost response does not leave the node
+   * in its temporary state.
    */
   async insist(node: SimNode, change: NodeChange): Promise<void> {
     for (let tries = 0; tries < triesMax; tries += 1) {

@@ -4,7 +4,7 @@ import { IdentityFile } from '../../node/identity/identity.ts';
 import type { Identity } from '../../node/roles/identity.ts';
 import type { SimOptions } from './options.ts';
 
-/** The parts of the world that the checks use. */
+/** The parts of the simulation that the autolock checks use. */
 interface Checks {
   readonly options: SimOptions;
   readonly seen: Set<string>;
@@ -14,14 +14,17 @@ interface Checks {
 /** Keeps every unlock key that a manager has saved, and unlocks restarted managers with them. */
 export class Autolock {
   readonly #world: Checks;
-  /** Oldest first. */
+  /** All unlock keys that managers have saved, oldest first. */
   readonly #keys = new Set<string>();
 
   constructor(world: Checks) {
     this.#world = world;
   }
 
-  /** K4: under autolock a manager never saves its keys unsealed. A worker never has the unlock key. */
+  /**
+   * Creates an identity file that checks invariant K4 on each save: with autolock a manager's keys
+   * are always encrypted, and a worker never has the unlock key.
+   */
   identityFile(disk: Disk, directory: string): IdentityFile {
     const check = ({ role, nodeId, unlockKey = '' }: Identity): void => {
       const isSealed = unlockKey !== '';
@@ -37,7 +40,7 @@ export class Autolock {
     })(disk, directory);
   }
 
-  /** Tries the keys, newest first. */
+  /** Decrypts a locked manager's identity by trying every known unlock key, newest first. */
   async unlock(file: IdentityFile): Promise<Identity | undefined> {
     for (const [age, key] of [...this.#keys].toReversed().entries()) {
       try {

@@ -15,9 +15,9 @@ export interface Batches {
   readonly main: string;
   readonly first: number;
   readonly count: number;
-  /** When to end, milliseconds since the Unix epoch. */
+  /** The time after which no more seeds start, in milliseconds since the Unix epoch. */
   readonly untilMs: number;
-  /** Processes at the same time. */
+  /** The number of child processes that run seeds in parallel. */
   readonly jobs: number;
 }
 

@@ -9,7 +9,7 @@ import type { SimOptions } from './options.ts';
 
 export const clusterId: ClusterId = asId<'cluster'>(logClusterId);
 
-/** What lets nodes join, by role. */
+/** The simulated cluster's join tokens, by node role. */
 export const joinTokens = { manager: 'SWMTKN-1-manager', worker: 'SWMTKN-1-worker' } as const;
 
 /** The unlock key that a cluster with autolock begins with. */

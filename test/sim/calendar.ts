@@ -2,7 +2,10 @@ import type { Calendar } from '../../common/pure/calendar.ts';
 
 const minuteMs = 60_000;
 
-/** Knows only `* * * * *`. The real calendar's library reads the process's clock, which simulated code must not do. */
+/**
+ * A cron calendar that supports only `* * * * *`. The real calendar's library reads the process's
+ * clock, which simulated code must not do.
+ */
 export const minuteCalendar: Calendar = {
   next: ({ pattern }, afterMs) =>
     pattern === '* * * * *'

@@ -5,10 +5,10 @@ import { readService, serviceBody, type SeenService } from './service-json.ts';
 import type { ServiceShape } from './service-shape.ts';
 import type { World } from './world.ts';
 
-/** How often the docker CLI asks while it shows progress, in virtual milliseconds. */
+/** The interval at which the docker CLI polls while it shows progress, in virtual milliseconds. */
 const pollMs = 200;
 
-/** What the API says of the state of an update. */
+/** The valid values of a service's `UpdateStatus.State` in the Docker API. */
 const updateStates = [
   '',
   'updating',
@@ -37,7 +37,10 @@ export class CliClient {
     this.#http = new HttpClient(world, this.#name, index);
   }
 
-  /** Does one operation after the other, each not before its time, counted from `startMs`; ends at `untilMs` at the earliest. */
+  /**
+   * Runs the client's operations in order, each no earlier than its planned time after `startMs`.
+   * Starts none after `untilMs`, and does not return before then.
+   */
   async run(startMs: number, untilMs: number): Promise<void> {
     for (const operation of this.#operations) {
       await this.#waitUntil(startMs + operation.atMs);
@@ -51,7 +54,7 @@ export class CliClient {
     if (atMs > this.#nowMs) await this.#world.sleep(atMs - this.#nowMs);
   }
 
-  /** Reads all of its services once. False while the manager does not answer. */
+  /** Inspects each of this client's services once. Returns false if no manager responds. */
   async readAll(): Promise<boolean> {
     for (const name of this.services.names()) {
       if ((await this.#inspect(name)) === 'no answer') return false;
@@ -94,7 +97,9 @@ export class CliClient {
     await this.#change(operation, target, shape);
   }
 
-  /** Simulates `docker service rollback`: the server knows what the service was before. */
+  /**
+   * Simulates `docker service rollback`, in which the server restores the service's previous spec.
+   */
   async #rollback(operation: Operation): Promise<void> {
     const { service } = operation;
     const before = await this.#inspect(service);
@@ -104,8 +109,8 @@ export class CliClient {
   }
 
   /**
-   * Creates or updates a service. `body` is the request body if it differs from the expected
-   * result.
+   * Sends a service update and records the expected state. `body` is the spec to send if it differs
+   * from the expected result, as in a rollback.
    */
   async #change(
     { service, polls }: Operation,
@@ -156,7 +161,10 @@ export class CliClient {
     return seen ?? 'absent';
   }
 
-  /** As the CLI after `create` and `update`, until it is told to stop. */
+  /**
+   * Polls the service's tasks and the nodes `polls` times, as the docker CLI does to show progress
+   * after `create` and `update`.
+   */
   async #follow(name: string, polls: number): Promise<void> {
     for (let left = polls; left > 0; left -= 1) {
       const filters = encodeURIComponent(JSON.stringify({ service: { [name]: true } }));

@@ -1,15 +1,21 @@
 // The secret data and registry credentials of simulated users, and how to recognize them.
 
-/** Starts every secret, config and credential. Its length is a multiple of three, so its base64 starts theirs. */
+/**
+ * A marker that starts every simulated secret, config and credential, so that leaks can be found.
+ * Its length is a multiple of three, so its base64 form is also a prefix of theirs.
+ */
 const marker = 'CONFIDENTIAL';
 
 /** The label of a secret or config from which a check derives the data that the user gave. */
 export const serialLabel = 'serial';
 
-/** The value of `X-Registry-Auth`. */
+/** The simulated registry credentials, encoded as the `X-Registry-Auth` header. */
 export const registryAuth: string = btoa(JSON.stringify({ password: marker, username: 'user' }));
 
-/** The marker as text, as base64, as hex and as the JSON of a byte array; and the credentials as they are sent. */
+/**
+ * The strings that reveal a leaked secret: the marker as text, base64, hex and a JSON byte array,
+ * and the encoded registry credentials.
+ */
 const forms = [
   marker,
   btoa(marker),

@@ -11,7 +11,7 @@ import type { SimClock } from './sim-clock.ts';
 import type { SimNode } from './sim-node.ts';
 import type { Ways } from './ways.ts';
 
-/** A daemon on its machine. */
+/** One end of a simulated connection: a daemon and the machine that it runs on. */
 export interface End {
   readonly node: SimNode;
   readonly daemon: Daemon;
@@ -50,7 +50,10 @@ export class Connections {
     this.#parts = parts;
   }
 
-  /** A channel that connects when it is used, and again after its connection was lost. */
+  /**
+   * Returns an RPC channel to a manager that connects on first use, and reconnects after its
+   * connection is lost.
+   */
   dial(
     client: End,
     target: { readonly nodeId: string | undefined; readonly address: string },
@@ -151,7 +154,10 @@ export class Connections {
     return connection;
   }
 
-  /** One way and back, within the time that a dial may take. */
+  /**
+   * Simulates the round trip of a dial. Returns false if the target is unreachable within the
+   * connect timeout.
+   */
   async #reaches(from: SimNode, to: SimNode): Promise<boolean> {
     const { clock, ways } = this.#parts;
     const signal = new AbortController().signal;
@@ -163,7 +169,7 @@ export class Connections {
     return false;
   }
 
-  /** Breaks the connection when nothing comes from the other end any more. */
+  /** Simulates keepalive pings, and drops the connection once they go unanswered for too long. */
   async #watch(connection: Connection): Promise<void> {
     const { clock } = this.#parts;
     let silentMs = 0;
@@ -188,7 +194,7 @@ export class Connections {
   }
 }
 
-/** Pings are answered by the process itself. */
+/** True if a daemon can answer keepalive pings, which a dead or paused process cannot. */
 function isAwake({ life }: Daemon): boolean {
   return !life.isDead && !life.isPaused;
 }

@@ -21,10 +21,10 @@ import type { Incarnation } from './incarnation.ts';
 export interface SimConsensusParts {
   readonly memberId: number;
   readonly founderRaftId: number;
-  /** Starts as the only member, ignoring the stored configuration. */
+  /** If true, the manager starts as the only Raft member and ignores the stored configuration. */
   readonly recover: boolean;
   readonly disk: Disk;
-  /** The clock of the thread. */
+  /** The consensus thread's clock, whose timers do not fire while the thread is paused. */
   readonly clock: Clock;
   /**
    * The clock for messages between the main and consensus threads. It keeps running while either
@@ -36,7 +36,7 @@ export interface SimConsensusParts {
   readonly watch: RaftWatch;
   readonly main: Incarnation;
   readonly thread: Incarnation;
-  /** How long a message between the two halves takes, milliseconds. */
+  /** The latency of a message between the main thread and the consensus thread, in milliseconds. */
   readonly handOverMs: number;
   readonly changes: Partial<DriverOptions>;
   /** Wraps the port between the two threads to plant a bug. */
@@ -53,7 +53,9 @@ export class SimConsensus implements ConsensusPort {
   leadership: Leadership = { term: 0, leader: undefined, self: false };
   confState: ConfState = emptyConfState;
   readonly #local: LocalConsensusPort;
-  /** What main talks to. */
+  /**
+   * The port through which the main thread talks to consensus, wrapped with the invariant checks.
+   */
   readonly #port: ConsensusPort;
   readonly #led: (leadership: Leadership) => void;
 

@@ -3,13 +3,16 @@ import type { FakeContainer } from '../lib/fake-engine/container.ts';
 import type { FakeEngine } from '../lib/fake-engine/fake-engine.ts';
 import type { MemoryNetwork } from '../lib/memory-net.ts';
 
-/** Port on which every simulated program listens. */
+/** The TCP port on which every simulated container listens. */
 export const containerPort = 80;
 
-/** Engine's name of the cluster network over which published ports reach tasks. */
+/** The Docker Engine's name for the ingress network, over which published ports reach tasks. */
 const ingressName = 'shoal_ingress';
 
-/** How often a container tries to get an address that another one still has, in virtual milliseconds. */
+/**
+ * The interval at which a container retries binding an address that another container still holds,
+ * in virtual milliseconds.
+ */
 const retryMs = 500;
 
 const taskIdLabel = 'com.docker.swarm.task.id';
@@ -53,7 +56,10 @@ export class ContainerHosts {
     if (container.status !== 'running') this.#close(container);
   }
 
-  /** False when another container has the address. */
+  /**
+   * Starts a container's TCP listener on `address`. Returns false if another container holds the
+   * address.
+   */
   async #listen(container: FakeContainer, address: string): Promise<boolean> {
     const name = `at ${address}`;
     const answer = new TextEncoder().encode(taskIdOf(container));

@@ -56,22 +56,28 @@ const workerFolder = '/worker';
 const paths = { raft: '/raft' };
 /** How long the proxy may keep open connections when the node leaves, milliseconds. */
 const proxyLeaveGraceMs = 1000;
-/** Errors that faults may leave a node in. Any other one fails the seed. */
+/**
+ * Matches the error states that injected faults may leave a node in. Any other error fails the
+ * simulation.
+ */
 const expectedErrors = /leave it with --force|cannot start yet/;
-/** Simulated machines keep their addresses. */
+/** A no-op tracker of the node's IP address, because simulated machines never change theirs. */
 const fixedAddress = {
   warning: undefined,
   poll: () => Promise.resolve(),
   handleSession: () => undefined,
   run: () => Promise.resolve(),
 };
-/** The longest time that a restarted manager waits for its key, in virtual milliseconds. */
+/**
+ * The longest time that a restarted, locked manager waits for its unlock key, in virtual
+ * milliseconds.
+ */
 const lockedMsMax = 1000;
 const never = new AbortController().signal;
 
 export interface DaemonParts {
   readonly node: Machine;
-  /** Counts the daemons of this node. */
+  /** The ordinal of this daemon start on its node, from 1. */
   readonly run: number;
   readonly options: SimOptions;
   readonly clock: SimClock;
@@ -81,7 +87,10 @@ export interface DaemonParts {
   readonly network: MemoryNetwork;
   readonly peers: PeerNetwork;
   readonly peerSockets: PeerSockets | undefined;
-  /** Of that incarnation of the cluster. */
+  /**
+   * Returns the Raft invariant checker for a cluster incarnation. A forced recovery starts a new
+   * incarnation.
+   */
   readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly autolock: Autolock;
   readonly hooks: EngineHooks;
@@ -97,14 +106,17 @@ export interface DaemonParts {
 }
 
 export interface StartOptions {
-  /** The cluster that begins with this node, and what the node is in it. */
+  /**
+   * The initial cluster state and this node's identity, given only when the node initialises a new
+   * cluster.
+   */
   readonly bootstrap?: Bootstrap;
   readonly identity?: Identity;
 }
 
 /** One run of a node's daemon: production code over simulated ports, wired like the real daemon. */
 export class Daemon {
-  /** The main thread. */
+  /** The daemon's simulated main thread, which faults can pause or kill. */
   readonly life = new Incarnation();
   /**
    * The consensus thread. It ends with the process, but keeps running while the main thread is
@@ -114,7 +126,10 @@ export class Daemon {
   readonly name: string;
   readonly handler: Handler;
   readonly clock: ProcessClock;
-  /** Tasks to which its proxy sends connections; undefined before it said so. */
+  /**
+   * The ids of the tasks to which this node's proxy sends connections; undefined until the first
+   * endpoints are applied.
+   */
   endpoints: ReadonlySet<string> | undefined;
   readonly #parts: DaemonParts;
   readonly #planted: PlantedParts;
@@ -134,7 +149,7 @@ export class Daemon {
   #hasLooked = false;
   #identity: PersistedIdentity | undefined;
   #roles: Roles | undefined;
-  /** The manager that the roles run now. */
+  /** The daemon's running manager role; undefined on a worker. */
   #role: SimManagerRole | undefined;
   #managerRuns = 0;
   #isEnding = false;
@@ -163,7 +178,9 @@ export class Daemon {
     this.handler = this.#createHandler();
   }
 
-  /** The engine as this process reaches it. */
+  /**
+   * The daemon's Docker Engine client. Its responses arrive only while the daemon's process runs.
+   */
   get engine(): EngineApi {
     return this.#engine;
   }
@@ -184,7 +201,7 @@ export class Daemon {
     return this.#role?.consensus;
   }
 
-  /** What nodes connect to. */
+  /** The manager's RPC server, to which other nodes connect; undefined on a worker. */
   get server(): MemoryRpcServer | undefined {
     return this.#role?.server;
   }
@@ -193,7 +210,7 @@ export class Daemon {
     return this.#role?.isServing === true;
   }
 
-  /** Who this daemon shows itself as. */
+  /** The identity that this daemon presents to RPC servers, in place of a TLS certificate. */
   peerIdentity(): PeerIdentity {
     const identity = this.identity;
     const host = this.#parts.node.address;
@@ -204,7 +221,7 @@ export class Daemon {
   }
 
   /**
-   * Kills all threads.
+   * Kills the daemon's main and consensus threads.
    * @param isHeard true if the machine stays up and resets the daemon's connections
    */
   kill(isHeard: boolean): void {
@@ -232,7 +249,10 @@ export class Daemon {
     await this.#starting;
   }
 
-  /** Simulates `docker swarm join`; resolves once the node was taken in. @throws ShoalError when it was not, as far as it knows */
+  /**
+   * Simulates `docker swarm join`, and resolves once a manager has accepted the node.
+   * @throws ShoalError if the join failed or its response was lost
+   */
   async join(request: {
     readonly manager: { readonly nodeId: string; readonly address: string };
     readonly keyNumber: number;
@@ -252,7 +272,11 @@ export class Daemon {
     void this.start();
   }
 
-  /** Simulates `docker swarm init --force-new-cluster` on a manager; resolves once it serves alone. @throws ShoalError where there is none */
+  /**
+   * Simulates `docker swarm init --force-new-cluster`, and resolves once this node serves as the
+   * only manager.
+   * @throws ShoalError if the node is not a manager
+   */
   async recover(): Promise<void> {
     this.#requireLook();
     const identity = this.#identity;
@@ -267,7 +291,10 @@ export class Daemon {
     await this.start();
   }
 
-  /** Simulates `docker swarm leave --force`. @throws ShoalError while something is in the way */
+  /**
+   * Simulates `docker swarm leave --force`.
+   * @throws ShoalError if the node cannot leave yet, for example while its engine is down
+   */
   async leave(): Promise<void> {
     this.#requireLook();
     await this.#engine.ping(never);
@@ -284,7 +311,7 @@ export class Daemon {
     await this.#forget();
   }
 
-  /** Ends as by SIGTERM. */
+  /** Shuts the daemon down gracefully, as SIGTERM does. */
   async stop(): Promise<void> {
     this.#isEnding = true;
     await this.agent?.announce('returning');
@@ -308,7 +335,10 @@ export class Daemon {
     if (bootstrap !== undefined) await kept.save();
   }
 
-  /** A locked node serves its tasks without a session until its operator has entered the key. */
+  /**
+   * Loads the node's identity. A locked node keeps its tasks running without a manager session
+   * until the operator enters the unlock key.
+   */
   async #load(): Promise<Identity | undefined> {
     const locked = await this.#file.loadLocked();
     if (locked === undefined) return await this.#file.load();
@@ -412,7 +442,8 @@ export class Daemon {
         led(launch.identity.raftId, leadership);
       },
       failed: (error) => {
-        // The roles would replace a corrupt log, but no simulated fault corrupts one.
+        // Fail the simulation on a corrupt Raft log. The daemon would replace the log, but no
+        // simulated fault should corrupt one.
         if (isShoalError(error, 'corrupt') && this.#role === role) this.#failed(error);
         else launch.failed(error);
       },
@@ -483,7 +514,10 @@ export class Daemon {
     return client;
   }
 
-  /** Streams end with the process that dialled them. */
+  /**
+   * Returns the daemon's network interface. The streams that it dials are destroyed when the
+   * daemon's process ends.
+   */
   #net(): Net {
     const net = this.#parts.network.host(this.name);
     return {

@@ -4,13 +4,19 @@ import { Owner } from './owner.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** The longest wait before the operator starts the recovery, in virtual milliseconds. */
+/**
+ * The longest wait before the operator runs `--force-new-cluster` after losing quorum, in virtual
+ * milliseconds.
+ */
 const waitMsMax = 60_000;
 
 /** How soon returning old managers must learn of the recovery, in virtual milliseconds. */
 const toldMsMax = 30_000;
 
-/** A crash within this many virtual milliseconds often interrupts the recovery. */
+/**
+ * The longest delay between the start of a forced cluster recovery and the injected crash, in
+ * virtual milliseconds. It is short, so that the crash often interrupts the recovery.
+ */
 const recoveryMsMax = 40;
 
 /**
@@ -61,7 +67,10 @@ export async function loseMajority(world: World): Promise<boolean> {
   return true;
 }
 
-/** In half of the worlds the daemon is killed in the middle of its recovery, and another one started. */
+/**
+ * For half of the seeds, kills and restarts the daemon in the middle of its `--force-new-cluster`
+ * recovery.
+ */
 async function cutShort(world: World, node: SimNode): Promise<void> {
   const random = world.random.fork('cut short');
   if (random.below(2) === 0) return;

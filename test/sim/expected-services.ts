@@ -3,7 +3,7 @@ import type { ServiceShape } from './service-shape.ts';
 /** How long an operation with an unknown outcome may still take effect, in virtual milliseconds. */
 const lateMs = 60_000;
 
-/** What is known of one service: it is there as this, or it is not there. */
+/** A possible state of one service: absent, or present with the given settings. */
 export type ServiceState =
   | { readonly kind: 'absent' }
   | { readonly kind: 'present'; readonly shape: ServiceShape };
@@ -12,7 +12,10 @@ export const absent: ServiceState = { kind: 'absent' };
 
 interface Possible {
   readonly state: ServiceState;
-  /** Until when the state may still come about; undefined = it is the last one that is certain. */
+  /**
+   * The virtual time until which an unanswered operation may still produce this state; undefined
+   * for the last confirmed state.
+   */
   readonly untilMs: number | undefined;
 }
 
@@ -25,14 +28,14 @@ interface Possible {
  */
 export class ExpectedServices {
   readonly #possible = new Map<string, readonly Possible[]>();
-  /** Everything that a service may ever have been asked to be, as JSON. */
+  /** Every state that the client has ever requested for each service, as JSON, by service name. */
   readonly #asked = new Map<string, Set<string>>();
 
   names(): readonly string[] {
     return [...this.#possible.keys()];
   }
 
-  /** The operation was answered. */
+  /** Records a confirmed state of a service, which rules out all other possible states. */
   acknowledged(name: string, state: ServiceState): void {
     this.#note(name, state);
     this.#possible.set(name, [{ state, untilMs: undefined }]);
@@ -45,13 +48,14 @@ export class ExpectedServices {
   }
 
   /**
-   * Records a read and returns whether the state is allowed. `isBack` is true if the service
-   * reports a rollback.
+   * Records the state that a read found for a service, and returns whether that state is allowed.
+   * `isBack` is true if the service reports a rollback.
    */
   read(name: string, found: ServiceState, isBack: boolean, nowMs: number): boolean {
     const possible = this.#of(name);
     const match = possible.find(
-      // It may have come about in time, and be seen only now.
+      // Expired states match too: the operation may have taken effect in time and be observed only
+      // now.
       ({ state }) => isSame(state, found),
     );
     if (match === undefined) {
@@ -69,7 +73,7 @@ export class ExpectedServices {
     return true;
   }
 
-  /** States that the service may have. */
+  /** The states that the service may currently be in, given the client's operations. */
   states(name: string): readonly ServiceState[] {
     return this.#of(name).map(({ state }) => state);
   }

@@ -6,13 +6,13 @@ import type { World } from './world.ts';
 
 export interface Answer {
   readonly status: number;
-  /** The body as JSON; undefined when it is none. */
+  /** The response body parsed as JSON; undefined if it is not JSON. */
   readonly json: unknown;
   readonly text: string;
 }
 
 const apiVersion = '1.41';
-/** One of so many requests goes to another manager than the one before. */
+/** On average one in this many API requests switches to another manager. */
 const moveOneIn = 3;
 
 /**
@@ -23,7 +23,7 @@ export class HttpClient {
   readonly #world: World;
   readonly #caller: Caller;
   readonly #random: Random;
-  /** Number of the machine that it talks to, modulo those that there are. */
+  /** The index of the machine that the client sends requests to, modulo the number of machines. */
   #at: number;
 
   constructor(world: World, name: string, at = 0) {
@@ -49,12 +49,13 @@ export class HttpClient {
       const daemon = this.#daemon;
       if (daemon?.identity?.role === 'manager') {
         answer = await this.#askOf(daemon, requestOf(method, target, body, registryAuth));
-        // As in swarm mode, the API shows the data of a config.
+        // Check responses for leaked secrets, except for configs: as in swarm mode, the API returns
+        // their data.
         if (!target.startsWith('/configs'))
           this.#world.checkHidden(`the answer to ${target}`, answer?.text ?? '');
         if (answer !== undefined && answer.status !== 503) return answer;
         this.#at += 1;
-        // What was sent may have been done.
+        // Do not retry a write on another manager, because it may already have taken effect.
         if (answer === undefined && method !== 'GET') return undefined;
         if (answer !== undefined && !isRefused(answer) && method !== 'GET') return answer;
       } else this.#at += 1;
@@ -84,7 +85,8 @@ export class HttpClient {
 
   async #exchange(answering: Promise<Response | undefined>, { path }: Request): Promise<Answer> {
     const response = await answering;
-    // The engine has none of the networks that simulated users name.
+    // A network request that would be forwarded to the engine gets a 404: the engine has none of
+    // the networks that simulated users name.
     if (response === undefined && path.startsWith('/networks/'))
       return { status: 404, text: 'network not found', json: undefined };
     if (response === undefined) throw new Error('the request would pass through to the engine');

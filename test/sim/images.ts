@@ -1,9 +1,9 @@
 import type { FakeImage } from '../lib/fake-engine/program.ts';
 
-/** Every service with this image has registry credentials. */
+/** The image that needs registry credentials. Every simulated service that uses it has them. */
 export const privateImage = 'private:1';
 
-/** Images of simulated services, and what is to be expected of a service that runs them. */
+/** The fake images of simulated services, each with its pull and container behaviour. */
 export const simImages: readonly FakeImage[] = [
   { reference: 'web:1' },
   { reference: 'app:1', isLocal: false, pullMs: 700 },
@@ -32,7 +32,7 @@ export const simImages: readonly FakeImage[] = [
   { reference: privateImage, isLocal: false, pullMs: 2000 },
 ];
 
-/** Images whose tasks run once they are given time. */
+/** The images whose tasks eventually start and keep running. */
 export const goodImages = [
   'web:1',
   'web:1',
@@ -43,8 +43,8 @@ export const goodImages = [
   'checked:1',
 ];
 
-/** Images whose tasks never last. */
+/** The images whose tasks always exit, fail or never start. */
 export const badImages = ['crash:1', 'dies:1', 'done:1', 'sick:1', 'broken:1', 'denied:1'];
 
-/** Of these those that never begin to run. */
+/** The failing images whose tasks never even reach the state `running`. */
 export const deadImages = ['sick:1', 'broken:1', 'denied:1'];

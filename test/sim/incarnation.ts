@@ -6,11 +6,14 @@ import type { SimClock } from './sim-clock.ts';
  * kill they never resolve, so its code stops without any cleanup.
  */
 export class Incarnation {
-  /** It is paused again and again, and runs for a moment in between. */
+  /**
+   * True while a fault starves this thread, pausing it repeatedly with only a moment to run in
+   * between.
+   */
   isLate = false;
   readonly #ends = new Set<() => void>();
   #paused: PromiseWithResolvers<void> | undefined;
-  /** Number of pauses in effect. */
+  /** The number of `pause` calls that have not had their `resume` yet. */
   #pauses = 0;
   #isDead = false;
 
@@ -22,7 +25,7 @@ export class Incarnation {
     return this.#paused !== undefined;
   }
 
-  /** Ends the process between two instructions. */
+  /** Kills the simulated process at once, without cleanup, like SIGKILL. */
   kill(): void {
     if (this.#isDead) return;
     this.#isDead = true;
@@ -51,7 +54,7 @@ export class Incarnation {
     this.#paused = undefined;
   }
 
-  /** Resolves while the process may run. */
+  /** Waits until the simulated process is not paused. Never resolves if the process is dead. */
   async pass(): Promise<void> {
     while (this.#paused !== undefined) await this.#paused.promise;
     if (this.#isDead) await never();

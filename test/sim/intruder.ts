@@ -19,8 +19,8 @@ interface Forgery {
 }
 
 /**
- * T9: reports the end of a running task from a sender that has no right to: another node, or an
- * ended session.
+ * Tests invariant T9 by sending forged task failure reports from another node or an invalid
+ * session. The manager must ignore them.
  */
 export async function intrude(world: World, random: Random): Promise<void> {
   const view = world.manager?.view;

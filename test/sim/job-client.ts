@@ -47,7 +47,10 @@ export class JobClient {
     }
   }
 
-  /** J2: once the faults are healed, every run ends and every schedule fires again. Then the jobs are removed. */
+  /**
+   * Checks invariant J2: once the faults are healed, every run ends and every schedule fires again.
+   * Then the jobs are removed.
+   */
   async finish(limitMs: number): Promise<void> {
     const world = this.#world;
     const deadlineMs = world.clock.nowMs() + limitMs;

@@ -1,9 +1,9 @@
-/** Whole clusters that run jobs and cron jobs while leaders change, from fixed seeds. */
+/** Simulates whole clusters that run jobs and cron jobs while leaders change, from fixed seeds. */
 import { describe } from 'vitest';
 
 import { testFixedSeeds } from './seed-tests.ts';
 
-/** Chosen to be short and to reach each rare thing several times. */
+/** These seeds give short simulations that together reach each listed rare event several times. */
 const seeds = [11, 31, 33];
 
 const rareThings = [

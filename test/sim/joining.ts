@@ -10,12 +10,14 @@ import type { RenewalParts } from '../../node/roles/port.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { clusterId } from './bootstrap.ts';
 
-/** SubjectPublicKeyInfo of a key on P-256, up to the point. */
+/**
+ * The hex DER prefix of a P-256 SubjectPublicKeyInfo, which the curve point's coordinates follow.
+ */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';
 const pointBytes = 64;
 const dataKeyBytes = 32;
 
-/** What the founder of a cluster knows of itself. */
+/** Builds the identity of the manager that initialises a simulated cluster. */
 export function founderIdentity(
   founder: Pick<Identity, 'nodeId' | 'raftId' | 'advertiseAddress'>,
 ): Identity {
@@ -62,7 +64,9 @@ export async function joinCluster(
   };
 }
 
-/** Stands for `renewCertificate`: the same call, without keys. */
+/**
+ * The simulator's replacement for `renewCertificate`. It makes the same RPC, but without real keys.
+ */
 export async function renewIdentity(
   { dialer, picks, identity, logLost }: RenewalParts,
   signal: AbortSignal,

@@ -1,15 +1,18 @@
 import type { Random } from '../../common/pure/random.ts';
 
 export interface LinkRates {
-  /** Mean of the delay of one message, milliseconds. */
+  /** The mean delay of one message on the link, in milliseconds. */
   readonly delayMs: number;
-  /** A message breaks its connection. */
+  /** The probability that a message breaks its connection. */
   readonly breaks: number;
 }
 
 export type LinkDirection = 'up' | 'down';
 
-/** Where one machine is attached to the network. While a direction is cut nothing leaves the machine, or nothing reaches it. */
+/**
+ * One machine's link to the simulated network. Its outgoing and incoming directions can be cut
+ * separately.
+ */
 export class NodeLink {
   readonly #random: Random;
   readonly #isCut = { up: false, down: false };
@@ -38,13 +41,16 @@ export class NodeLink {
     this.#isCut.down = false;
   }
 
-  /** How long one message takes: exponential, with a long pause now and then. */
+  /**
+   * Draws the delay of one message in milliseconds: exponentially distributed, with occasional long
+   * spikes.
+   */
   delayMs(): number {
     const spike = this.#random.below(200) === 0 ? 20 : 1;
     return -Math.log(1 - this.#random.unit()) * this.rates.delayMs * spike;
   }
 
-  /** Whether this message breaks its connection. */
+  /** Decides at random whether the current message breaks its connection. */
   breaks(): boolean {
     return this.#random.unit() < this.rates.breaks;
   }

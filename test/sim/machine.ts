@@ -4,7 +4,7 @@ import type { VirtualProxyProcess } from '../lib/virtual-proxy.ts';
 import type { NodeLink } from './links.ts';
 import type { MemoryFiles } from '../lib/memory-files.ts';
 
-/** What a daemon, and the network, know of the machine of a node. */
+/** The parts of a simulated machine that its daemon and the network use. */
 export interface Machine {
   readonly index: number;
   readonly name: string;
@@ -15,10 +15,10 @@ export interface Machine {
   readonly disk: MemoryDisk;
   /** The tmpfs that holds secrets and configs. */
   readonly files: MemoryFiles;
-  /** What its wall clock is wrong by, milliseconds. */
+  /** The offset of the machine's wall clock from the true time, in milliseconds. */
   readonly skewMs: number;
-  /** False after a power cut. */
+  /** True while the machine has power. */
   readonly isOn: boolean;
-  /** Ids of the sessions that its daemons had, oldest first. */
+  /** The ids of all dispatcher sessions that this machine's daemons have had, oldest first. */
   readonly sessionIds: string[];
 }

@@ -101,7 +101,7 @@ async function runReplay(replay: Replay, sink: Sink): Promise<RunResult> {
   return await runSeed({ seed, options: optionsOf(replay), ...kept, ...sink });
 }
 
-/** Runs the seeds within this process. */
+/** Runs the simulation for each seed in this process, without child processes. */
 async function runAll(seeds: Seeds, given: Replay, values: Values): Promise<Tally> {
   const file = values.trace === undefined ? undefined : openSync(values.trace, 'w');
   const sink: Sink =
@@ -140,7 +140,10 @@ async function printShrunk(replay: Replay, result: RunResult): Promise<void> {
   );
 }
 
-/** CPU time of this process: the other programs of the machine do not count. */
+/**
+ * The CPU time that this process has used, in milliseconds. Unlike wall time, it does not depend on
+ * the machine's load.
+ */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

@@ -25,7 +25,7 @@ import { minuteCalendar } from './calendar.ts';
 export interface SimManagerParts extends ManagerLaunch {
   readonly node: Machine;
   readonly options: SimOptions;
-  /** Main's and the thread's half of one process. */
+  /** The simulated main thread (`life`) and consensus thread (`thread`) of the daemon's process. */
   readonly life: Incarnation;
   readonly thread: Incarnation;
   readonly clock: Clock;
@@ -35,11 +35,14 @@ export interface SimManagerParts extends ManagerLaunch {
   readonly log: Log;
   readonly dialer: RpcDialer;
   readonly peers: PeerNetwork;
-  /** Of that incarnation of the cluster. */
+  /**
+   * Returns the Raft invariant checker for a cluster incarnation. A forced recovery starts a new
+   * incarnation.
+   */
   readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly planted: PlantedParts;
   readonly led: (leadership: Leadership) => void;
-  /** Called when disposal begins. */
+  /** Called when the manager role begins to shut down. */
   readonly ending: () => void;
 }
 
@@ -95,15 +98,15 @@ export class SimManagerRole implements LocalManager {
     return this.isServing && this.manager.servesNodes;
   }
 
-  /** For the worker of the same node. */
+  /** Opens an in-process RPC channel to this manager for the agent on the same node. */
   channel(): RpcChannel {
     const { nodeId, clusterId, raftId } = this.#parts.identity;
     return this.server.channel({ nodeId, clusterId, role: 'manager', raftId });
   }
 
   /**
-   * Handles the end of the process. With `isHeard` the machine stays up and resets the connections
-   * to the other members.
+   * Handles the death of the manager's process. If `isHeard`, the machine stays up and resets the
+   * connections to the other Raft members.
    */
   killed(isHeard: boolean): void {
     this.isServing = false;
@@ -111,7 +114,8 @@ export class SimManagerRole implements LocalManager {
   }
 
   /**
-   * Shuts down cleanly, after transferring the leadership if there is another member. Idempotent.
+   * Shuts the manager down cleanly, after transferring the leadership if there is another member.
+   * Idempotent.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const { clock, peers, ending } = this.#parts;

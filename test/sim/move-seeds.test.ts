@@ -1,9 +1,11 @@
-/** Whole clusters that drain nodes and rebalance while leaders change, from fixed seeds. */
+/**
+ * Simulates whole clusters that drain nodes and rebalance while leaders change, from fixed seeds.
+ */
 import { describe } from 'vitest';
 
 import { testFixedSeeds } from './seed-tests.ts';
 
-/** Chosen to be short and to reach each rare thing several times. */
+/** These seeds give short simulations that together reach each listed rare event several times. */
 const seeds = [271, 326, 823];
 
 const rareThings = [

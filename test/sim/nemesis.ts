@@ -13,7 +13,9 @@ import type { Fault } from './plan.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** Mean delay of a message while nothing is wrong, at most, in virtual milliseconds. */
+/**
+ * The upper bound on the mean message delay once all faults are healed, in virtual milliseconds.
+ */
 const calmLinkMs = 5;
 
 /** Injects the plan's faults, which may overlap, and heals all of them at the end. */
@@ -24,7 +26,7 @@ export class Nemesis {
   readonly #admin: Admin;
   readonly #begins: Readonly<Record<FaultKind, Begin>>;
   #isOver = false;
-  /** When the last fault ended; undefined while some last. */
+  /** The virtual time at which the last fault ended; undefined while any fault is active. */
   #calmSinceMs: number | undefined = 0;
 
   constructor(world: World, faults: readonly Fault[]) {
@@ -50,7 +52,7 @@ export class Nemesis {
     return this.#calmSinceMs === undefined ? 0 : this.#world.clock.nowMs() - this.#calmSinceMs;
   }
 
-  /** Begins each fault at its time, counted from `startMs`, until `untilMs`. */
+  /** Injects each planned fault at its time after `startMs`, and stops at `untilMs`. */
   async run(startMs: number, untilMs: number): Promise<void> {
     const { clock } = this.#world;
     for (const fault of this.#faults) {
@@ -61,7 +63,7 @@ export class Nemesis {
     }
   }
 
-  /** Ends every fault and lets everything run that is to run. */
+  /** Heals all faults, and restarts every machine and daemon that is down. */
   heal(): void {
     this.#isOver = true;
     for (const end of this.#ends) end();
@@ -102,7 +104,9 @@ export class Nemesis {
     });
   }
 
-  /** The leader, two times of three. */
+  /**
+   * Picks the manager that a fault hits: the leader two times out of three, otherwise any manager.
+   */
   #aManager(number: number): SimNode | undefined {
     const world = this.#world;
     const managers = world.nodes.filter((node) => world.isManager(node));
@@ -110,7 +114,10 @@ export class Nemesis {
     return number % 3 === 0 ? one : (world.leader ?? one);
   }
 
-  /** Drains a node, but never the first one, so that tasks can always be placed in the end. */
+  /**
+   * Drains or pauses a node. Some nodes stay that way, but never the first, so that tasks can
+   * always be placed in the end.
+   */
   #drain(node: SimNode, random: Random): End {
     const availability = oneOf(random, ['drain', 'drain', 'pause'] as const);
     this.#world.spawn('drain', async () => {

@@ -5,7 +5,7 @@ import type { Identity } from '../../node/roles/identity.ts';
 
 interface Membership {
   readonly identity: Identity | undefined;
-  /** While its manager serves. */
+  /** The cluster API of this node's manager; undefined unless the manager is serving. */
   readonly api: ClusterApi | undefined;
 }
 
@@ -40,7 +40,7 @@ export class SimNodeControl implements NodeControl {
     });
   }
 
-  /** The simulation has no consumer of events. */
+  /** Yields no cluster events, because nothing in the simulation reads them. */
   async *events(): AsyncGenerator<never> {}
 
   init(): Promise<string> {

@@ -1,4 +1,7 @@
-/** Shows when a simulated cluster with probes gives a node up, also while its leader changes. */
+/**
+ * Tests how soon a simulated cluster with peer probes marks a lost node as down, including during
+ * leader changes.
+ */
 import { expect, test } from 'vitest';
 
 import { limits } from '../../common/pure/limits.ts';
@@ -49,7 +52,10 @@ function isDown(world: World, { nodeId }: SimNode): boolean {
   return world.manager?.view.node(nodeId)?.status.state === NodeState.nodeDown;
 }
 
-/** Virtual milliseconds until `holds`. */
+/**
+ * Waits up to a virtual minute for `holds` to become true, and returns the virtual milliseconds
+ * that passed.
+ */
 async function msUntil(world: World, holds: () => boolean): Promise<number> {
   const startMs = world.clock.nowMs();
   while (!holds() && world.clock.nowMs() - startMs < 60_000) await world.sleep(100);
@@ -129,7 +135,7 @@ test.each(seeds)(
       for (const node of lost) world.losePower(node);
       await world.sleep(8000);
       await changeLeader(world);
-      // The 30 s count from each node's last heartbeat, up to 5 s before the power cut.
+      // The 30 s grace period starts at each node's last heartbeat, up to 5 s before the power cut.
       await world.sleep(11_900);
       expect(lost.filter((node) => isDown(world, node))).toEqual([]);
       await world.sleep(6000);

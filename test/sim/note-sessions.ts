@@ -3,12 +3,12 @@ import type { AssignmentsMessage } from '../../proto/gen/dispatcher.ts';
 import { dispatcherMethods } from '../../proto/rpc/dispatcher.ts';
 
 interface SessionNotes {
-  /** Gets the session that each message of a session names. */
+  /** Called with the session id of each message on the dispatcher's session stream. */
   readonly session: (sessionId: string) => void;
   readonly assignments: (message: AssignmentsMessage) => void;
 }
 
-/** `channel`, with `notes` told of what the dispatcher sends. */
+/** Wraps an RPC channel so that `notes` sees the dispatcher's session and assignment messages. */
 export function noteSessions(channel: RpcChannel, notes: SessionNotes): RpcChannel {
   return {
     unary: (method, request, options) => channel.unary(method, request, options),

@@ -8,7 +8,9 @@ export const membershipFaults = [
   'managerReplaced',
 ] as const;
 
-/** Faults of the consensus thread alone, also drawn separately. */
+/**
+ * Faults that affect only the consensus thread. They are drawn separately from the other faults.
+ */
 export const threadFaults = ['consensusStall', 'consensusLate'] as const;
 
 const otherFaults = [
@@ -52,37 +54,40 @@ const otherFaults = [
   'promote',
 ] as const;
 
-/** What may go wrong in a world. */
+/** All kinds of fault that the simulator can inject. */
 export const faultKinds = [...otherFaults, ...membershipFaults, ...threadFaults] as const;
 
 export type FaultKind = (typeof faultKinds)[number];
 
-/** Everything that a seed decides before the world begins. Times are virtual milliseconds; probabilities are in [0, 1). */
+/**
+ * The parameters of one simulation, drawn from its seed. Times are virtual milliseconds;
+ * probabilities are in [0, 1).
+ */
 export interface SimOptions {
   readonly seed: number;
-  /** Nodes that are managers at first: an odd number. */
+  /** The initial number of manager nodes, which is odd. */
   readonly managers: number;
-  /** Nodes besides them. */
+  /** The initial number of worker nodes. */
   readonly workers: number;
   readonly clients: number;
-  /** Clients besides them who all write the same services. */
+  /** The number of extra API clients that all write the same services concurrently. */
   readonly sharedClients: number;
-  /** Clients who use secrets, configs and networks: two at most. */
+  /** The number of clients that use secrets, configs and networks; at most two. */
   readonly stackClients: number;
-  /** 1: a client runs jobs and cron jobs. */
+  /** If 1, the simulation has a client that runs jobs and cron jobs. */
   readonly jobClients: number;
-  /** How long faults and traffic last. */
+  /** The duration of the phase with faults and client traffic, in virtual milliseconds. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
   readonly faultEveryMs: number;
-  /** How long a fault that ends by itself lasts, on average. */
+  /** The mean duration of a temporary fault, in virtual milliseconds. */
   readonly faultMs: number;
   readonly linkMs: number;
-  /** A message breaks its connection. */
+  /** The probability that an RPC message breaks its connection. */
   readonly linkBreaks: number;
-  /** Mean delay of a message between the consensus of two managers. */
+  /** The mean delay of a Raft message between two managers, in virtual milliseconds. */
   readonly peerMs: number;
-  /** Such a message is lost, comes twice, is overtaken by later ones. */
+  /** The probabilities that a Raft message is lost, duplicated, or overtaken by later messages. */
   readonly peerLost: number;
   readonly peerTwice: number;
   readonly peerOvertaken: number;
@@ -93,29 +98,38 @@ export interface SimOptions {
   readonly diskMs: number;
   readonly replicasMax: number;
   readonly heartbeatMs: number;
-  /** What the wall clocks of two nodes differ by at most, from the beginning. */
+  /** The largest initial difference between two nodes' wall clocks, in milliseconds. */
   readonly skewMs: number;
   readonly historyLimit: number;
   readonly snapshotEntries: number;
-  /** Entries that stay in the log after a snapshot. */
+  /** The number of Raft entries that stay in the log after a snapshot. */
   readonly trailingEntries: number;
   readonly segmentBytes: number;
-  /** Rows of the budget of every decision. */
+  /** The work budget of one decider call in the control loop, in store rows. */
   readonly budgetRows: number;
   readonly thinkMs: number;
   /** If 1, a majority of the managers is lost at the end and a survivor recovers the cluster. */
   readonly disasters: number;
-  /** 1: the cluster has autolock, and its unlock key is rotated now and then. */
+  /** If 1, the cluster uses autolock, and its unlock key is rotated at random times. */
   readonly autolock: number;
-  /** 1: where drains are among the faults, more of them come, and the leader is killed while tasks move. */
+  /**
+   * If 1 and the `drain` fault is enabled, extra drains are injected and the leader is killed while
+   * tasks move.
+   */
   readonly maintenance: number;
-  /** How long a message between a manager and its consensus takes, as threads wait for a processor. */
+  /**
+   * The latency between a manager's main and consensus threads, in virtual milliseconds. It models
+   * waiting for a CPU.
+   */
   readonly handOverMs: number;
-  /** 1: nodes probe each other through the tunnel. */
+  /** If 1, nodes probe each other's liveness through the overlay tunnel. */
   readonly probes: number;
 }
 
-/** Draws a world from `seed`: each kind of fault is in or out as a whole, so that runs differ in kind and not only in order. */
+/**
+ * Draws a simulation's parameters from `seed`. Each kind of fault is enabled or disabled for the
+ * whole run, so that runs differ in their mix of faults and not only in order.
+ */
 export function drawOptions(seed: number): SimOptions {
   const random = seededRandom(seed).fork('options');
   const isCalm = random.below(10) === 0;
@@ -160,7 +174,8 @@ export function drawOptions(seed: number): SimOptions {
     disasters: oneOf(random, [0, 0, 0, 1]),
     handOverMs: oneOf(random, [0.03, 0.03, 0.3, 5]),
     stackClients: oneOf(seededRandom(seed).fork('stacks'), [0, 1, 2, 2]),
-    // The low seeds are fixed in tests for the rare things that they reach without jobs.
+    // Seeds up to 1000 run no jobs, because tests rely on the rare events that those seeds reach
+    // without them.
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
@@ -168,7 +183,7 @@ export function drawOptions(seed: number): SimOptions {
   };
 }
 
-/** Options without any fault, as a baseline. */
+/** The simulation parameters of `seed` with all faults disabled, as a baseline. */
 export function calmOptions(seed: number): SimOptions {
   const noise = { linkBreaks: 0, peerLost: 0, peerTwice: 0, peerOvertaken: 0 };
   const engine = { refusedCalls: 0, lostAnswers: 0 };

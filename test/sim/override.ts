@@ -1,4 +1,7 @@
-/** `part` with some of its methods replaced; the others work on `part` itself. */
+/**
+ * Wraps the object `part` so that `methods` replace its methods of the same name. All other methods
+ * still run on `part`.
+ */
 export function override<Part extends object>(part: Part, methods: Partial<Part>): Part {
   return new Proxy(part, {
     get: (target, name): unknown => {

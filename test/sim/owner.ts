@@ -7,7 +7,10 @@ import { oneOf } from './options.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** Between two tries, in virtual milliseconds. */
+/**
+ * The pause before the machine's owner retries a failed join, leave or recovery, in virtual
+ * milliseconds.
+ */
 const retryMs = 500;
 
 /**
@@ -25,7 +28,8 @@ export class Owner {
 
   /** Simulates `docker swarm leave --force`. */
   async leave(node: SimNode): Promise<void> {
-    // From here on the node may stop its containers without breaking an invariant.
+    // Clear the node id first, so that the node may stop its containers without breaking an
+    // invariant.
     node.nodeId = asId('');
     await this.#insist(node, (daemon) => daemon.leave());
     this.#world.trace.add(node.name, 'has left');
@@ -40,10 +44,11 @@ export class Owner {
     await this.#insist(node, async (daemon) => {
       const { identity } = daemon;
       const hasBegun = identity?.recoversAs !== undefined || identity?.incarnation !== before;
-      // If the daemon died during the last attempt, the next one completes the recovery. It has an
-      // identity once it has read its disk.
+      // If the daemon died during the last recovery attempt, the restarted daemon completes the
+      // recovery by itself. It has an identity once it has read its disk.
       if (identity !== undefined && hasBegun && daemon !== asked) return;
-      // A repeated request means that the earlier one failed, however far it got.
+      // Remember which daemon was asked. If the same one is asked again, its earlier recovery
+      // failed, however far it got.
       if (identity !== undefined) asked = daemon;
       await daemon.recover();
     });
@@ -55,7 +60,7 @@ export class Owner {
     const world = this.#world;
     const keyNumber = world.newKey();
     await this.#insist(node, async (daemon) => {
-      // The daemon may have died after the last attempt had already succeeded.
+      // The node may already have joined, if the daemon died just after the last attempt succeeded.
       if (daemon.identity !== undefined) return;
       if (world.serving.length === 0) throw new ShoalError('unavailable', 'no manager serves');
       const { nodeId, address } = oneOf(this.#random, world.serving);
@@ -75,7 +80,9 @@ export class Owner {
     }
   }
 
-  /** False when it failed, or the process ended before it was done. */
+  /**
+   * Runs `job` on a daemon. Returns false if the job failed or the daemon's process ended first.
+   */
   async #isDone(daemon: Daemon, job: (daemon: Daemon) => Promise<void>): Promise<boolean> {
     const ended = Promise.withResolvers<boolean>();
     const forget = daemon.life.onEnd(() => {

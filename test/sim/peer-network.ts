@@ -12,11 +12,13 @@ import type { Machine } from './machine.ts';
 import type { SimClock } from './sim-clock.ts';
 import type { Ways } from './ways.ts';
 
-/** How long a snapshot on its way may stand still, milliseconds. */
+/** How long a Raft snapshot transfer may stall before it fails, in milliseconds. */
 const stillMsMax = 3000;
-/** How much later than others a message may come that others overtake, milliseconds. */
+/** The maximum extra delay of a reordered Raft message, in milliseconds. */
 const overtakenMs = 300;
-/** One in this many broken connections reconnects too late. */
+/**
+ * One in this many broken Raft connections reconnects so late that the peer is reported as gone.
+ */
 const resetsAlarm = 10;
 
 /** Faults of Raft messages other than delay. Probabilities are in [0, 1). */
@@ -26,18 +28,21 @@ export interface PeerNoise {
   readonly overtaken: number;
 }
 
-/** The consensus of one manager, one run of its process. */
+/** A Raft member on the simulated network, for one run of a manager's process. */
 export interface PeerMember {
   readonly node: Machine;
   readonly raftId: number;
-  /** Of the cluster that it belongs to at first. */
+  /**
+   * The cluster incarnation that the member belongs to when it starts. A forced recovery begins a
+   * new incarnation.
+   */
   readonly incarnation: number;
   readonly thread: Incarnation;
   readonly consensus: SimConsensus;
 }
 
 interface Place extends PeerMember {
-  /** Raft ids of those that it knows where to find. */
+  /** The Raft ids of the peers whose addresses this member knows. */
   readonly known: Set<number>;
   readonly admission: PeerAdmission;
   /** Raft ids of members that a recovery excluded. This member notifies them. */
@@ -55,9 +60,12 @@ export class PeerNetwork {
   readonly #random: Random;
   readonly #resets: Random;
   readonly #places = new Map<number, Place>();
-  /** When the last message of a pair arrives. */
+  /**
+   * The arrival time of the last Raft message for each sender and receiver, used to keep messages
+   * in order.
+   */
   readonly #lastMs = new Map<string, number>();
-  /** Mean delay of a message, milliseconds. */
+  /** The mean delay of a Raft message, in milliseconds. */
   #delayMs: number;
 
   constructor(
@@ -78,7 +86,9 @@ export class PeerNetwork {
     this.noise = { lost: 0, twice: 0, overtaken: 0 };
   }
 
-  /** What the member that `enter` then names sends with. */
+  /**
+   * Creates a Raft member's transport. It works once the member has been registered with `enter`.
+   */
   peersOf(member: () => PeerMember): Peers {
     const place = (): Place | undefined => {
       const { raftId, consensus } = member();
@@ -128,7 +138,7 @@ export class PeerNetwork {
   }
 
   /**
-   * Removes a member whose consensus has ended. With `isHeard` its peers see their connections
+   * Takes a stopped Raft member off the network. If `isHeard`, its peers see their connections
    * close.
    */
   leave({ raftId, consensus, node }: PeerMember, isHeard: boolean): void {
@@ -149,7 +159,9 @@ export class PeerNetwork {
     to.consensus.gone(raftId);
   }
 
-  /** Ends the stream of a removed member and sends it the reason. */
+  /**
+   * Closes the Raft stream to a member that was removed from the cluster, and sends it the reason.
+   */
   async #endStream(from: Place, to: Place): Promise<void> {
     await this.#ways.pass(from.node, to.node);
     await to.thread.pass();
@@ -210,7 +222,10 @@ export class PeerNetwork {
     to.consensus.deliver(message);
   }
 
-  /** True if `to` accepts messages from `from`. Otherwise `from` receives the refusal. */
+  /**
+   * True if member `to` accepts Raft messages from member `from`. Otherwise `from` receives the
+   * refusal.
+   */
   #isHeard(from: Place, to: Place): boolean {
     const { incarnation } = from.admission;
     const reason = to.admission.judge({ raftId: from.raftId, incarnation });

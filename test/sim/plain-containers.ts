@@ -1,4 +1,5 @@
-// Containers that users run beside the tasks, on attachable networks.
+// Simulates standalone ("plain") containers, which users run on attachable networks beside the
+// service tasks.
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { FakeContainer } from '../lib/fake-engine/container.ts';
 import type { Daemon } from './daemon.ts';
@@ -12,7 +13,7 @@ export function isPlain({ name }: Readonly<FakeContainer>): boolean {
   return name.startsWith(namePrefix);
 }
 
-/** The names of the node's plain containers that do not run. */
+/** The names of the node's standalone containers that are not running. */
 export function stoppedPlainNames({ engine }: SimNode): string[] {
   return engine
     .containers()
@@ -36,7 +37,10 @@ export function attachContainer(world: World, node: SimNode, network: string, id
   });
 }
 
-/** Simulates `docker rm -f` at the engine itself, so the daemon has to notice. */
+/**
+ * Simulates `docker rm -f` of all standalone containers directly at the engine, so the daemon has
+ * to notice by itself.
+ */
 export function removeContainers({ engine, isEngineUp }: SimNode): void {
   if (isEngineUp)
     for (const { id } of engine.containers().filter(isPlain)) engine.dropContainer(id);

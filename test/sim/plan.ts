@@ -10,7 +10,7 @@ import { drawShared, type SharedOperation } from './shared-plan.ts';
 import { drawChange, drawShape, scaled, type ServiceShape } from './service-shape.ts';
 import { drawStacks, type StackOperation } from './stack-plan.ts';
 
-/** What a user does with one service. */
+/** An action of a simulated user on one service. */
 export type UserAction =
   | { readonly kind: 'create'; readonly shape: ServiceShape }
   | { readonly kind: 'scale'; readonly change: Partial<ServiceShape> }
@@ -19,29 +19,38 @@ export type UserAction =
 
 /** An action of one client. Times are virtual milliseconds since cluster init. */
 export interface Operation {
-  /** `o1`, `o2`, … */
+  /** The operation's id in the simulation plan: `o1`, `o2`, … */
   readonly id: string;
   readonly atMs: number;
   readonly client: number;
   readonly service: string;
   readonly action: UserAction;
-  /** How often the client asks for progress afterwards. */
+  /** How many times the client polls for the service's progress after the operation. */
   readonly polls: number;
 }
 
 export interface Fault {
-  /** `f1`, `f2`, …; `m1`, … of who is in the cluster; `t1`, … of threads; `d1`, … of maintenance. */
+  /**
+   * The fault's id in the simulation plan, such as `f1`. The prefix is `m` for membership faults,
+   * `t` for thread faults, `d` for maintenance, and otherwise `f`.
+   */
   readonly id: string;
   readonly atMs: number;
   readonly lastsMs: number;
   readonly kind: FaultKind;
-  /** Number of the node, modulo the number of nodes; ignored by faults of the manager. */
+  /**
+   * The index of the node that the fault hits, modulo the number of nodes. Manager faults use it to
+   * choose among the managers.
+   */
   readonly node: number;
-  /** Decides what the kind leaves open. */
+  /** The random seed for the fault's details, such as which container it hits. */
   readonly pick: number;
 }
 
-/** Everything that is done to a world, in order of time. Leaving some out changes nothing about the others. */
+/**
+ * All operations and faults of one simulation, in time order. Removing some of them does not change
+ * the others.
+ */
 export interface Plan {
   readonly operations: readonly Operation[];
   readonly shared: readonly SharedOperation[];
@@ -71,7 +80,7 @@ export function drawPlan(options: SimOptions): Plan {
   };
 }
 
-/** What is left of `plan` when only the items of these names happen. */
+/** Filters a simulation plan down to the operations and faults with the given ids. */
 export function keepOnly(plan: Plan, ids: ReadonlySet<string>): Plan {
   return {
     operations: plan.operations.filter(({ id }) => ids.has(id)),
@@ -87,7 +96,7 @@ export function idsOf({ operations, shared, stacks, faults }: Plan): readonly st
     .map(({ id }) => id);
 }
 
-/** The plan for people, a line an item. */
+/** Formats a simulation plan as text, with one line for each operation or fault. */
 export function describePlan({ operations, shared, stacks, faults }: Plan): readonly string[] {
   const items = [
     ...operations.map(({ id, atMs, client, service, action }) => ({
@@ -189,7 +198,10 @@ function seldom(options: SimOptions): SimOptions {
 
 type Letter = 'f' | 'm' | 't';
 
-/** @param letter the prefix of the fault ids. Each group is drawn independently of the others. */
+/**
+ * Draws one group of faults, independently of the other groups.
+ * @param letter the prefix of the group's fault ids
+ */
 function faultsOf(random: Random, options: SimOptions, letter: Letter): Fault[] {
   const kinds = options.faults.filter((kind) => letterOf(kind) === letter);
   const faults: Fault[] = [];
@@ -209,7 +221,10 @@ function faultsOf(random: Random, options: SimOptions, letter: Letter): Fault[] 
   return faults;
 }
 
-/** Drains one node after another. Each drain ends with a rebalance, and a leader may be killed right after either begins. */
+/**
+ * Plans a series of node drains. Each drain ends with a rebalance, and the leader may be killed
+ * right after a drain or rebalance begins.
+ */
 function maintenanceOf(random: Random, options: SimOptions): Fault[] {
   if (options.maintenance === 0 || !options.faults.includes('drain')) return [];
   const faults: Fault[] = [];

@@ -5,9 +5,9 @@ import type { PlantedParts } from './planted-parts.ts';
 export interface PlantedBug {
   readonly name: string;
   readonly invariants: readonly string[];
-  /** Faults without which it does not show. */
+  /** The faults that must be injected for the bug to show. */
   readonly faults?: readonly FaultKind[];
-  /** What else its worlds have to be like. */
+  /** Other simulation options that the bug needs in order to show. */
   readonly changes?: Partial<SimOptions>;
   readonly parts: () => PlantedParts;
 }

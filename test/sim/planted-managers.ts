@@ -12,14 +12,20 @@ import { override } from './override.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { noPlantedParts } from './planted-parts.ts';
 
-/** Long enough for nodes to have been well for long when a leader goes, in virtual milliseconds. */
+/**
+ * A fault phase long enough that nodes have been healthy for a while when a leader is lost, in
+ * virtual milliseconds.
+ */
 const longChaosMs = 60_000;
-/** An entry that one manager skips. */
+/** The index of the Raft entry that a planted bug makes one manager skip. */
 const skippedEntry = 40;
-/** Beyond those that a decision uses itself. */
+/** A placeholder number for the id of a planted task, higher than any that a real decision uses. */
 const sparePlaceholder = 1000;
 
-/** Bugs of one manager among several that the simulator must find. */
+/**
+ * Deliberately planted manager bugs, mostly in multi-manager clusters, that the simulator must
+ * find.
+ */
 export const plantedManagers: readonly PlantedBug[] = [
   {
     name: 'a manager that forgets a set which the others apply',
@@ -88,7 +94,10 @@ export const plantedManagers: readonly PlantedBug[] = [
   },
 ];
 
-/** Wraps `port` and rewrites its messages. Returning undefined drops a message. */
+/**
+ * Wraps a consensus port so that `change` can rewrite each message to the main thread, or drop it
+ * by returning undefined.
+ */
 function saying(
   port: ConsensusPort,
   change: (message: FromConsensus) => FromConsensus | undefined,
@@ -118,8 +127,8 @@ function neverRemoved(port: ConsensusPort): ConsensusPort {
 }
 
 /**
- * Also hides the recovery from the node, which would otherwise learn of it from other managers or
- * from its own row.
+ * Planted bug: hides a forced cluster recovery from the node's session, through which the node
+ * would otherwise learn of it.
  */
 function neverRecovered(channel: RpcChannel): RpcChannel {
   return override(channel, {
@@ -157,7 +166,10 @@ function hearsFirstLeader(port: ConsensusPort): ConsensusPort {
   );
 }
 
-/** Deciders of one leadership: the first that is asked adds what `mistake` drafts. */
+/**
+ * Builds the deciders for one leadership with a planted bug: the first decision also includes the
+ * change sets from `mistake`.
+ */
 function beginningWith(mistake: (view: StoreView) => readonly Draft[]): readonly Decider[] {
   let isFirst = true;
   return standardDeciders().map((decider) =>
@@ -180,7 +192,10 @@ function allDown(view: StoreView): readonly Draft[] {
   return [{ reason: 'a new leader doubts', reads: [], claims: [], ops }];
 }
 
-/** Replaces one task cleanly, so that the cluster still converges. */
+/**
+ * Planted bug: needlessly replaces one healthy task. It does so cleanly, so that the cluster still
+ * converges.
+ */
 function oneReplaced(view: StoreView): readonly Draft[] {
   const task = [...view.tasks()].find(
     ({ desiredState, reportedState, revision, serviceId }) =>
@@ -200,7 +215,7 @@ function oneReplaced(view: StoreView): readonly Draft[] {
   return [{ reason: 'a new leader begins anew', reads: [], claims: [], ops }];
 }
 
-/** Bug: read barriers are answered at once, without consulting the leader. */
+/** Planted bug: read barriers are answered at once, without consulting the leader. */
 function answersBarriers(port: ConsensusPort): ConsensusPort {
   let index = 0;
   let hear: ((message: FromConsensus) => void) | undefined;
@@ -224,7 +239,10 @@ function answersBarriers(port: ConsensusPort): ConsensusPort {
   });
 }
 
-/** Bug: concurrent writes ignore the version. The last one wins and both succeed. */
+/**
+ * Planted bug: service updates ignore the version, so two concurrent updates both succeed and the
+ * last one wins.
+ */
 function takesAnyVersion(api: ClusterApi): ClusterApi {
   return override(api, {
     updateService: async (context, ref, _, spec, ...rest) => {

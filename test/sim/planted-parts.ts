@@ -5,7 +5,10 @@ import type { ConsensusPort } from '../../manager/consensus/port.ts';
 import type { ManagerParts } from '../../manager/manager.ts';
 import type { PublishedPorts } from '../../worker/proxy/port.ts';
 
-/** Places where a test puts a wrong part into every daemon, to see whether the simulator finds it. */
+/**
+ * Hooks with which a test injects a buggy component into every daemon, to check that the simulator
+ * detects it.
+ */
 export interface PlantedParts {
   readonly engine: (engine: EngineApi) => EngineApi;
   readonly channel: (channel: RpcChannel) => RpcChannel;
@@ -14,8 +17,8 @@ export interface PlantedParts {
   readonly api: (api: ClusterApi) => ClusterApi;
   readonly managerParts: Partial<ManagerParts>;
   /**
-   * Wraps the port between a manager and its consensus.
-   * @param index the number of its machine
+   * Wraps the port between a manager's main thread and its consensus thread.
+   * @param index the index of the manager's machine
    */
   readonly consensus: (port: ConsensusPort, index: number) => ConsensusPort;
 }

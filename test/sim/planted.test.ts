@@ -10,7 +10,10 @@ import { runSeed } from './run-seed.ts';
 import type { Violation } from './world.ts';
 
 const seeds = Array.from({ length: 12 }, (_, index) => index + 1);
-/** Long enough for what is short and calm. */
+/**
+ * The convergence timeout in virtual milliseconds, which is enough for these short runs with few
+ * faults.
+ */
 const convergenceMs = 90_000;
 const chaosMs = 20_000;
 /** These seeds are also run without a planted bug. */

@@ -143,7 +143,7 @@ function duplicatingDeciders(): readonly Decider[] {
   );
 }
 
-/** Forgets, when a task ended, that its slot may have got another one already. */
+/** Planted bug: every tenth decision creates a second task for a slot that already has one. */
 function duplicating(decider: Decider): Decider {
   let decisions = 0;
   return override(decider, {
@@ -196,7 +196,7 @@ function withDecider(name: string, change: (decider: Decider) => Decider): Plant
   return { ...noPlantedParts, managerParts: { deciders } };
 }
 
-/** Decides as if the services' updates were set otherwise. */
+/** Wraps a decider so that it sees every service's update settings altered by `changes`. */
 function onUpdates(decider: Decider, changes: Partial<UpdateConfig>): Decider {
   return override(decider, {
     decide: (view, key, now, budget) => {
@@ -212,7 +212,7 @@ function onUpdates(decider: Decider, changes: Partial<UpdateConfig>): Decider {
   });
 }
 
-/** Decides as if the nodes were others. */
+/** Wraps a decider so that it sees every node altered by `change`. */
 function onNodes(decider: Decider, change: (node: NodeRow) => NodeRow): Decider {
   return override(decider, {
     decide: (view, key, now, budget) => {
@@ -236,7 +236,7 @@ function enlarge(node: NodeRow): NodeRow {
   return { ...node, status: { ...node.status, description } };
 }
 
-/** Changes what the decider's sets do. */
+/** Wraps a decider so that `change` rewrites or drops each change set that it produces. */
 function onSets(decider: Decider, change: (draft: Draft) => Draft | undefined): Decider {
   return override(decider, {
     decide: (view, key, now, budget) => {
@@ -278,8 +278,8 @@ function completed(op: Op): Op {
 }
 
 /**
- * Bug: exited containers are listed and inspected as running, and only immediate events are
- * delivered.
+ * Planted bug: the engine lists and inspects exited containers as running, so only its live events
+ * reveal an exit.
  */
 function hidesEnds(engine: EngineApi): EngineApi {
   return override(engine, {
@@ -296,7 +296,7 @@ function hidesEnds(engine: EngineApi): EngineApi {
   });
 }
 
-/** Bug: always applies the previous endpoints instead of the new ones. */
+/** Planted bug: the proxy always applies the previous endpoints instead of the new ones. */
 function followsLate(ports: PublishedPorts): PublishedPorts {
   let before: Parameters<PublishedPorts['apply']>[1] = [];
   return override(ports, {

@@ -24,9 +24,9 @@ import type {
 } from '../../common/ports/engine-api.ts';
 import type { Incarnation } from './incarnation.ts';
 
-/** Sees the calls that change containers, and pulls. */
+/** Hooks that observe a daemon's image pulls and its engine calls that change containers. */
 export interface EngineHooks {
-  /** Before the call reaches the engine. */
+  /** Called before a container-changing call reaches the engine. */
   readonly before: (call: string, container: string) => void;
   /** Called after the engine call has succeeded or failed, before the process gets the result. */
   readonly after: (call: string) => void;

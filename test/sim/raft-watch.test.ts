@@ -1,4 +1,5 @@
-// Shows that the check of Raft in simulated clusters finds a history that breaks each of its invariants, and nothing in right ones.
+// Tests the simulator's Raft checker: it reports a history that breaks each invariant, and accepts
+// correct histories.
 import { expect, test } from 'vitest';
 
 import type { FromConsensus } from '../../manager/consensus/port.ts';
@@ -60,7 +61,10 @@ test.each<[string, string[], number, Step[]]>([
   expect(findIn([ack, removes, commit, ...steps], knower)).toEqual(wanted);
 });
 
-/** @param knower the member whose main is told of configurations. */
+/**
+ * Feeds a history to the Raft checker and returns the invariants that it reports as broken.
+ * @param knower the member whose main thread learns of the configuration changes
+ */
 function findIn(steps: readonly Step[], knower = 1): readonly string[] {
   const found: string[] = [];
   const watch = new RaftWatch(

@@ -1,4 +1,4 @@
-/** Whole clusters from the seeds that once failed, and from a few fresh ones. */
+/** Simulates whole clusters from the seeds that once found a bug, and from a few fresh seeds. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
@@ -8,7 +8,7 @@ import { runWell } from './seed-tests.ts';
 
 const freshSeeds = 2;
 
-/** Lines of `seeds.txt` that name a world. */
+/** The lines of `seeds.txt` that name a regression seed. */
 function keptSeeds(): string[] {
   const text = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8');
   return text.split('\n').filter((line) => /^\d/.test(line));

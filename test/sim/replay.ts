@@ -1,15 +1,18 @@
 import { drawOptions, type SimOptions } from './options.ts';
 
-/** One world, as it is named on a command line or in `seeds.txt`. */
+/** Identifies one reproducible simulation, as given on the command line or in `seeds.txt`. */
 export interface Replay {
   readonly seed: number;
-  /** Names of the items of its plan that happen; absent = all. */
+  /** The ids of the planned operations and faults to run; all of them if absent. */
   readonly keep?: ReadonlySet<string>;
-  /** What differs from what the seed draws. */
+  /** Overrides of the simulation options that the seed draws. */
   readonly changes: Partial<SimOptions>;
 }
 
-/** Reads `keep` (`o1,f3`) and `set` (`diskMs=0,workers=1`). @throws Error when a name or a value is none */
+/**
+ * Parses the simulator's `keep` (`o1,f3`) and `set` (`diskMs=0,workers=1`) arguments.
+ * @throws Error if an option is unknown or its value is not a number
+ */
 export function parseReplay(
   seed: number,
   { keep, set }: { readonly keep?: string | undefined; readonly set?: string | undefined },
@@ -25,7 +28,7 @@ export function parseReplay(
   return { seed, changes, ...(keep === undefined ? {} : { keep: new Set(words(keep)) }) };
 }
 
-/** Reads a line of `seeds.txt`: `254`, or `254 keep=o1,f3 set=diskMs=0`. */
+/** Parses a line of `seeds.txt`, such as `254` or `254 keep=o1,f3 set=diskMs=0`. */
 export function parseReplayLine(line: string): Replay {
   const [seed, ...rest] = line.trim().split(/\s+/);
   const valueOf = (name: string): string | undefined =>
@@ -37,7 +40,7 @@ export function optionsOf({ seed, changes }: Replay): SimOptions {
   return { ...drawOptions(seed), ...changes };
 }
 
-/** The command that runs the world again. */
+/** The `npm run sim` command that reproduces a simulation. */
 export function replayCommand({ seed, keep, changes }: Replay): string {
   const parts = [`npm run sim -- --seed ${seed}`];
   if (keep !== undefined) parts.push(`--keep ${[...keep].join(',') || 'none'}`);

@@ -1,7 +1,10 @@
 import { replayCommand, type Replay } from './replay.ts';
 import type { RunResult } from './run-seed.ts';
 
-/** What a failing run tells: one line to find it by, how to run it again, and what happened last. */
+/**
+ * Formats the report of a failed simulation: the end of its trace, a searchable `SIM FAIL` line,
+ * and the command to reproduce it.
+ */
 export function failureReport(result: RunResult, replay: Replay): string {
   const { seed, steps, virtualMs, violation, digest, options, tail } = result;
   const where = `seed=${seed} step=${steps} vt=${(virtualMs / 1000).toFixed(3)}s`;

@@ -1,4 +1,5 @@
-// Shows that the check of resumed watches finds a store that resumes at the wrong place, and nothing in the product's own.
+// Tests the checker of resumed store watches: it reports a store that resumes at the wrong
+// revision, and accepts the real one.
 import { expect, test } from 'vitest';
 
 import type { StoreEvent } from '../../manager/store/events.ts';

@@ -15,24 +15,31 @@ import { convergenceMsDefault, Scenario } from './scenario.ts';
 import { armTripwires } from './tripwires.ts';
 import { World, type Violation } from './world.ts';
 
-/** Steps after which the whole store is looked at, and the event loop gets a turn. */
+/**
+ * The number of simulation steps between full checks of the store. The real event loop also runs at
+ * that point.
+ */
 const sweepSteps = 1000;
-/** A run with more steps is treated as non-terminating. */
+/** The maximum number of steps in one simulation. A longer run is treated as non-terminating. */
 const stepsMax = 3_000_000;
 /** This many steps without virtual time advancing count as a livelock. */
 const stillStepsMax = 50_000;
 
 export interface RunRequest {
   readonly seed: number;
-  /** Instead of what the seed draws. */
+  /** Simulation options to use instead of those that the seed draws. */
   readonly options?: SimOptions;
-  /** Only these items of the plan happen; absent = all. */
+  /** The ids of the planned operations and faults to run; all of them if absent. */
   readonly keep?: ReadonlySet<string>;
   readonly planted?: PlantedParts;
-  /** How long a healed world may take to converge, in virtual milliseconds. */
+  /**
+   * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.
+   */
   readonly convergenceMs?: number;
   readonly traceSink?: (line: string) => void;
-  /** Runs in the founded cluster instead of the plan's traffic and faults. */
+  /**
+   * A test script that runs in the initialised cluster instead of the planned traffic and faults.
+   */
   readonly script?: (world: World) => Promise<void>;
 }
 
@@ -42,14 +49,17 @@ export interface RunResult {
   readonly violation: Violation | undefined;
   readonly steps: number;
   readonly virtualMs: number;
-  /** Of the whole trace: two runs of one seed have the same. */
+  /** A hash of the simulation's whole trace. Two runs of one seed have the same hash. */
   readonly digest: string;
   readonly tail: readonly string[];
   /** Names of the rare events that the run reached. */
   readonly seen: ReadonlySet<string>;
-  /** How often operations and faults were done, by name. */
+  /** The number of operations and faults that the simulation performed, by kind. */
   readonly counts: ReadonlyMap<string, number>;
-  /** What was done, or was to be. */
+  /**
+   * The operations and faults that were planned for the simulation, including any that it did not
+   * reach.
+   */
   readonly plan: Plan;
 }
 
@@ -169,7 +179,10 @@ function isGoing(world: World, scenario: Scenario, steps: number): boolean {
   return false;
 }
 
-/** Many steps in one go, during which nothing but simulated code runs. */
+/**
+ * Runs a batch of simulation steps with the real clock and randomness trapped, then checks the
+ * stores. Returns the number of steps.
+ */
 async function stretch(world: World, scenario: Scenario): Promise<number> {
   const disarm = armTripwires((name) => {
     world.fail('determinism', `simulated code used ${name}`);

@@ -1,4 +1,5 @@
-// Shows that the check of one run of a member finds each index that goes back and each bound that is passed, and nothing within them.
+// Tests the checker of one Raft member's process run: it reports indexes that go back and limits
+// that are exceeded, and accepts valid runs.
 import { expect, test } from 'vitest';
 
 import { limits } from '../../common/pure/limits.ts';

@@ -21,14 +21,14 @@ import type { World } from './world.ts';
  * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.
  */
 export const convergenceMsDefault = 600_000;
-/** How long the cluster must stay converged. */
+/** How long the cluster must stay converged before the final checks, in virtual milliseconds. */
 const stableMs = 5000;
 /**
  * How long a removed endpoint may still get connections while there are no faults, in virtual
  * milliseconds.
  */
 const staleMs = 15_000;
-/** Connections to each published port of each node in the end. */
+/** The number of connections that the final check makes to each published port on each node. */
 const finalVisits = 3;
 
 /** One simulation run: traffic and faults, then healing and the final checks. */
@@ -41,7 +41,10 @@ export class Scenario {
   readonly #stacks: readonly StackClient[];
   readonly #visitor: Visitor;
   readonly #convergenceMs: number;
-  /** When a task was first seen to answer though it is no endpoint any more. */
+  /**
+   * The virtual time at which each task first answered a connection although it was no longer a
+   * service endpoint.
+   */
   readonly #stale = new Map<string, number>();
 
   constructor(world: World, plan: Plan, convergenceMs: number) {
@@ -95,7 +98,10 @@ export class Scenario {
     this.isOver = true;
   }
 
-  /** L6: users remove all that they made, and nothing of it is left. */
+  /**
+   * Removes everything that the simulated users created, and checks that nothing of it remains
+   * (invariant L6).
+   */
   async #removeEverything(): Promise<void> {
     const world = this.#world;
     const [client] = this.#stacks;
@@ -152,7 +158,7 @@ export class Scenario {
     if (findUnsettled(world).length > 0) await this.#converge();
   }
 
-  /** R10: managers at the same revision have identical stores. */
+  /** Checks invariant R10: managers at the same revision have identical stores. */
   #compareManagers(): void {
     const known = new Map<number, number>();
     for (const { name, daemon } of this.#world.serving) {
@@ -174,7 +180,10 @@ export class Scenario {
     }
   }
 
-  /** Tasks may come and go meanwhile: those of services whose tasks never last. */
+  /**
+   * Connects once to a published port and checks that a serving task answers. Crash-looping tasks
+   * may come and go during the connection.
+   */
   async #visitOnce(node: SimNode, service: ServiceRow, port: number): Promise<void> {
     const world = this.#world;
     const isChanging = hasBadTask(world.manager?.view, service);
@@ -192,8 +201,9 @@ export class Scenario {
   }
 
   /**
-   * @param port selects only tasks whose spec publishes it. Others need not be reachable, for
-   *   example before an update that adds the port reaches them.
+   * The ids of a service's tasks that serve traffic.
+   * @param port selects only tasks whose spec publishes this port. Others need not be reachable,
+   *   for example before an update that adds the port reaches them.
    */
   #servingTasks(service: ServiceRow, port?: number): readonly string[] {
     const tasks = this.#world.manager?.view.tasksOfService(service.id) ?? [];
@@ -227,7 +237,10 @@ export class Scenario {
     }
   }
 
-  /** N2: connections reach only tasks that are running and desired, or were a moment ago. */
+  /**
+   * Checks invariant N2: connections reach only tasks that are running and desired, or were a
+   * moment ago.
+   */
   #judge(taskId: string, port: number): void {
     const world = this.#world;
     const view = world.manager?.view;

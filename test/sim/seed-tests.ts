@@ -1,4 +1,5 @@
-// What the test files of whole clusters share. A seed that fails prints what happened last and how to run it again.
+// Helpers for the whole-cluster simulation tests. A failing seed prints the end of its trace and
+// the command to reproduce it.
 import { expect, test } from 'vitest';
 
 import { optionsOf, parseReplay, replayCommand, type Replay } from './replay.ts';
@@ -14,7 +15,10 @@ export async function runWell(replay: Replay): Promise<RunResult> {
   return result;
 }
 
-/** Declares a test for each seed, and one that the seeds together come across `rareThings`. `set` overrides options, as `--set` does. */
+/**
+ * Declares a simulation test for each seed, and one test that the seeds together reach all events
+ * in `rareThings`. `set` overrides options, as `--set` does.
+ */
 export function testFixedSeeds(
   seeds: readonly number[],
   rareThings: readonly string[],

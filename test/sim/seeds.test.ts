@@ -1,9 +1,12 @@
-/** Whole clusters on virtual time, from fixed seeds. */
+/** Simulates whole clusters with faults on virtual time, from fixed seeds. */
 import { describe } from 'vitest';
 
 import { testFixedSeeds } from './seed-tests.ts';
 
-/** Chosen to be short and to reach each rare thing several times, so that a change of timing rarely loses one. */
+/**
+ * These seeds give short simulations that reach each listed rare event several times, so that a
+ * timing change rarely loses coverage.
+ */
 const seeds = [
   3, 9, 10, 11, 13, 14, 17, 23, 28, 33, 34, 35, 37, 43, 48, 58, 60, 64, 67, 68, 77, 81, 84, 90, 94,
   102, 103, 105, 798_250_478, 798_250_479,
@@ -45,7 +48,7 @@ const rareThings = [
   'log lost',
   'manager unlocked',
   'acknowledgements of a commit counted',
-  // Noted where the answers to several clients were checked for an order that explains them.
+  // This event shows that the history of concurrent clients was checked for linearizability.
   'shared service: updated',
   'manager started from a snapshot',
   'published port answered',

@@ -4,7 +4,7 @@ import type { RestartRule, Rollout, ServiceShape } from './service-shape.ts';
 const nanosecondsPerMillisecond = 1_000_000;
 const bytesPerGib = 1024 ** 3;
 
-/** The JSON of a service as the CLI sends it. */
+/** Builds the JSON spec of a service as the docker CLI sends it. */
 export function serviceBody(name: string, shape: ServiceShape): object {
   const port = {
     Protocol: 'tcp',
@@ -84,7 +84,7 @@ interface SpecJson {
   readonly EndpointSpec?: { readonly Ports?: readonly { readonly PublishedPort: number }[] };
 }
 
-/** What a service's JSON says, as far as the model knows it. */
+/** The fields of the Docker API's service JSON that the simulated clients read. */
 interface ServiceJson {
   readonly ID: string;
   readonly Version: { readonly Index: number };
@@ -93,15 +93,15 @@ interface ServiceJson {
   readonly UpdateStatus?: { readonly State?: string };
 }
 
-/** A service as the API shows it. */
+/** A service as a simulated client parsed it from an API response. */
 export interface SeenService {
   readonly id: string;
   readonly name: string;
   readonly version: number;
   readonly shape: ServiceShape;
-  /** What a rollback would bring. */
+  /** The service's previous settings, which a rollback would restore. */
   readonly previous: ServiceShape | undefined;
-  /** State of its update; empty when it has none. */
+  /** The service's `UpdateStatus.State`; empty if it has no update status. */
   readonly updateState: string;
 }
 

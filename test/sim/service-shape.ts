@@ -2,7 +2,7 @@ import type { Random } from '../../common/pure/random.ts';
 import { badImages, goodImages } from './images.ts';
 import { oneOf } from './options.ts';
 
-/** How a service rolls out or back; as the Docker API names it. */
+/** A service's update or rollback settings, with the values of the Docker API. */
 export interface Rollout {
   readonly parallelism: number;
   readonly delayMs: number;
@@ -15,21 +15,26 @@ export interface Rollout {
 export interface RestartRule {
   readonly condition: 'none' | 'on-failure' | 'any';
   readonly delayMs: number;
-  /** 0 = as many as it takes. */
+  /** The maximum number of restart attempts; 0 means unlimited. */
   readonly attempts: number;
-  /** 0 = forever. */
+  /** The window in which restart attempts are counted, in milliseconds; 0 means unbounded. */
   readonly windowMs: number;
 }
 
-/** What a simulated user asks for. Two that are equal as JSON are the same service. */
+/**
+ * The service settings that a simulated user requests. Two values with equal JSON describe the same
+ * spec.
+ */
 export interface ServiceShape {
   readonly mode: 'replicated' | 'global';
-  /** 0 for a global one. */
+  /** The number of replicas; 0 for a global service. */
   readonly replicas: number;
   readonly image: string;
-  /** Another number makes other containers. */
+  /**
+   * A counter in the container's environment. Changing it forces an update to replace the tasks.
+   */
   readonly generation: number;
-  /** Port under which it is published; 0 when it is not. */
+  /** The service's published port; 0 if it publishes none. */
   readonly port: number;
   readonly isPlaceable: boolean;
   /** Memory that each task reserves, GiB. */
@@ -41,7 +46,7 @@ export interface ServiceShape {
 
 const firstPort = 8000;
 const ports = 6;
-/** Minimum restart delay of a crash-looping task. */
+/** The minimum restart delay of a crash-looping task, in milliseconds. */
 const failingDelayMs = 1000;
 
 export function drawShape(random: Random, replicasMax: number): ServiceShape {

@@ -57,7 +57,10 @@ export class SharedClients {
     this.#operations = operations;
   }
 
-  /** Does each operation at its time, counted from `startMs`, or as soon as its client has been answered. */
+  /**
+   * Runs each operation at its planned time after `startMs`, or as soon as its client's previous
+   * operation has returned.
+   */
   async run(startMs: number, untilMs: number): Promise<void> {
     const { sharedClients } = this.#world.options;
     const clients = Array.from({ length: sharedClients }, (_, index) => this.#client(index));
@@ -75,7 +78,10 @@ export class SharedClients {
     );
   }
 
-  /** S6: reads the services once more, then checks that the history is linearizable. */
+  /**
+   * Checks invariant S6: reads the services once more, then checks that the history is
+   * linearizable.
+   */
   async judge(): Promise<void> {
     if (this.#operations.length === 0) return;
     await this.#list(this.#client(0));
@@ -116,7 +122,10 @@ export class SharedClients {
     else operation.returns({ kind: 'created', id: idOf(answer) });
   }
 
-  /** Of what this client saw last: others may have written since. */
+  /**
+   * Updates or scales a service based on the version that this client last saw, which other clients
+   * may have changed since.
+   */
   async #update(client: Client, name: string, kind: 'update' | 'scale'): Promise<void> {
     const before = client.seen.get(name) ?? (await this.#inspect(client, name));
     if (before === undefined) return;
@@ -151,7 +160,10 @@ export class SharedClients {
     return this.#tell(client, name, operation, answer.status === 200 ? answer.json : undefined);
   }
 
-  /** One list is an inspection of every name. */
+  /**
+   * Lists the services, and records the result as one inspect operation for each shared service
+   * name.
+   */
   async #list(client: Client): Promise<void> {
     const pending = sharedNames.map((name) => ({
       name,
@@ -166,7 +178,10 @@ export class SharedClients {
     }
   }
 
-  /** @param json undefined: the service is not there */
+  /**
+   * Records the result of a service read in the history.
+   * @param json the service's JSON; undefined if the service does not exist
+   */
   #tell(client: Client, name: string, operation: Pending, json: unknown): SeenService | undefined {
     if (json === undefined) {
       client.seen.delete(name);
@@ -211,7 +226,7 @@ export class SharedClients {
 interface Client {
   readonly name: string;
   readonly http: HttpClient;
-  /** What it saw last of each service. */
+  /** The state of each service as this client last read it, by service name. */
   readonly seen: Map<string, SeenService>;
 }
 

@@ -1,9 +1,12 @@
 import type { Random } from '../../common/pure/random.ts';
 import { oneOf, type SimOptions } from './options.ts';
 
-/** What one of several clients does with services that all of them write. Times are virtual milliseconds since cluster init. */
+/**
+ * One client's operation on a service that several clients write concurrently. Times are virtual
+ * milliseconds since cluster init.
+ */
 export interface SharedOperation {
-  /** `s1`, `s2`, … */
+  /** The operation's id in the simulation plan: `s1`, `s2`, … */
   readonly id: string;
   readonly atMs: number;
   readonly client: number;
@@ -15,7 +18,10 @@ export const sharedNames: readonly string[] = ['shared-a', 'shared-b', 'shared-c
 
 /** Keeps each service under 200 operations, beyond which the linearizability check is slow. */
 const operationsMax = 180;
-/** Operations that come close to each other, and within what time, in virtual milliseconds. */
+/**
+ * The number of operations in one burst of concurrent requests, and the burst's length in virtual
+ * milliseconds.
+ */
 const roundSize = 9;
 const roundMs = 500;
 
@@ -34,7 +40,9 @@ const kinds: readonly SharedOperation['kind'][] = [
   'remove',
 ];
 
-/** Rounds in which all clients ask at nearly the same time, all through the run. */
+/**
+ * Plans bursts of nearly simultaneous operations on the shared services, spread over the whole run.
+ */
 export function drawShared(random: Random, options: SimOptions): readonly SharedOperation[] {
   const { sharedClients, chaosMs } = options;
   if (sharedClients === 0) return [];

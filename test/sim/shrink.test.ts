@@ -47,7 +47,7 @@ test('a world that fails is made smaller, and still fails by the same invariant'
   expect(again.digest).toBe(shrunk.result.digest);
 });
 
-/** Worlds of one are quick. */
+/** Simulations with a single manager run fastest. */
 const oneManager = { set: 'managers=1' };
 
 /**

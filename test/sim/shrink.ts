@@ -35,26 +35,29 @@ const simpler: readonly Partial<SimOptions>[] = [
   { heartbeatMs: 5000 },
 ];
 
-/** Long enough for a small world that converges at all, in virtual milliseconds; the first one had longer. */
+/**
+ * The convergence timeout while shrinking, in virtual milliseconds. It is shorter than the original
+ * run's, but enough for a small cluster.
+ */
 const shortConvergenceMs = 120_000;
 
 export interface ShrinkOptions {
-  /** Worlds that may be tried. */
+  /** The maximum number of simulations to run while shrinking. */
   readonly triesMax: number;
-  /** What each world has wrong on purpose. */
+  /** Creates the planted bug that each simulation runs with. */
   readonly planted?: () => PlantedParts;
 }
 
 export interface Shrunk {
   readonly replay: Replay;
   readonly result: RunResult;
-  /** Worlds that were tried. */
+  /** The number of simulations that the shrinker ran. */
   readonly tries: number;
 }
 
 /**
- * Leaves out operations, faults and difficulties of a world while the same invariant is still broken, until nothing more can be left out or
- * enough worlds were tried.
+ * Shrinks a failing simulation by removing operations and faults and simplifying options while the
+ * same invariant still breaks. Stops when nothing more can be removed or `triesMax` is reached.
  */
 export async function shrink(
   failing: Replay,
@@ -95,12 +98,18 @@ class Shrinker {
     return this.#tries >= this.#options.triesMax;
   }
 
-  /** Falls while there is progress. */
+  /**
+   * A measure of the failing simulation's complexity, which decreases whenever shrinking makes
+   * progress.
+   */
   get size(): number {
     return this.#keep.length * 100 - Object.keys(this.#replay.changes).length;
   }
 
-  /** Drops large pieces first, then smaller ones, down to single items. */
+  /**
+   * Removes operations and faults from the failing plan by delta debugging: large chunks first,
+   * down to single items.
+   */
   async dropItems(): Promise<void> {
     let pieceSize = Math.ceil(this.#keep.length / 2);
     while (pieceSize >= 1 && !this.isOver) {

@@ -1,8 +1,8 @@
 import { VirtualClock } from '../lib/virtual-clock.ts';
 
 /**
- * The clock of a simulated world. Settles in ticks instead of turns of the event loop, which is several times faster; both run every
- * microtask that is ready or becomes ready.
+ * The simulator's virtual clock. It drains microtasks with `process.nextTick` instead of
+ * `setImmediate`, which has the same effect and is several times faster.
  */
 export class SimClock extends VirtualClock {
   override async settle(): Promise<void> {

@@ -21,7 +21,7 @@ export interface SimNodeParts {
   readonly random: Random;
   readonly network: MemoryNetwork;
   readonly hosts: ContainerHosts;
-  /** Sees everything that is written to a disk of the machine. */
+  /** Called with the bytes of every write to one of the machine's disks. */
   readonly written: (place: string, bytes: Uint8Array) => void;
 }
 
@@ -33,7 +33,7 @@ export class SimNode implements Machine {
   readonly index: number;
   readonly name: string;
   readonly address: string;
-  /** Empty until it has joined. */
+  /** The machine's node id in the cluster; empty until it has joined. */
   nodeId: NodeId = asId('');
   readonly random: Random;
   readonly engine: FakeEngine;
@@ -42,7 +42,7 @@ export class SimNode implements Machine {
   readonly link: NodeLink;
   disk: MemoryDisk;
   readonly files: MemoryFiles = new MemoryFiles();
-  /** The role that it was seen with last. */
+  /** True if the node was a manager when its role was last observed. */
   isManager: boolean;
   /**
    * True if the cluster was recovered without this manager, so its state belongs to the old
@@ -50,19 +50,22 @@ export class SimNode implements Machine {
    */
   isLeftBehind = false;
   daemon: Daemon | undefined;
-  /** Daemons so far. */
+  /** The number of times that this machine's daemon has been started. */
   runs = 0;
   skewMs: number;
-  /** False after a power cut. */
+  /** True while the machine has power. */
   isOn = true;
   isEngineUp = true;
-  /** Added to what every call of the disk takes, in virtual milliseconds. */
+  /**
+   * Extra latency added to the upper bound of each disk call on this machine, in virtual
+   * milliseconds.
+   */
   diskSlowMs = 0;
-  /** When its daemon started last. */
+  /** The virtual time at which this machine's daemon last started. */
   bootedAtMs = 0;
-  /** Ids of the sessions that its daemons had, oldest first. */
+  /** The ids of all dispatcher sessions that this machine's daemons have had, oldest first. */
   readonly sessionIds: string[] = [];
-  /** Ends the daemon when so many more calls of this name have been made. */
+  /** If set, the daemon is killed after `left` more engine calls of the kind `call`. */
   killAt: { readonly call: string; left: number } | undefined;
   readonly #network: MemoryNetwork;
   readonly #newDisk: () => MemoryDisk;
@@ -100,7 +103,8 @@ export class SimNode implements Machine {
     this.disk = this.#newDisk();
     const proxyDisk = new MemoryDisk({ random: diskRandom.fork('proxy'), clock, written });
     this.proxy = new VirtualProxyProcess(network, this.name, proxyDisk);
-    // The world waits for nothing of this: without latency it is done within the call.
+    // The proxy's disk has no latency, so the directory is created without advancing virtual time
+    // and need not be awaited.
     void proxyDisk.makeDirectory('/proxy');
     const rates = { delayMs: options.linkMs, breaks: options.linkBreaks };
     this.link = new NodeLink(this.random.fork('link'), rates);
@@ -117,7 +121,10 @@ export class SimNode implements Machine {
     this.disk = this.disk.crash('kept');
   }
 
-  /** Ends everything on the machine; of what was not synced some is lost. */
+  /**
+   * Cuts the machine's power: all its processes and containers end, and some unsynced writes are
+   * lost.
+   */
   losePower(): void {
     this.isOn = false;
     this.isEngineUp = false;

@@ -1,6 +1,9 @@
 import { faultKinds } from './options.ts';
 
-/** Rare events that the users of secrets, configs and networks must reach. */
+/**
+ * The rare events that simulations with secrets, configs and networks must reach, as a coverage
+ * check.
+ */
 export const ofStacks: readonly string[] = [
   'a container started with its files',
   'an image was pulled with credentials',

@@ -6,7 +6,10 @@ import { resourceBody, stackServiceBody, type FoundResource } from './stack-json
 import type { Resource, StackOperation, StackService } from './stack-plan.ts';
 import type { World } from './world.ts';
 
-/** The refusals that these users can cause, and the rare thing that each is. Any other 4xx breaks the run. */
+/**
+ * The API errors that stack clients may cause, each with the name of its coverage event. Any other
+ * 4xx response fails the simulation.
+ */
 const refusals: readonly (readonly [RegExp, string])[] = [
   [/(secret|config) '\w+' is in use/, 'a secret or config in use was not removed'],
   [/network \w+ is in use/, 'a network in use was not removed'],
@@ -30,7 +33,10 @@ export class StackClient {
     this.#http = new HttpClient(world, this.#name, index);
   }
 
-  /** Does the operations in order, each not before its time, counted from `startMs`. None begins after `untilMs`. */
+  /**
+   * Runs the client's operations in order, each no earlier than its planned time after `startMs`.
+   * Starts none after `untilMs`.
+   */
   async run(startMs: number, untilMs: number): Promise<void> {
     const { clock } = this.#world;
     for (const operation of this.#operations) {
@@ -82,7 +88,10 @@ export class StackClient {
     }
   }
 
-  /** A resource that can be neither found nor created is left out. */
+  /**
+   * Creates or updates a service, first creating its missing secrets, configs and networks. One
+   * that can be neither found nor created is omitted.
+   */
   async #deploy(name: string, service: StackService, serial: string): Promise<void> {
     const uses: FoundResource[] = [];
     for (const resource of service.uses) {
@@ -134,7 +143,10 @@ export class StackClient {
     return answer?.status === 200 ? (answer.json as ServiceJson) : undefined;
   }
 
-  /** The trace does not get the body, which may hold secret data. */
+  /**
+   * Sends a write request and traces its result. The request body is not traced, because it may
+   * hold secret data.
+   */
   async #write(
     method: string,
     target: string,

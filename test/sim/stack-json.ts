@@ -2,17 +2,20 @@
 import { fileData, serialLabel } from './confidential.ts';
 import { askedSubnets, type Resource, type StackService } from './stack-plan.ts';
 
-/** A resource that the client has looked up. */
+/** A secret, config or network whose id the client has looked up. */
 export interface FoundResource extends Resource {
   readonly id: string;
 }
 
-/** The mode of every mounted secret and config. */
+/** The file mode of every mounted secret and config. */
 export const fileMode = 0o440;
 
 const secondNs = 1_000_000_000;
 
-/** @param serial makes the data differ from that of an earlier secret or config with this name */
+/**
+ * Builds the request body that creates a secret, config or network.
+ * @param serial makes the data differ from that of an earlier secret or config with this name
+ */
 export function resourceBody({ kind, name }: Resource, serial: string): object {
   if (kind !== 'network')
     return { Name: name, Labels: { [serialLabel]: serial }, Data: btoa(fileData(name, serial)) };

@@ -12,43 +12,54 @@ export interface Resource {
 /** A service that uses secrets, configs and networks. */
 export interface StackService {
   readonly image: string;
-  /** Undefined for a global service. */
+  /** The number of replicas; undefined for a global service. */
   readonly replicas: number | undefined;
   readonly endpointMode: 'vip' | 'dnsrr';
   readonly order: 'stop-first' | 'start-first';
   readonly failureAction: 'pause' | 'continue';
   readonly uses: readonly Resource[];
-  /** The value of `shoal.depends-on`. */
+  /** The value of the service's `shoal.depends-on` label. */
   readonly dependsOn?: string;
 }
 
 export type StackAction =
   | { readonly kind: 'create' | 'remove'; readonly resource: Resource }
-  /** Creates the resources that are missing, then creates or updates the service. */
+  /**
+   * Creates a service's missing secrets, configs and networks, then creates or updates the service.
+   */
   | { readonly kind: 'deploy'; readonly name: string; readonly service: StackService }
   | { readonly kind: 'rollback'; readonly name: string }
-  /** Removes the service and at once its resources, as `docker stack rm` does. */
+  /**
+   * Removes a service and immediately afterwards its secrets, configs and networks, as `docker
+   * stack rm` does.
+   */
   | { readonly kind: 'removeStack'; readonly name: string; readonly uses: readonly Resource[] }
-  /** Runs a plain container on a network, or removes one. `node` counts modulo the number of nodes. */
+  /**
+   * Runs a standalone container on a network, or removes a node's standalone containers. `node` is
+   * an index modulo the number of nodes.
+   */
   | { readonly kind: 'attach'; readonly node: number; readonly resource: Resource }
   | { readonly kind: 'detach'; readonly node: number };
 
 export interface StackOperation {
-  /** `k1`, `k2`, … */
+  /** The operation's id in the simulation plan: `k1`, `k2`, … */
   readonly id: string;
-  /** Virtual milliseconds since cluster init. */
+  /** The operation's planned time, in virtual milliseconds since cluster init. */
   readonly atMs: number;
   readonly client: number;
   readonly action: StackAction;
 }
 
-/** The subnets that networks ask for. `small` holds five addresses, and `overlap` cannot exist beside it. */
+/**
+ * The explicit subnets of two test networks. `small` has five usable addresses, and `overlap`
+ * conflicts with it.
+ */
 export const askedSubnets: Readonly<Record<string, string>> = {
   small: '10.9.0.0/29',
   overlap: '10.9.0.0/27',
 };
 
-/** Two for each stack client. */
+/** The names of the services that stack clients deploy, two for each client. */
 export const stackServiceNames: readonly string[] = ['api', 'db', 'queue', 'cache'];
 
 const networks = resources('network', ['front', 'back', 'small', 'small', 'overlap']);
@@ -56,7 +67,10 @@ const files = [...resources('secret', ['key', 'token']), ...resources('config', 
 const dependencies: Readonly<Record<string, string>> = { api: 'db', queue: 'cache:healthy' };
 const replicasMax = 4;
 
-/** The clients act in rounds, at nearly the same time, so that one removes what another begins to use. */
+/**
+ * Plans the stack clients' operations in nearly simultaneous rounds, so that one client may remove
+ * a resource that another is starting to use.
+ */
 export function drawStacks(random: Random, options: SimOptions): readonly StackOperation[] {
   const operations: Omit<StackOperation, 'id'>[] = [];
   const deployed = new Map<string, StackService>();
@@ -95,7 +109,10 @@ function drawAction(
   return { kind: 'deploy', name, service };
 }
 
-/** An update keeps the mode: the API refuses to change it. */
+/**
+ * Draws a random service spec. An update keeps the service's mode, because the API refuses to
+ * change it.
+ */
 function drawService(random: Random, before: StackService | undefined): StackService {
   const isGlobal = before === undefined ? random.below(6) === 0 : before.replicas === undefined;
   const attached = Array.from({ length: random.below(4) }, () => oneOf(random, networks));

@@ -13,9 +13,9 @@ export interface Tally {
   readonly steps: number;
   readonly virtualMs: number;
   readonly cpuMs: number;
-  /** How often operations and faults were done, by name. */
+  /** The number of operations and faults that the simulations performed, by kind. */
   readonly counts: Readonly<Record<string, number>>;
-  /** In how many worlds a rare thing happened, by name. */
+  /** The number of simulations that reached each rare event, by event name. */
   readonly seen: Readonly<Record<string, number>>;
   readonly findings: readonly Finding[];
 }
@@ -64,7 +64,10 @@ function addCounts(
   return sum;
 }
 
-/** The tally as tables: what ran, what was done, what went wrong, and which rare things were reached in how many worlds. */
+/**
+ * Formats the totals of many simulations as tables: run counts, operations and faults, rare events
+ * reached, and failures.
+ */
 export function tallyReport(tally: Tally): string {
   const { seeds, steps, virtualMs, cpuMs, counts, seen, findings } = tally;
   const cpuHours = cpuMs / 3_600_000;

@@ -2,18 +2,17 @@ import { createHash } from 'node:crypto';
 
 import type { Log, LogFields, LogLevel } from '../../common/ports/log.ts';
 
-/** Lines that a failure report shows. */
+/** The number of final trace lines that a failure report shows. */
 const tailLines = 100;
 
 /**
- * What happened in a world, a line an event. Two runs of one seed have the same lines, hence the same hash.
- *
- * Every line is `virtual ms, who, what`.
+ * The event log of one simulation, with one line per event: virtual milliseconds, actor and
+ * description. Two runs of one seed have the same lines, hence the same hash.
  */
 export class Trace {
   readonly #hash = createHash('sha256');
   readonly #tail: string[] = [];
-  /** Messages that any log wrote. */
+  /** The distinct log messages that any simulated process has written. */
   readonly messages = new Set<string>();
   readonly #nowMs: () => number;
   readonly #sink: ((line: string) => void) | undefined;
@@ -40,7 +39,7 @@ export class Trace {
   }
 }
 
-/** The log of one process, as lines of the trace. */
+/** A logger that writes one simulated process's log lines to the simulation's trace. */
 export class TraceLog implements Log {
   readonly #trace: Trace;
   readonly #who: string;

@@ -3,7 +3,9 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { World } from './world.ts';
 
-/** How long a visitor waits for an answer, in virtual milliseconds. */
+/**
+ * How long an external client waits for a response from a published port, in virtual milliseconds.
+ */
 const visitMs = 10_000;
 
 /**

@@ -7,7 +7,10 @@ import type { SimClock } from './sim-clock.ts';
  */
 export class Ways {
   readonly #clock: SimClock;
-  /** Pairs of names between which nothing goes, in that direction, and by how many faults. */
+  /**
+   * The number of active faults that block traffic from one machine to another, by the pair of
+   * machine names.
+   */
   readonly #blocked = new Map<string, number>();
   #changed = Promise.withResolvers<void>();
 
@@ -15,7 +18,10 @@ export class Ways {
     this.#clock = clock;
   }
 
-  /** Nothing is blocked between machines that are attached. */
+  /**
+   * True if no partition is active between machines. Cuts of a single machine's own link are not
+   * counted.
+   */
   get isWhole(): boolean {
     return this.#blocked.size === 0;
   }
@@ -49,7 +55,10 @@ export class Ways {
     this.#changed = Promise.withResolvers<void>();
   }
 
-  /** Resolves when a message has arrived. While the way is cut it waits, as it would in a TCP connection. */
+  /**
+   * Waits for one message to travel between two machines. While the path is cut the message waits,
+   * as in a TCP connection.
+   */
   async pass(from: Machine, to: Machine): Promise<void> {
     if (from === to) return;
     await this.#clock.sleep(from.link.delayMs(), new AbortController().signal);

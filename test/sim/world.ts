@@ -27,7 +27,7 @@ import { SimNode } from './sim-node.ts';
 import { Trace } from './trace.ts';
 import { Ways } from './ways.ts';
 
-/** A broken invariant. */
+/** A violation that a simulation found: the invariant's code and a description. */
 export interface Violation {
   readonly invariant: string;
   readonly detail: string;
@@ -43,9 +43,9 @@ export interface WorldParts {
    * Called for each manager that is no longer part of the cluster, so that the checks ignore it.
    */
   readonly leftBehind: (node: SimNode) => void;
-  /** Sees each call that changes a container before its engine does. */
+  /** Called with each engine call that changes a container, before the engine receives it. */
   readonly callAsked: (node: SimNode, call: string, container: string) => void;
-  /** Sees each message of an assignment stream before the node does. */
+  /** Called with each message of a node's assignment stream, before the node receives it. */
   readonly assigned: (nodeId: string, message: AssignmentsMessage) => void;
   readonly containerStarted: (node: SimNode, container: Readonly<FakeContainer>) => void;
 }
@@ -63,11 +63,11 @@ export class World {
   readonly random: Random;
   /** Names of the rare events that the run has reached. */
   readonly seen = new Set<string>();
-  /** Nodes whose role people are changing, and will change back. */
+  /** The nodes that a fault is currently promoting or demoting. */
   readonly changingRole = new Set<SimNode>();
-  /** How often things were done, by name. */
+  /** The number of operations and faults performed so far, by kind. */
   readonly counts = new Map<string, number>();
-  /** Every network that the cluster ever had. */
+  /** The id of every network that the cluster has ever had. */
   readonly networkIds = new Set<string>();
   readonly autolock: Autolock = new Autolock(this);
   violation: Violation | undefined;
@@ -98,7 +98,8 @@ export class World {
       latencyMs: (from, to) => (from === to ? 0 : latency.unit() * options.linkMs),
     });
     const hosts = new ContainerHosts(this.network, (address) => {
-      // A node that was removed while running keeps its containers until its owner makes it leave.
+      // Tolerate a duplicate address while some node is out of the cluster: a removed node keeps
+      // its containers until its owner makes it leave.
       const isBorne = this.nodes.some((node) => this.#isOut(node));
       if (!isBorne) this.fail('N1', `two running containers have address ${address}`);
       return isBorne;
@@ -126,12 +127,12 @@ export class World {
     for (const node of this.nodes) this.#traceContainers(node);
   }
 
-  /** Nodes whose managers serve. */
+  /** The nodes that currently run a serving manager. */
   get serving(): readonly SimNode[] {
     return this.nodes.filter((node) => !node.isLeftBehind && node.daemon?.isServing === true);
   }
 
-  /** The manager that serves and has applied most; undefined while none serves. */
+  /** The serving manager with the newest store revision; undefined if no manager is serving. */
   get manager(): Manager | undefined {
     let newest: Manager | undefined;
     for (const { daemon } of this.serving) {
@@ -142,7 +143,9 @@ export class World {
     return newest;
   }
 
-  /** The node whose manager leads, as far as that one knows. */
+  /**
+   * The node that considers itself the Raft leader. If several do, the one with the highest term.
+   */
   get leader(): SimNode | undefined {
     const termOf = (node: SimNode): number => node.daemon?.consensus?.leadership.term ?? 0;
     return this.nodes
@@ -151,7 +154,7 @@ export class World {
       .toSorted((one, other) => termOf(other) - termOf(one))[0];
   }
 
-  /** True for a node that holds the role, or held it before its daemon ended. */
+  /** True if the node is a manager, or was one when its daemon last ran. */
   isManager(node: SimNode): boolean {
     const role = node.daemon?.identity?.role;
     if (role !== undefined) node.isManager = role === 'manager';
@@ -168,12 +171,15 @@ export class World {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
   }
 
-  /** Records the first violation. The run ends after this step. */
+  /**
+   * Records an invariant violation, unless there already is one. The simulation ends after the
+   * current step.
+   */
   fail(invariant: string, detail: string): void {
     this.violation ??= { invariant, detail };
   }
 
-  /** K3: secret data and registry credentials are never written in clear. */
+  /** Checks invariant K3: secret data and registry credentials are never written in clear. */
   checkHidden(place: string, content: string | Uint8Array): void {
     if (this.options.stackClients > 0 && revealsSecret(content))
       this.fail('K3', `${place} has a secret in clear`);
@@ -181,7 +187,7 @@ export class World {
       this.fail('K3', `${place} has the unlock key in clear`);
   }
 
-  /** Runs `job` beside everything else; its failure is a bug of the simulator or of what it calls. */
+  /** Runs `job` in the background. If it rejects, the simulation fails with a `crash` violation. */
   spawn(name: string, job: () => Promise<void>): void {
     job().catch((error: unknown) => {
       this.fail(
@@ -214,7 +220,7 @@ export class World {
     while (this.serving.length < this.options.managers) await this.sleep(1);
   }
 
-  /** Starts the daemon of a machine that runs; resolves once it serves. */
+  /** Starts the daemon on a powered machine, and resolves once the daemon is serving. */
   async boot(
     node: SimNode,
     bootstrap?: { readonly bootstrap: Bootstrap; readonly identity: Identity },
@@ -235,7 +241,7 @@ export class World {
     if (daemon !== undefined) this.#connections.ended(node, daemon);
   }
 
-  /** Ends the daemon as by SIGTERM. */
+  /** Shuts a node's daemon down gracefully, as SIGTERM does. */
   async stop(node: SimNode): Promise<void> {
     const { daemon } = node;
     this.trace.add(node.name, 'daemon is asked to stop');
@@ -245,7 +251,9 @@ export class World {
     this.kill(node);
   }
 
-  /** Starts the daemon of a machine that runs and has none. */
+  /**
+   * Starts a node's daemon in the background, if the machine has power and no daemon is running.
+   */
   ensureUp(node: SimNode): void {
     if (!node.isOn || node.daemon !== undefined) return;
     this.spawn('boot', () => this.boot(node));
@@ -256,13 +264,19 @@ export class World {
     node.losePower();
   }
 
-  /** Marks a manager as excluded by a recovery, whether or not it knows. */
+  /**
+   * Marks a manager as excluded by a `--force-new-cluster` recovery, whether or not it has learned
+   * of it.
+   */
   leaveBehind(node: SimNode): void {
     node.isLeftBehind = true;
     this.#parts.leftBehind(node);
   }
 
-  /** The machine is lost for good; another one will stand in its place. */
+  /**
+   * Destroys a machine permanently. An empty replacement takes its place when the power is
+   * restored.
+   */
   destroy(node: SimNode): void {
     this.trace.add(node.name, 'is destroyed');
     node.destroy();
@@ -356,7 +370,7 @@ export class World {
     return watch;
   }
 
-  /** R1: a term has one leader. */
+  /** Records a leadership change and checks invariant R1: each Raft term has at most one leader. */
   #noteLeadership(node: SimNode, raftId: number, { term, self, leader }: Leadership): void {
     this.trace.add(node.name, `term ${term}: ${self ? 'leads' : `led by ${leader ?? 'nobody'}`}`);
     if (!self || node.isLeftBehind) return;

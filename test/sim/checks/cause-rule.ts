@@ -13,10 +13,9 @@ import {
 import type { Complain } from './task-rules.ts';
 
 /**
- * T11: a running task is shut down only for a cause that was already in the store. A leader change
- * is not a cause, so it never restarts a task whose node is not marked down.
- *
- * The rule assumes nothing about the network or timing, so it holds for every seed.
+ * Checks invariant T11: a running task is shut down only for a cause that was already in the store.
+ * A leader change is not a cause, so it never restarts a task whose node is not marked down. The
+ * rule assumes nothing about the network or timing, so it holds for every seed.
  */
 export class CauseRule {
   readonly #complain: Complain;
@@ -29,8 +28,8 @@ export class CauseRule {
   }
 
   /**
-   * Checks all events of one change set. A change in the set does not count as a cause for the rest
-   * of it.
+   * Checks that each task shutdown in a change set has a cause in the store. Other changes of the
+   * same set do not count as causes.
    */
   note(events: readonly StoreEvent[]): void {
     for (const { table, before, after } of events) {
@@ -77,7 +76,10 @@ function mayStay({ revision }: TaskRow, node: NodeRow | undefined): boolean {
   return node.spec.availability !== NodeAvailability.drain && isFit(node);
 }
 
-/** A slot whose task has ended permanently still counts as a replica. */
+/**
+ * True if a replicated service has more slots than replicas. A slot whose task has ended
+ * permanently still counts.
+ */
 function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean {
   const mode = current.spec.mode?.mode;
   const kept = tasks.filter(({ desiredState }) => desiredState < TaskState.remove);
@@ -94,7 +96,10 @@ function workBytes({ task, endpoint }: ServiceSpec): Uint8Array {
   return encodeServiceSpec(newServiceSpec({ task, endpoint }));
 }
 
-/** A paused update leaves one task in a slot, which may be the old one. */
+/**
+ * True if another desired task shares this task's slot. A paused update may then shut down either
+ * of the two.
+ */
 function sharesSlot(task: TaskRow, tasks: readonly TaskRow[]): boolean {
   const isBeside = ({ id, slot, nodeId }: TaskRow): boolean =>
     id !== task.id && slot === task.slot && (slot > 0 || nodeId === task.nodeId);

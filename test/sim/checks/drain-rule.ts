@@ -8,9 +8,12 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 import { withoutPrefix } from './holders.ts';
 
-/** The rule is checked only after this long without a fault, in virtual milliseconds. */
+/** The drain barrier is checked only after this many virtual milliseconds without a fault. */
 const calmMs = 15_000;
-/** With higher message or disk latency a node may miss the drain barrier's timeout. */
+/**
+ * The highest message or disk latency, in milliseconds, at which the drain barrier is checked.
+ * Slower nodes may miss its timeout.
+ */
 const quickMs = 5;
 
 /**
@@ -42,7 +45,7 @@ export function checkStop(world: World, node: SimNode, container: string, calmFo
 }
 
 function checkVips(world: World, view: StoreView, task: TaskRow): void {
-  // The subnet of a removed network may be in use again.
+  // Skip addresses on removed networks, because their subnets may be in use again.
   const addresses = task.addresses
     .filter(({ networkId }) => view.network(asId(networkId))?.spec.ingress === false)
     .map(({ address }) => withoutPrefix(address));

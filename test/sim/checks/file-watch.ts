@@ -17,14 +17,20 @@ export function neededFiles(task: TaskRow | undefined): string[] {
   return fileReferences(task.revision.spec.task?.container).map(({ id }) => id);
 }
 
-/** K1 and K2: a node is sent only the secrets and configs that its tasks need, and a container starts only with its files. */
+/**
+ * Checks invariants K1 and K2: a node is sent only the secrets and configs that its tasks need, and
+ * a container starts only with its files.
+ */
 export class FileWatch {
   readonly #world: World;
-  /** What users gave, by id of the secret or config. */
+  /** The data that users stored in each secret or config, by its id. */
   readonly #data = new Map<string, string>();
-  /** Every task that ever needed files. */
+  /** Every task that ever needed a secret or config, by task id. */
   readonly #tasks = new Map<string, TaskRow>();
-  /** By node and file, then by task: the revision at which the task stopped needing it. */
+  /**
+   * The store revision at which each task stopped needing a secret or config, keyed by node and
+   * file id, then by task id.
+   */
   readonly #neededUntil = new Map<string, Map<string, number>>();
 
   constructor(world: World) {
@@ -43,8 +49,8 @@ export class FileWatch {
   }
 
   /**
-   * A message may be delayed, so a file counts as needed if it was needed after the revision that
-   * the message was built at.
+   * Checks that an assignment message carries only secrets and configs that the node needs.
+   * Messages may be delayed, so any need after the message's revision counts.
    */
   received(nodeId: string, { files, version }: AssignmentsMessage): void {
     for (const { id } of files) {

@@ -4,7 +4,10 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import type { SimNode } from '../sim-node.ts';
 import { neededFiles } from './file-watch.ts';
 
-/** K1 at rest: a node has in memory exactly the data that its tasks need, and on tmpfs only the files of those tasks. */
+/**
+ * Checks invariant K1 after convergence: a node holds exactly the secrets and configs that its
+ * tasks need in memory, and only those tasks' files on tmpfs.
+ */
 export function unsettledFiles(node: SimNode, view: StoreView): string[] {
   const tasks = view.tasksOfNode(node.nodeId).filter((task) => neededFiles(task).length > 0);
   const needed = new Set(tasks.flatMap(neededFiles));

@@ -1,4 +1,5 @@
-// N6 and N7: at rest, the kernel and the DNS zone of every node agree with the store.
+// Checks invariants N6 and N7: after convergence, the kernel and the DNS zone of every node agree
+// with the store.
 import { parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
@@ -11,7 +12,11 @@ import { aliasOf } from '../stack-json.ts';
 import { stackServiceNames } from '../stack-plan.ts';
 import { withoutPrefix } from './holders.ts';
 
-/** @param changing ids of the networks with crash-looping tasks, which are not compared */
+/**
+ * Lists the differences between the store and a node's routes, load balancing rules and DNS
+ * records.
+ * @param changing ids of the networks with crash-looping tasks, which are not compared
+ */
 export function unsettledNetworks(
   node: SimNode,
   view: StoreView,
@@ -30,7 +35,8 @@ export function unsettledNetworks(
     const address = parseIpv4(line.split(' ')[1] ?? '') ?? 0;
     return !changingSubnets.some((subnet) => subnetContains(subnet, address));
   };
-  // A node drops the name of a stopped container while the reports of that container's node reach it.
+  // Ignore the DNS records of stopped containers. A node drops them only while it receives reports
+  // from the container's node.
   const isCertain = (line: string): boolean =>
     !stopped.some((name) => line.startsWith(`record ${name} `));
   const expected = [
@@ -58,7 +64,7 @@ export function unsettledNetworks(
   ];
 }
 
-/** The cluster networks that have a bridge on the node. */
+/** The ids of the cluster networks that have a bridge on the node. */
 export function bridgedIds({ engine }: SimNode): string[] {
   return engine.networks().flatMap(({ labels }) => labels[networkIdLabel] ?? []);
 }
@@ -96,7 +102,10 @@ function peerLines(node: SimNode, view: StoreView): string[] {
   });
 }
 
-/** A route to each container on another node, and each VIP with the serving tasks as its backends. */
+/**
+ * The kernel state that a node should have for a network: a route to each remote container, and
+ * each virtual IP with its serving tasks as backends.
+ */
 function routeLines(node: SimNode, view: StoreView, network: NetworkRow): string[] {
   const members = [
     ...[...view.tasks()].filter((task) => isPlaced(task) && !isTerminal(task)),
@@ -121,7 +130,10 @@ function routeLines(node: SimNode, view: StoreView, network: NetworkRow): string
   return [...routes, ...vips];
 }
 
-/** What the node's zone tells a container on `network` about every name that the simulation uses. */
+/**
+ * The answers that a node's DNS zone gives a container on `network`, for every name that the
+ * simulation uses.
+ */
 function zoneLines(node: SimNode, view: StoreView, network: NetworkRow): string[] {
   const zone = node.proxy.names?.zone;
   if (zone === undefined) return ['no proxy'];
@@ -144,7 +156,9 @@ function zoneLines(node: SimNode, view: StoreView, network: NetworkRow): string[
   ];
 }
 
-/** The addresses of the node's serving tasks. A node without any needs no proxy process. */
+/**
+ * The addresses of a node's serving tasks on `network`. A node without any needs no proxy process.
+ */
 function servedOn(node: SimNode, view: StoreView, network: NetworkRow): string[] {
   const serving = view.tasksOfNode(node.nodeId).filter(isServing);
   return serving.flatMap(({ addresses }) => addressesOn(network, addresses));
@@ -155,7 +169,7 @@ function nameLines(view: StoreView, network: NetworkRow): string[] {
     const { name, endpoint } = service.current.spec;
     const tasks = servingAddresses(view, service, network);
     const addresses = endpoint?.mode === EndpointMode.dnsrr ? tasks : vipsOf(service, network);
-    // A service that waits for its VIP has no names yet.
+    // A service that still waits for its virtual IP has no DNS records.
     if (addresses.length === 0) return [];
     return [
       ...recordLines(name, addresses),

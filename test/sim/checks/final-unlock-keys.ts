@@ -1,6 +1,9 @@
 import type { World } from '../world.ts';
 
-/** K4, at rest: every manager has sealed its keys with the cluster's current unlock key. */
+/**
+ * Checks invariant K4 after convergence: every manager has encrypted its keys with the cluster's
+ * current unlock key.
+ */
 export function findOldUnlockKeys(world: World): readonly string[] {
   const key = world.manager?.view.authority()?.keys.unlockKey;
   return world.serving

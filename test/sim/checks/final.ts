@@ -30,7 +30,10 @@ import { heldAddresses } from './holders.ts';
 import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
 
-/** Number of changes by which a manager may lag while writes never stop. */
+/**
+ * The number of store revisions by which a manager may lag while crash-looping tasks cause constant
+ * writes.
+ */
 const lagMax = 50;
 
 /**
@@ -65,8 +68,8 @@ export function findUnsettled(world: World): readonly string[] {
 }
 
 /**
- * L1: all managers serve, agree on the leader and have the same state, and the Raft members match
- * the desired managers.
+ * Checks invariant L1: all managers serve, agree on the leader and have the same state, and the
+ * Raft members match the desired managers.
  */
 function unsettledGroup(world: World, view: StoreView): string[] {
   const rows = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
@@ -79,7 +82,7 @@ function unsettledGroup(world: World, view: StoreView): string[] {
   if (!areMembers || learners.length > 0) {
     problems.push(`L1: members are ${voters.join()} and ${learners.join()}, not ${ids.join()}`);
   }
-  // With crash-looping tasks some change is always in flight.
+  // Crash-looping tasks keep changes in flight, so managers may then lag a little.
   const most = view.services().some((service) => hasBadTask(view, service)) ? lagMax : 0;
   for (const row of rows) {
     const node = world.nodes.find(({ nodeId }) => nodeId === row.id);
@@ -107,7 +110,10 @@ function unsettledNodes(world: World, view: StoreView): string[] {
   });
 }
 
-/** L2 and L3: the service has its desired tasks or reports why not, and its update has ended. */
+/**
+ * Checks invariants L2 and L3: the service has its desired tasks or reports why not, and its update
+ * has ended.
+ */
 function unsettledService(view: StoreView, service: ServiceRow): string[] {
   const tasks = view.tasksOfService(service.id);
   return [
@@ -143,8 +149,8 @@ function unsettledSlots(view: StoreView, service: ServiceRow): string[] {
 }
 
 /**
- * A global service has a task on every eligible node, unless it ended there permanently, and none
- * on other nodes.
+ * Checks that a global service has a task on every eligible node, unless that task ended
+ * permanently, and none on other nodes.
  */
 function unsettledNodesOf(
   view: StoreView,
@@ -170,7 +176,10 @@ function isWanted(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
 }
 
-/** True if a task is desired, or the last one has ended permanently. */
+/**
+ * True if a slot counts as a replica: it has a desired task, or its last task has ended
+ * permanently.
+ */
 function isHeld(tasks: readonly TaskRow[]): boolean {
   return tasks.some(isWanted) || newestOf(tasks)?.desiredState === TaskState.shutdown;
 }
@@ -180,8 +189,8 @@ function newestOf(tasks: readonly TaskRow[]): TaskRow | undefined {
 }
 
 /**
- * True if a paused update shut down the last task. The slot's other task may have ended permanently
- * and been deleted.
+ * True if a paused update shut down a slot's newest task. The slot's other task may have ended
+ * permanently and been deleted.
  */
 function isLeftOver({ lifecycle }: ServiceRow, tasks: readonly TaskRow[]): boolean {
   return isPaused(lifecycle) && newestOf(tasks)?.byUpdate === true;
@@ -200,17 +209,18 @@ function mayEnd(tasks: readonly TaskRow[]): boolean {
 }
 
 /**
- * True if a new task cannot be placed, or new tasks keep failing within the tolerated ratio. The
- * old tasks keep running meanwhile.
+ * True if a service's update cannot progress: a new task cannot be placed, or new tasks keep
+ * failing within the tolerated ratio. The old tasks keep running meanwhile.
  */
 function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   const { current, lifecycle } = service;
   if (!isInProgress(lifecycle)) return false;
-  // `needlessWait` checks that the dependency is really missing.
+  // The update waits for a dependency. `needlessWait` checks that the dependency is really missing.
   if (heldMessage(lifecycle) !== undefined) return true;
   const { update, rollback } = current.spec;
   const config = lifecycle?.updateState === UpdateState.updating ? update : rollback;
-  // A smaller failure ratio is soon exceeded.
+  // An update tolerates endless failures only with the `continue` action or a maximum failure ratio
+  // of 1.
   const isBorne =
     config?.failureAction === UpdateFailureAction.updateContinue ||
     (config?.maxFailureRatio ?? 0) >= 1;
@@ -219,7 +229,7 @@ function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   return isFailing || view.tasksOfService(service.id).some(isWaiting);
 }
 
-/** L3: an update ends, or waits for a task that reports why it is pending. */
+/** Checks invariant L3: an update ends, or waits for a task that reports why it is pending. */
 function unsettledUpdate(view: StoreView, service: ServiceRow): string[] {
   if (!isInProgress(service.lifecycle)) return [];
   return isUpdateBlocked(view, service)
@@ -294,7 +304,10 @@ function leftTasks(view: StoreView): string[] {
   });
 }
 
-/** T4, T5: a container for each running task, and none besides those of tasks that the store knows. */
+/**
+ * Checks invariants T4 and T5: each running task has exactly one running container, and every task
+ * container belongs to a task in the store.
+ */
 function unsettledContainers(world: World, view: StoreView): string[] {
   return world.nodes.flatMap((node) => {
     const tasks = new Map(view.tasksOfNode(node.nodeId).map((task) => [String(task.id), task]));
@@ -329,7 +342,7 @@ function unsettledContainers(world: World, view: StoreView): string[] {
   });
 }
 
-/** L5: every claimed address belongs to an existing object. */
+/** Checks invariant L5: every claimed address belongs to an existing object. */
 function leftAddresses(view: StoreView): string[] {
   if (view.services().some((service) => hasBadTask(view, service))) return [];
   const held = heldAddresses(view);
@@ -341,7 +354,7 @@ function leftAddresses(view: StoreView): string[] {
   });
 }
 
-/** The networks of services with crash-looping tasks. */
+/** The ids of the networks that services with crash-looping tasks use. */
 function changingNetworks(view: StoreView): Set<string> {
   const services = view.services().filter((service) => hasBadTask(view, service));
   const tasks = services.flatMap(({ id }) => view.tasksOfService(id));
@@ -350,7 +363,10 @@ function changingNetworks(view: StoreView): Set<string> {
   return new Set([...named, ...ingress.map(({ id }) => id)]);
 }
 
-/** A task waits for an address only while a network of it, or of its service, is full. */
+/**
+ * Checks that a task waits for an IP address only while one of its own or its service's networks is
+ * full.
+ */
 function unexplainedWait(world: World, view: StoreView): string[] {
   const isFull = (id: string): boolean => {
     const subnet = parseCidr(view.network(asId(id))?.allocation?.subnet ?? '');
@@ -367,13 +383,16 @@ function unexplainedWait(world: World, view: StoreView): string[] {
   });
 }
 
-/** A paused update leaves tasks of the old spec, whose secrets, configs and networks may be removed. They cannot start again. */
+/**
+ * True if a task's secret, config or network was removed, so that it cannot start again. A paused
+ * update leaves such tasks of the old spec.
+ */
 function lacksResource(view: StoreView, { revision }: TaskRow): boolean {
   const tables = [Table.secrets, Table.configs, Table.networks];
   return resourceIds(revision.spec).some((id) => tables.every((table) => !view.row(table, id)));
 }
 
-/** The attachments of a node are those of its plain containers. */
+/** Checks that the network attachments stored for a node match the node's standalone containers. */
 function unsettledAttachments(node: SimNode, view: StoreView): string[] {
   const rows = view.attachments().filter(({ spec }) => spec.nodeId === node.nodeId);
   const containers = node.engine.containers().filter(isPlain);

@@ -2,11 +2,11 @@ import { isOver } from '../../../manager/store/task-state.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { AttachmentRow } from '../../../manager/store/tables/attachments.ts';
 
-/** An address that a row holds. */
+/** An IP address that belongs to a task, a service or a network attachment. */
 export interface HeldAddress {
   readonly owner: string;
   readonly networkId: string;
-  /** Without prefix length. */
+  /** The IP address, without a prefix length. */
   readonly address: string;
 }
 
@@ -16,7 +16,10 @@ export interface Holders {
   attachments(): Iterable<AttachmentRow>;
 }
 
-/** The addresses of tasks that may run, of VIPs and of attachments. */
+/**
+ * Lists the IP addresses in use: those of tasks that may still run, of services (virtual IPs) and
+ * of network attachments.
+ */
 export function heldAddresses(rows: Holders): HeldAddress[] {
   const lists = [
     ...[...rows.tasks()].map((task) => ({ id: task.id, list: isOver(task) ? [] : task.addresses })),

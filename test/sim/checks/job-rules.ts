@@ -12,15 +12,22 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { Complain } from './task-rules.ts';
 
-/** J1 and J2: the rules of jobs and schedules, checked after every applied set. Simulated users never change a job's schedule or counts. */
+/**
+ * Checks invariants J1 and J2 after every change set: each scheduled time is handled once, and a
+ * job run keeps to its concurrency and completion counts. Simulated users never change a job's
+ * schedule or counts.
+ */
 export class JobRules {
   readonly #complain: Complain;
   readonly #seen: (name: string) => void;
-  /** The tasks of jobs, by id. */
+  /** The tasks of all job services, by task id. */
   readonly #tasks = new Map<string, TaskRow>();
-  /** The last scheduled time that was handled, by service. */
+  /** The last scheduled time for which each cron job was started or skipped, by service id. */
   readonly #handledMs = new Map<string, number>();
-  /** The slots that completed, by service and run. Their rows may be gone. */
+  /**
+   * The slots that have completed in each job run, keyed by service and run. Their tasks may
+   * already be deleted.
+   */
   readonly #completed = new Map<string, Set<number | string>>();
 
   constructor(complain: Complain, seen: (name: string) => void) {

@@ -8,12 +8,12 @@ import type { World } from '../world.ts';
 const leaderlessMsMax = 10_000;
 /** Above this loss rate of Raft messages, the election time is not checked. */
 const lostMax = 0.1;
-/** Interval between checks, in virtual milliseconds. */
+/** The interval between checks for a Raft leader, in virtual milliseconds. */
 const lookMs = 200;
 
 /**
- * L1: a connected majority of managers elects a leader soon, even if one member's consensus thread
- * is always late.
+ * Checks invariant L1: a connected majority of managers elects a leader soon, even if one member's
+ * consensus thread is always late.
  */
 export class LeaderWatch {
   readonly #world: World;
@@ -22,7 +22,10 @@ export class LeaderWatch {
     this.#world = world;
   }
 
-  /** Checks periodically until the simulation ends. */
+  /**
+   * Checks periodically, until the simulation ends, that the managers are not leaderless for too
+   * long.
+   */
   async run(): Promise<void> {
     const { clock } = this.#world;
     let fineMs = clock.nowMs();

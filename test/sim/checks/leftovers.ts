@@ -3,8 +3,8 @@ import type { World } from '../world.ts';
 import { bridgedIds } from './final-networks.ts';
 
 /**
- * L6: what remains after users have removed everything; empty when nothing does. Routes, records and files are compared with the store by
- * `findUnsettled`.
+ * Checks invariant L6 by listing the rows, claims and bridges that remain after users have removed
+ * everything. `findUnsettled` checks routes, DNS records and files.
  */
 export function findLeftovers(world: World): string[] {
   const view = world.manager?.view;
@@ -18,7 +18,7 @@ export function findLeftovers(world: World): string[] {
     ...view.networks().filter(({ spec }) => !spec.ingress),
   ];
   const claims = [
-    // The ingress network and the pool of tunnel addresses.
+    // Two subnets stay claimed: the ingress network's and the pool of tunnel addresses.
     { space: subnetSpace, count: 2 },
     { space: tunnelSpace, count: view.nodes().length },
     { space: 'secret-name', count: 0 },

@@ -5,12 +5,16 @@ import { NodeAvailability, RestartCondition, UpdateOrder } from '../../../proto/
 import { isSameWork } from './cause-rule.ts';
 import type { Complain } from './task-rules.ts';
 
-/** How long a drain waits for a replacement, less what the times of a decision and its change may differ by. */
+/**
+ * How long a drain must wait for a replacement task, in milliseconds: 60 s, minus slack for the
+ * delay between a decision and its commit.
+ */
 const drainMs = 58_000;
 
 /**
- * T12: neither a drain nor a rebalance takes an eligible service below its replica count. A running replica is shut down only while another
- * task of its slot runs, or when a drain has waited 60 s for the replacement that it created.
+ * Checks invariant T12: neither a drain nor a rebalance takes an eligible service below its replica
+ * count. A running replica is shut down only while another task of its slot runs, or when a drain
+ * has waited 60 s for the replacement that it created.
  */
 export class MoveRules {
   readonly #complain: Complain;
@@ -20,7 +24,7 @@ export class MoveRules {
   readonly #drainedAtMs = new Map<string, number>();
   readonly #services = new Map<string, ServiceRow>();
   readonly #tasks = new Map<string, TaskRow>();
-  /** The leader's term when each task's move began. */
+  /** The Raft term in which each task's move to another node began, by task id. */
   readonly #terms = new Map<string, number>();
 
   constructor(complain: Complain, seen: (name: string) => void, isTimeTrue: boolean) {
@@ -29,7 +33,7 @@ export class MoveRules {
     this.#isTimeTrue = isTimeTrue;
   }
 
-  /** Takes all events of one set, and the term in which it was applied. */
+  /** Checks the task moves in one change set, which was applied in Raft term `term`. */
   note(events: readonly StoreEvent[], term: number): void {
     for (const { table, before, after } of events) {
       if (table !== Table.tasks || before === undefined || after === undefined) continue;
@@ -53,7 +57,10 @@ export class MoveRules {
     if (isDrained(after) && !isDrained(before)) this.#drainedAtMs.set(key, after?.updatedAtMs ?? 0);
   }
 
-  /** T3 lets a slot run two tasks during a move, so no other service may be moved. */
+  /**
+   * Checks that a task moves start-first only if its service may run an extra task, since invariant
+   * T3 allows two tasks per slot during any move.
+   */
   #checkBegin(task: TaskRow, term: number): void {
     this.#terms.set(task.id, term);
     const service = this.#services.get(task.serviceId);
@@ -83,19 +90,28 @@ export class MoveRules {
     else this.#complain('T12', `a ${kind} stops ${task.id} though nothing else runs in its slot`);
   }
 
-  /** A move continues if its node is made active and drained again before the leader has seen that. */
+  /**
+   * The time at which a task's drain began. A move keeps its start time if the node is reactivated
+   * and drained again before the leader notices.
+   */
   #drainBeganMs({ nodeId, move }: TaskRow): number {
     const movedMs = move?.byRebalance === false ? move.sinceMs : Infinity;
     return Math.min(movedMs, this.#drainedAtMs.get(nodeId) ?? 0);
   }
 }
 
-/** A task of an older spec may be stopped by its update. */
+/**
+ * True if a task must be moved start-first. A task of an older spec is exempt, because its update
+ * may stop it.
+ */
 function isEligible(service: ServiceRow, task: TaskRow): boolean {
   return mayRunExtra(service) && isSameWork(task.revision.spec, service.current.spec);
 }
 
-/** Simulated services have no mounts. */
+/**
+ * True if a service may briefly run an extra task during a move. Mounts are not considered, since
+ * simulated services have none.
+ */
 function mayRunExtra({ current: { spec } }: ServiceRow): boolean {
   const mode = spec.mode?.mode;
   return (

@@ -9,14 +9,17 @@ import type { World } from '../world.ts';
  * bug, in virtual milliseconds.
  */
 const wellMs = 30_000;
-/** Interval between checks, in virtual milliseconds. */
+/** The interval between checks for network or process stalls, in virtual milliseconds. */
 const lookMs = 200;
-/** Longest mean delay of messages with which heartbeats come in time. */
+/**
+ * The highest mean message delay, in milliseconds, at which node heartbeats are sure to arrive in
+ * time.
+ */
 const quickMs = 5;
 
 /**
- * D2: a live node that was always reachable is never marked down, whichever managers died
- * meanwhile. Its tasks therefore never move because of a leader change.
+ * Checks invariant D2: a live node that was always reachable is never marked down, whichever
+ * managers died meanwhile. Its tasks therefore never move because of a leader change.
  */
 export class NodeWatch {
   readonly #world: World;
@@ -27,7 +30,9 @@ export class NodeWatch {
     this.#world = world;
   }
 
-  /** Checks periodically until the simulation ends. */
+  /**
+   * Records periodically, until the simulation ends, whether the network or any process is stalled.
+   */
   async run(): Promise<void> {
     for (;;) {
       if (this.#isTroubled()) this.#troubledMs = this.#world.clock.nowMs();

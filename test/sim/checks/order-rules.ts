@@ -9,19 +9,20 @@ import type { Complain } from './task-rules.ts';
 const backoffMsMax = 60_000;
 
 /**
- * Rules for the start order and the crash-loop backoff.
+ * Checks the start order of dependent services and the crash-loop backoff.
  *
- * DO: a task is assigned only if a task of its dependency has run since its spec was written. The
- * dependency may fail between the decision and its commit, so it need not still be running.
+ * Invariant DO: a task is assigned only if a task of its dependency has run since its spec was
+ * written. The dependency may fail between the decision and its commit, so it need not still be
+ * running.
  *
- * RP: no restart delay exceeds the cap.
+ * Invariant RP: no restart delay exceeds the cap.
  */
 export class OrderRules {
   readonly #complain: Complain;
   readonly #seen: (name: string) => void;
   readonly #services = new Map<string, ServiceRow>();
   readonly #running = new Map<string, TaskRow>();
-  /** By service name, the revision at which one of its tasks last stopped running. */
+  /** The store revision at which a task of each service last stopped running, by service name. */
   readonly #ranUntil = new Map<string, number>();
 
   constructor(complain: Complain, seen: (name: string) => void) {
@@ -56,7 +57,8 @@ export class OrderRules {
 
   #checkOrder(before: TaskRow, task: TaskRow): void {
     const service = this.#services.get(task.serviceId);
-    // After a change of the spec, the scheduler may have seen another label.
+    // Skip tasks of an older spec, because the scheduler may have seen a different
+    // `shoal.depends-on` label.
     if (service?.current.version !== task.revision.version) return;
     const name = dependencyOf(task.revision.spec);
     if (name === undefined) return;
@@ -70,7 +72,10 @@ export class OrderRules {
   }
 }
 
-/** L2: no task and no update waits for a dependency that runs and has no unfinished update. */
+/**
+ * Checks invariant L2: no task and no update waits for a dependency that runs and has no unfinished
+ * update.
+ */
 export function needlessWait(view: StoreView, service: ServiceRow): string[] {
   const { spec } = service.current;
   const texts = [

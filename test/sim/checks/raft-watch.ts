@@ -5,14 +5,14 @@ import type { ConfState } from '../../../manager/raft/snapshot.ts';
 import { RunWatch } from './run-watch.ts';
 import type { Complain } from './task-rules.ts';
 
-/** A term in which a member has sent messages as the leader. */
+/** What the checker knows about one Raft term in which a member has sent messages as the leader. */
 interface LedTerm {
   readonly leader: number;
-  /** The first of its own entries that it has sent. */
+  /** The index of the first entry of its own term that the leader has sent. */
   firstIndex: number;
-  /** By member. */
+  /** The highest log index that each follower has acknowledged to this leader, by member id. */
   readonly acknowledged: Map<number, number>;
-  /** The same of members that the leader knew to be removed. */
+  /** The highest log index acknowledged by each member that the leader knew to be removed. */
   readonly ofRemoved: Map<number, number>;
 }
 
@@ -32,17 +32,23 @@ const claimsToLead: ReadonlySet<MessageType> = new Set<MessageType>([
 export class RaftWatch {
   readonly #complain: Complain;
   readonly #seen: (name: string) => void;
-  /** Facts that must never be reported with two different values, by subject. */
+  /**
+   * The Raft facts seen so far, such as the entry committed at an index, by subject. No subject may
+   * ever get a second value.
+   */
   readonly #facts = new Map<string, string>();
   readonly #terms = new Map<number, LedTerm>();
-  /** Candidates whose log lacked committed entries, as `member term`. */
+  /** The Raft candidates whose log lacked committed entries, as `<member id> <term>`. */
   readonly #unfit = new Set<string>();
-  /** The last term in which each member has promised something. */
+  /** The last term in which each member granted a vote or acknowledged entries, by member id. */
   readonly #promised = new Map<number, number>();
   readonly #configurations: { readonly index: number; readonly confState: ConfState }[] = [];
-  /** Index of the change that took a member out of the group, until one takes it in again. */
+  /**
+   * The log index of the membership change that removed each member. The entry is deleted if the
+   * member is added again.
+   */
   readonly #removedAt = new Map<number, number>();
-  /** The last run of each member. */
+  /** The checker for the latest process run of each Raft member, by member id. */
   readonly #runs = new Map<number, RunWatch>();
   #committed = { index: 0, term: 0 };
 
@@ -52,8 +58,8 @@ export class RaftWatch {
   }
 
   /**
-   * Registers the start of a member. Returns the checker for this run, which must see its outgoing
-   * messages and its exchange with the main thread.
+   * Registers the start of a Raft member. Returns the checker for this process run, which must see
+   * the member's outgoing messages and its exchange with the main thread.
    */
   started(memberId: number): RunWatch {
     const run = new RunWatch(this.#complain);
@@ -61,7 +67,7 @@ export class RaftWatch {
     return run;
   }
 
-  /** Checks a message that a member sends to a peer. */
+  /** Checks a Raft message that a member sends to a peer. */
   sent(message: Message): void {
     const { type, from, reject, index } = message;
     if (claimsToLead.has(type) && this.#knowsRemoved({ knower: from, id: from }))
@@ -72,15 +78,15 @@ export class RaftWatch {
     if (isPromise && !reject) this.#promises(message);
   }
 
-  /** Checks a message that a member sends to its main thread. */
+  /** Checks a message that a member's consensus thread sends to its main thread. */
   told(message: FromConsensus): void {
     if (message.kind === 'members') this.#reconfigured(message.index, message.confState);
     if (message.kind === 'committed') for (const entry of message.entries) this.#commits(entry);
   }
 
   /**
-   * True if `knower` has applied the removal of `id`. Until then R11 allows it to count, and even
-   * elect, the removed member.
+   * True if Raft member `knower` has applied the removal of member `id`. Until then it may count
+   * the removed member in quorums, and even elect it.
    */
   #knowsRemoved({ knower, id }: { readonly knower: number; readonly id: number }): boolean {
     return (this.#runs.get(knower)?.membersIndex ?? 0) >= (this.#removedAt.get(id) ?? Infinity);
@@ -140,7 +146,8 @@ export class RaftWatch {
     this.#once('R4', `what is committed at ${index}`, `${crc32(data)} of term ${term}`);
     if (index <= this.#committed.index) return;
     this.#committed = { index, term };
-    // A single-member leader, or one that has just recovered the cluster, sends no messages.
+    // Skip terms without observed messages: a leader that is the only member, as after a recovery,
+    // sends none.
     if (!this.#terms.has(term)) return;
     this.#seen('acknowledgements of a commit counted');
     const since = [...this.#terms].filter(([number]) => number >= term);
@@ -155,8 +162,8 @@ export class RaftWatch {
   }
 
   /**
-   * Checks for a quorum in the last committed configuration or the one before: a change takes
-   * effect when it is applied.
+   * True if a quorum has acknowledged `index`, in the last committed configuration or the one
+   * before. A membership change takes effect only when it is applied.
    */
   #hasQuorum({ leader, acknowledged }: LedTerm, index: number): boolean {
     const has = (id: number): boolean => id === leader || (acknowledged.get(id) ?? 0) >= index;

@@ -7,11 +7,11 @@ import type { Complain } from './task-rules.ts';
 const lateMs = 20_000;
 
 /**
- * T6: removed objects have no further effect. No id is reused, no task is placed on a removed node,
- * and no task of that node advances its state.
+ * Checks invariant T6: removed objects have no further effect. No id is reused, no task is placed
+ * on a removed node, and no task of that node advances its state.
  */
 export class RemovedWatch {
-  /** Time of removal, by id. */
+  /** The virtual time at which each object was removed from the store, by object id. */
   readonly #gone = new Map<string, number>();
   readonly #complain: Complain;
   readonly #nowMs: () => number;

@@ -21,7 +21,10 @@ export function resourceIds({ task }: ServiceSpec): string[] {
   return [...files, ...(task?.networks ?? []).map(({ target }) => target)];
 }
 
-/** N1, N5 and U1 after every change set: addresses and subnets are unique, and nothing that is in use is removed. */
+/**
+ * Checks invariants N1, N5 and U1 after every change set: addresses and subnets are unique, and
+ * nothing that is in use is removed.
+ */
 export class ResourceRules {
   readonly #complain: Complain;
   readonly #nodes = new Map<string, NodeRow>();
@@ -35,7 +38,7 @@ export class ResourceRules {
     this.#complain = complain;
   }
 
-  /** Takes all events of one set. */
+  /** Checks addresses, subnets and references after the events of one change set. */
   note(events: readonly StoreEvent[]): void {
     for (const event of events) this.#follow(event);
     for (const { table, key, after } of events)

@@ -4,30 +4,37 @@ import type { Store } from '../../../manager/store/store.ts';
 import type { Watcher } from '../../../manager/store/watch.ts';
 import type { Complain } from './task-rules.ts';
 
-/** The resumed watcher stays closed for up to this many reads of the reference watcher. */
+/**
+ * The maximum number of reads by the uninterrupted store watcher before the closed watcher is
+ * resumed.
+ */
 const awayTakesMax = 13;
 
 /**
- * S2: a watcher that is repeatedly closed and resumed from its last revision gets the same events
- * as an uninterrupted one. If a snapshot was installed meanwhile, it must be told to list again.
+ * Checks invariant S2: a watcher that is repeatedly closed and resumed from its last revision gets
+ * the same events as an uninterrupted one. If a snapshot was installed meanwhile, it must be told
+ * to list again.
  */
 export class ResumedWatch {
   readonly #store: Pick<Store, 'watch'>;
   readonly #complain: Complain;
   #token: number;
-  /** What the other watcher got after the token. */
+  /** The store events that the uninterrupted watcher has received since the resume token. */
   #missed: StoreEvent[] = [];
   #resumes = 0;
   #awayTakes = 0;
 
-  /** @param revision of the store, now. */
+  /** @param revision the store's current revision. */
   constructor(store: Pick<Store, 'watch'>, revision: number, complain: Complain) {
     this.#store = store;
     this.#token = revision;
     this.#complain = complain;
   }
 
-  /** Records `events`, which the uninterrupted watcher has just read. */
+  /**
+   * Records `events`, which the uninterrupted store watcher has just read, and at intervals
+   * compares them with a resumed watcher's.
+   */
   took(events: readonly StoreEvent[]): void {
     this.#missed.push(...events);
     this.#awayTakes += 1;
@@ -42,7 +49,10 @@ export class ResumedWatch {
     this.#leaveAt(events.at(-1)?.revision ?? this.#token);
   }
 
-  /** The state was replaced by that of `revision`. */
+  /**
+   * Checks that a resumed watcher is told to resync after a snapshot at `revision` replaced the
+   * store's state.
+   */
   replaced(revision: number): void {
     if (this.#token < revision && this.#resume().kind !== 'resync')
       this.#complain('S2', `who resumes from ${this.#token} is not told of a snapshot`);

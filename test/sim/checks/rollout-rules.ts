@@ -20,7 +20,10 @@ import {
 import { deadImages } from '../images.ts';
 import type { Complain } from './task-rules.ts';
 
-/** How long a new task waits for the old one, at most, cluster milliseconds. */
+/**
+ * The longest time that a new task waits for the old task of its slot to stop, in milliseconds of
+ * cluster time.
+ */
 const oldTaskStopMs = 60_000;
 /**
  * Allowed difference between the time of a decision and that of its commit, in cluster
@@ -39,7 +42,7 @@ interface ServiceChange {
   readonly after: ServiceRow | undefined;
 }
 
-/** The slots that the running update itself has started to replace. */
+/** The slots whose tasks the running service update has started to replace. */
 interface Taken {
   readonly specVersion: number;
   readonly slots: Set<string>;
@@ -61,8 +64,9 @@ const legalSteps: Readonly<Record<UpdateState, readonly UpdateState[]>> = {
 };
 
 /**
- * Checks T7 and the restart rules after every change set, on an independent model: update
- * parallelism, delay and order, the rollback target, the update status, and the restart policy.
+ * Checks rolling updates (invariant T7) and restarts after every change set, against an independent
+ * model: update parallelism, delay and order, the rollback target, the update status, and the
+ * restart policy.
  */
 export class RolloutRules {
   readonly #complain: Complain;
@@ -70,12 +74,12 @@ export class RolloutRules {
   readonly #isTimeTrue: boolean;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Map<string, ServiceRow>();
-  /** Specs that a service ever had, by version. */
+  /** Every spec that each service has had, by service id and then spec version. */
   readonly #specs = new Map<string, Map<number, ServiceSpec>>();
-  /** Rows of a slot, by service and slot, then by id. */
+  /** The tasks in each slot, keyed by service and slot, then by task id. */
   readonly #slots = new Map<string, Map<string, TaskRow>>();
   readonly #taken = new Map<string, Taken>();
-  /** Tasks made so far in a slot of one revision, by service, slot and version. */
+  /** The number of tasks created so far, for each service, slot and spec version. */
   readonly #made = new Map<string, number>();
   #tasks: TaskChange[] = [];
   #changes: ServiceChange[] = [];
@@ -93,7 +97,7 @@ export class RolloutRules {
    */
   maySpareTwo(serviceId: string): boolean {
     const specs = this.#specs.get(serviceId);
-    // The service was removed before the check began, so its order is unknown.
+    // The service was removed before the check began, so its update order is unknown.
     if (specs === undefined) return true;
     return [...specs.values()].some(
       ({ update, rollback }) =>
@@ -135,7 +139,7 @@ export class RolloutRules {
     else this.#slots.set(key, rows);
   }
 
-  /** Called when all events of one set were noted. */
+  /** Runs the update and restart checks, after all events of one change set have been recorded. */
   endOfSet(): void {
     const [tasks, changes] = [this.#tasks, this.#changes];
     this.#tasks = [];
@@ -178,13 +182,13 @@ export class RolloutRules {
    */
   #checkRollback(before: ServiceRow, after: ServiceRow): void {
     const message = after.lifecycle?.message ?? '';
-    // Work that remains after a rollback continues as a rollback.
+    // An update that resumes an earlier rollback restores no spec, so there is nothing to check.
     if (message === 'rollback in progress') return;
     const isByHand = message.startsWith('manually');
     this.#seen(isByHand ? 'rollback by hand' : 'rollback after a failure');
     const begun = isByHand ? 0 : (before.lifecycle?.rollbackVersion ?? 0);
     const target = this.#specs.get(after.id)?.get(begun);
-    // After a start from a snapshot not every earlier spec is known here.
+    // If the manager started from a snapshot, the checker may not know the rollback's target spec.
     if (begun > 0 && target === undefined) return;
     const wanted = target ?? before.previous?.spec;
     const isSame =
@@ -195,8 +199,8 @@ export class RolloutRules {
   }
 
   /**
-   * A completed update leaves no task of another spec, and no task that never ran unless failures
-   * are tolerated.
+   * Checks that a completed update leaves no task of another spec, and no task that never ran
+   * unless failures are tolerated.
    */
   #checkEnd(service: ServiceRow): void {
     const { current, lifecycle } = service;
@@ -244,7 +248,7 @@ export class RolloutRules {
     }
   }
 
-  /** Start-first: a running task is shut down only once its replacement runs. */
+  /** Checks that a start-first update shuts down a running task only once its replacement runs. */
   #checkStop(service: ServiceRow, rows: readonly TaskRow[], { before, after }: TaskChange): void {
     if (before === undefined || after?.desiredState !== TaskState.shutdown) return;
     const wasServing = isWanted(before) && before.reportedState === TaskState.running;
@@ -259,7 +263,10 @@ export class RolloutRules {
     } else this.#seen('start-first: the new task ran before the old one was stopped');
   }
 
-  /** False if something other than an update may shut the task down. */
+  /**
+   * False if something other than an update may shut the task down: a down or drained node, or a
+   * placement constraint.
+   */
   #mayStay(service: ServiceRow, task: TaskRow): boolean {
     const node = this.#nodes.get(task.nodeId);
     const isHere = node?.status.state !== NodeState.nodeDown && node !== undefined;
@@ -281,7 +288,8 @@ export class RolloutRules {
     }
     if (before !== undefined && before.delayMs > 0) this.#seen('restart waited for its delay');
     const hasWaited = waitedMs + slackMs >= oldTaskStopMs;
-    // A move keeps the old task, or gives up a replacement that never got its node.
+    // A move to another node starts the new task while the old one runs, or abandons a replacement
+    // that was never placed.
     const isMove = rows.some(
       (task) =>
         task.move && task.updatedAtMs === after.updatedAtMs && (isWanted(task) || !isPlaced(task)),
@@ -303,14 +311,14 @@ export class RolloutRules {
     return node !== undefined && node.status.state !== NodeState.nodeDown;
   }
 
-  /** A task that ended is replaced only as its policy says. */
+  /** Checks that a task that ended is replaced only as its restart policy allows. */
   #checkRestart(
     service: ServiceRow,
     changes: readonly TaskChange[],
     { before, after }: TaskChange,
   ): void {
     if (before !== undefined || after === undefined) return;
-    // A move is not a restart.
+    // A task that is created to move a replica to another node does not count as a restart.
     if (changes.some((change) => change.after?.move !== undefined && !isTerminal(change.after)))
       return;
     const { version } = after.revision;
@@ -320,7 +328,8 @@ export class RolloutRules {
     const policy = after.revision.spec.task?.restart;
     const attempts = policy?.maxAttempts ?? 0;
     const isCounted = attempts > 0 && (policy?.windowNs ?? 0) === 0 && after.slot > 0;
-    // A task of an older spec that is replaced by one of this was restarted by its own policy.
+    // Only the replacement of a task with the same spec version is limited by this policy. A task
+    // of an older spec restarts under its own.
     const isAgain = changes.some(
       (change) =>
         change.before !== undefined &&
@@ -373,7 +382,10 @@ export class RolloutRules {
     return isRestart || isMove ? undefined : made;
   }
 
-  /** T7: at most `parallelism` slots are under way, each until its new task ran for the delay. */
+  /**
+   * Checks that an update works on at most `parallelism` slots at once. A slot is busy until its
+   * new task has run for the update delay.
+   */
   #checkWorkers(made: readonly TaskRow[]): void {
     const [first] = made;
     const service = first === undefined ? undefined : this.#services.get(first.serviceId);
@@ -405,8 +417,9 @@ export class RolloutRules {
   }
 
   /**
-   * A slot whose new task was pending before this set may be passed. Slots that lose no placed task then go without a worker, as they do
-   * while the update waits for a dependency.
+   * Removes the busy slots that do not count towards an update's parallelism. The updater may skip
+   * a slot whose new task was already pending. In that case, or while it waits for a dependency,
+   * slots without a placed task do not count either.
    */
   #withoutPassed(
     busy: readonly string[],
@@ -506,7 +519,10 @@ function orderOf(service: ServiceRow): UpdateOrder {
   return configOf(service)?.order ?? UpdateOrder.stopFirst;
 }
 
-/** Whether the task's container is another than that of `spec`; the simulated users change nothing else of a task. */
+/**
+ * True if a task's container or port settings differ from those in `spec`. Simulated users change
+ * nothing else about a task.
+ */
 function isStale(task: TaskRow, spec: ServiceSpec): boolean {
   const { spec: own } = task.revision;
   return !equalBytes(taskBytes(own), taskBytes(spec));

@@ -10,24 +10,25 @@ import type { Complain } from './task-rules.ts';
 /** A sequence of contiguous append messages to one follower. */
 interface Stream {
   readonly term: number;
-  /** Index of the last entry that was sent. */
+  /** The index of the last Raft entry that was sent to the follower. */
   end: number;
-  /** Last index of each message that the follower has not acknowledged. */
+  /** The last entry index of each append message that the follower has not acknowledged. */
   open: number[];
 }
 
 /**
- * Checks R7 and R12 for one run of a member. The commit index is not always persisted and the main
- * thread replays its log, so both may start lower in the next run.
+ * Checks one process run of a Raft member: its indexes never go back (invariant R7) and its queues
+ * stay bounded (R12). The commit index is not always persisted and the main thread replays its log,
+ * so both may start lower in the next run.
  */
 export class RunWatch {
-  /** Index of the newest configuration that the member is known to go by. */
+  /** The log index of the newest Raft configuration that this member has reported. */
   membersIndex = 0;
   readonly #complain: Complain;
   readonly #credit = { entries: 0, bytes: 0 };
-  /** Requests of proposals that have no outcome. */
+  /** The request ids of Raft proposals that have no outcome yet. */
   readonly #proposals = new Set<number>();
-  /** By follower. */
+  /** The current sequence of append messages to each follower, by member id. */
   readonly #streams = new Map<number, Stream>();
   /** The index that each follower has acknowledged. The leader learns it later, or never. */
   readonly #acknowledged = new Map<number, number>();
@@ -61,8 +62,8 @@ export class RunWatch {
   }
 
   /**
-   * Checks an outgoing message. Heartbeats and responses do not reveal the commit index: the first
-   * are capped at the follower's log, and the second may have waited for the disk.
+   * Checks an outgoing Raft message. Heartbeats and responses do not reveal the commit index:
+   * heartbeats cap it at the follower's log, and responses may have waited for the disk.
    */
   sent(message: Message): void {
     const { type, commit, committed } = message;
@@ -72,7 +73,7 @@ export class RunWatch {
     this.#streamsTo(message);
   }
 
-  /** A follower sends this acknowledgement to the member. */
+  /** Records a follower's acknowledgement of log entries to this leader. */
   acknowledged({ from, index }: Message): void {
     this.#acknowledged.set(from, Math.max(index, this.#acknowledged.get(from) ?? 0));
   }
@@ -106,8 +107,9 @@ export class RunWatch {
   }
 
   /**
-   * A leader that rewinds has dropped its in-flight messages. The single probe after a snapshot may
-   * look like a continuation.
+   * Checks the limits on in-flight append messages to a follower. A leader that rewinds has dropped
+   * its in-flight messages. One extra is allowed, because the probe after a snapshot may look like
+   * a continuation.
    */
   #streamsTo({ to, term, index, entries }: Message): void {
     const last = this.#streams.get(to);

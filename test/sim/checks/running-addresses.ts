@@ -13,9 +13,10 @@ interface RunningAddress {
 }
 
 /**
- * N1, when a container starts: no other running container has one of its addresses. There are two exceptions: the node of one of the two has
- * left or was removed, or the network of one of them was removed and its subnet is in use again. A node that is only down or cut off keeps the
- * addresses of its tasks, even of those that were given up.
+ * Checks invariant N1 when a container starts: no other running container has one of its addresses.
+ * There are two exceptions: the node of either container has left or was removed, or the network of
+ * either was removed and its subnet is in use again. A node that is only down or partitioned keeps
+ * the addresses of its tasks, even of tasks that the manager has shut down.
  */
 export function checkStartedAddresses(world: World, { id }: Readonly<FakeContainer>): void {
   const view = world.manager?.view;

@@ -6,9 +6,9 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
 /**
- * T10: no node stops a container because of stale assignments. If the newest state that any manager
- * has applied shows the task as desired and running, its container is stopped only when it is
- * unhealthy.
+ * Checks invariant T10: no node stops a container because of stale assignments. If the newest state
+ * that any manager has applied shows the task as desired and running, its container is stopped only
+ * when it is unhealthy.
  */
 export class StopWatch {
   readonly #world: World;
@@ -24,7 +24,10 @@ export class StopWatch {
     else this.#tasks.set(key, after);
   }
 
-  /** The engine of `node` is about to stop or remove a container. */
+  /**
+   * Checks that a container which the engine of `node` is about to stop or remove does not belong
+   * to a healthy, desired task.
+   */
   asked(node: SimNode, call: string, container: string): void {
     const found = node.engine
       .containers()

@@ -15,7 +15,10 @@ import { ResumedWatch } from './resumed-watch.ts';
 import { RolloutRules } from './rollout-rules.ts';
 import { TaskRules, type Complain } from './task-rules.ts';
 
-/** Field that holds the version of a facet. */
+/**
+ * The name of the row field that holds the version of each facet (a separately written part of a
+ * row).
+ */
 const versionField: Partial<Record<Facet, string>> = {
   [Facet.desired]: 'desiredVersion',
   [Facet.placement]: 'placementVersion',
@@ -29,11 +32,11 @@ export interface HistoryParts {
   /** Reports a rare event by name, for coverage. */
   readonly seen: (name: string) => void;
   readonly complain: Complain;
-  /** False if clocks jump, which disables the checks of durations. */
+  /** False if the simulation makes clocks jump, which disables the checks of durations. */
   readonly isTimeTrue: boolean;
-  /** There is never more than one manager. */
+  /** True if the simulated cluster never has more than one manager. */
   readonly isAlone: boolean;
-  /** Takes each change once, in order. */
+  /** Called once for each store event, in revision order. */
   readonly noted: (event: StoreEvent) => void;
 }
 
@@ -52,7 +55,7 @@ export class StoreHistory {
   readonly #order: OrderRules;
   readonly #moves: MoveRules;
   readonly #resources: ResourceRules;
-  /** Digest of the events of each revision. */
+  /** A hash of the store events of each revision, used to compare managers. */
   readonly #digests = new Map<number, string>();
   readonly #followers = new Map<string, Follower>();
   readonly #clusterMs = new Map<string, number>();
@@ -71,8 +74,8 @@ export class StoreHistory {
   }
 
   /**
-   * Starts following a manager that has applied nothing yet. An earlier manager of that name is
-   * ignored from now on.
+   * Starts checking the store of a manager that has applied nothing yet. It replaces any earlier
+   * manager of that name.
    */
   follow(name: string, manager: Manager): void {
     this.#followers.get(name)?.close();
@@ -90,15 +93,15 @@ export class StoreHistory {
     this.#followers.set(name, new Follower(manager, { complain, read, restarted }));
   }
 
-  /** Stops following a manager, because it now belongs to another cluster. */
+  /** Stops checking a manager's store, because the manager now belongs to another cluster. */
   forget(name: string): void {
     this.#followers.get(name)?.close();
     this.#followers.delete(name);
   }
 
   /**
-   * R8: a serving manager has not lost anything that it applied before. A single manager must have
-   * every change ever applied.
+   * Checks invariant R8: a serving manager has not lost anything that it applied before. A single
+   * manager must have every change ever applied.
    */
   checkServing(name: string, view: StoreView): void {
     if (this.#parts.isAlone && view.revision < this.#newest) {
@@ -148,9 +151,9 @@ export class StoreHistory {
 
 interface FollowerParts {
   readonly complain: Complain;
-  /** Takes the events of one set. */
+  /** Called with the store events of each change set. */
   readonly read: (revision: number, events: readonly StoreEvent[]) => void;
-  /** The state came from a snapshot. */
+  /** Called when a snapshot has replaced the store's state. */
   readonly restarted: (revision: number) => void;
 }
 
@@ -175,7 +178,7 @@ class Follower {
     };
   }
 
-  /** Restarts the model from the store's current state. */
+  /** Rebuilds the checker's copy of the rows from the store's current state, after a snapshot. */
   #restart(view: StoreView): void {
     this.#rows.clear();
     const add = (table: Table, rows: Iterable<{ readonly id: string }>): void => {
@@ -213,7 +216,10 @@ class Follower {
     this.#resumed.took(events);
   }
 
-  /** S2: each event begins where the last one of its row ended, so none is missing and none comes twice. */
+  /**
+   * Checks invariant S2: each store event's `before` row is the previous event's `after` row, so no
+   * event is missing or duplicated.
+   */
   #checkChain({ table, key, before, after, revision }: StoreEvent): void {
     const name = `${table}/${key}`;
     if (this.#rows.get(name) !== before) {
@@ -223,7 +229,10 @@ class Follower {
     else this.#rows.set(name, after);
   }
 
-  /** S3: a facet that changed has the version of the set that changed it. */
+  /**
+   * Checks invariant S3: the version of each changed facet (part of a row) is the revision of the
+   * change set that changed it.
+   */
   #checkVersions({ revision, facets, after, key }: StoreEvent): void {
     if (after === undefined) return;
     for (const facet of facets) {
@@ -249,7 +258,10 @@ const tableNames = [
   'attachment',
 ];
 
-/** Summarises one change. For a task it adds `desired/reported@node`. */
+/**
+ * Summarises one store event for the trace. For a task it adds the desired state, reported state
+ * and node.
+ */
 function describe({ table, key, kind, facets, before, after }: StoreEvent): string {
   const what = `${kind} ${tableNames[table]} ${key.slice(0, 6)} [${facets.join()}]`;
   if (table === Table.services) {

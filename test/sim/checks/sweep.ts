@@ -7,8 +7,8 @@ import { heldAddresses, withoutPrefix } from './holders.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
- * S5 and N1 over the whole store: every index matches a full scan of the tasks, and claims match
- * the rows that hold them.
+ * Checks invariants S5 and N1 over the whole store: every index matches a full scan of the tasks,
+ * and each claimed address belongs to the row that uses it.
  */
 export function sweepStore(view: StoreView, complain: Complain): void {
   const tasks = [...view.tasks()];
@@ -39,8 +39,8 @@ export function sweepStore(view: StoreView, complain: Complain): void {
 }
 
 /**
- * Every task that may run, every VIP and every attachment holds the claim of its address, and no
- * claim is without such a row.
+ * Checks that every live task, virtual IP and attachment owns the store's claim on its address, and
+ * that no address is claimed without such a user.
  */
 function sweepClaims(view: StoreView, tasks: readonly TaskRow[], complain: Complain): void {
   const held = heldAddresses(view);
@@ -48,7 +48,7 @@ function sweepClaims(view: StoreView, tasks: readonly TaskRow[], complain: Compl
     const claimant = view.claimOwner(`address/${networkId}`, address);
     if (claimant !== owner) complain('N1', `address ${address} of ${owner} belongs to ${claimant}`);
   }
-  // A task that is over holds its claims until the allocator has seen that.
+  // A task that has ended keeps its addresses claimed until the allocator notices.
   const shown = [...held, ...tasks.flatMap(({ addresses }) => addresses)];
   for (const { id, spec, allocation } of view.networks()) {
     const taken = view.claimCount(`address/${id}`);

@@ -17,17 +17,22 @@ export class TaskRules {
   readonly #complain: Complain;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Set<string>();
-  /** Tasks that are to run, by service and slot. */
+  /** The ids of the tasks whose desired state is `running`, by service and slot. */
   readonly #wanted = new Map<string, Set<string>>();
-  /** Those of them that wait for their replacement on another node. */
+  /** The ids of the desired tasks that wait for their replacement on another node. */
   readonly #moving = new Set<string>();
-  /** Slots with more than one of them, until the set that did it is over. */
+  /** The slots that got more than one desired task during the current change set. */
   readonly #crowded = new Set<string>();
-  /** Service that publishes a port. */
+  /** The id of the service that publishes each ingress port. */
   readonly #ports = new Map<string, string>();
-  /** Memory that tasks reserve on a node, bytes; those that ended do not count. */
+  /**
+   * The bytes of memory that each task reserves, by node and task id. Tasks that have ended do not
+   * count.
+   */
   readonly #reserved = new Map<string, Map<string, number>>();
-  /** Whether a slot of the service may have two tasks that are to run. */
+  /**
+   * Returns true if a slot of the service may have two desired tasks, as in a start-first update.
+   */
   readonly #maySpareTwo: (serviceId: string) => boolean;
 
   constructor(complain: Complain, maySpareTwo: (serviceId: string) => boolean) {
@@ -78,7 +83,10 @@ export class TaskRules {
     this.#followSlot(before, after);
   }
 
-  /** T1 and T2: states move forward, identity stays. */
+  /**
+   * Checks invariants T1 and T2: a task's states only move forward, and its service, slot and node
+   * never change.
+   */
   #checkSteps(before: TaskRow, after: TaskRow): void {
     const { id } = after;
     if (taskState(after) < taskState(before)) {
@@ -102,7 +110,7 @@ export class TaskRules {
     if (!isSame) this.#complain('T2', `task ${id} changed its identity`);
   }
 
-  /** T5: a task is deleted only if it is neither desired nor running. */
+  /** Checks invariant T5: a task is deleted only if it is neither desired nor running. */
   #checkDeletion(task: TaskRow): void {
     const isAtRest = isTerminal(task) || !isPlaced(task) || !this.#nodes.has(task.nodeId);
     const isWanted = task.desiredState <= TaskState.running;
@@ -112,7 +120,7 @@ export class TaskRules {
     }
   }
 
-  /** T6: no task is placed on an ineligible node. */
+  /** Checks invariant T6: no task is placed on an ineligible node. */
   #checkPlacement(before: TaskRow | undefined, after: TaskRow): void {
     if (!isPlaced(after) || (before !== undefined && isPlaced(before))) return;
     const node = this.#nodes.get(after.nodeId);
@@ -123,7 +131,7 @@ export class TaskRules {
     if (!isOpen) this.#complain('T6', `task ${after.id} was placed on a node that takes none`);
   }
 
-  /** T8: the reservations of a node's tasks do not exceed its resources. */
+  /** Checks invariant T8: the reservations of a node's tasks do not exceed its resources. */
   #checkRoom(task: TaskRow, node: NodeRow | undefined): void {
     const there = node?.status.description?.memoryBytes ?? 0;
     let bytes = reservedBytes(task);
@@ -142,7 +150,10 @@ export class TaskRules {
     this.#reserved.set(after.nodeId, tasks.set(id, reservedBytes(after)));
   }
 
-  /** T3: a slot has at most one task that is to run, two where a service may start the new one first. */
+  /**
+   * Tracks each slot's desired tasks for invariant T3: a slot has at most one, or two if the
+   * service may start the new task first.
+   */
   #followSlot(before: TaskRow | undefined, after: TaskRow | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
@@ -157,7 +168,10 @@ export class TaskRules {
     if (tasks.size === 0) this.#wanted.delete(key);
   }
 
-  /** Called after the last event of a change set, because its changes to a slot are atomic. */
+  /**
+   * Checks that no slot has too many desired tasks. It runs after the last event of a change set,
+   * because the set is atomic.
+   */
   endOfSet(): void {
     for (const key of this.#crowded) {
       const size = this.#wanted.get(key)?.size ?? 0;

@@ -4,14 +4,14 @@ import { oneOf } from '../options.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** The crash happens during one of this many next disk writes. */
+/** An injected crash happens at a random one of this many upcoming disk writes. */
 const crashWithin = 40;
-/** Free bytes left on a full disk. */
+/** The upper bound on the free bytes that the `fullDisk` fault leaves. */
 const leftBytesMax = 4096;
 
 type DiskFaultKind = 'diskFailure' | 'slowDisk' | 'fullDisk' | 'diskCrash' | 'diskPowerCut';
 
-/** What goes wrong with disks. */
+/** The disk faults that the simulator can inject, by kind. */
 export function diskFaults(world: World): Readonly<Record<DiskFaultKind, Begin>> {
   return {
     diskFailure: (node, random) => {
@@ -37,7 +37,7 @@ export function diskFaults(world: World): Readonly<Record<DiskFaultKind, Begin>>
   };
 }
 
-/** The process, or the machine, ends in the middle of one of the next changes of its disk. */
+/** Kills the daemon, or cuts the machine's power, at one of its next disk writes. */
 function crashInWrite(
   world: World,
   node: SimNode,

@@ -6,7 +6,7 @@ import { oneOf } from '../options.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
-/** How long a call of a slow engine takes at most, in virtual milliseconds. */
+/** The maximum latency of an engine call during the `engineSlow` fault, in virtual milliseconds. */
 const slowCallMs = 8000;
 
 type EngineFault =
@@ -21,7 +21,10 @@ type EngineFault =
   | 'registryDown'
   | 'imageDropped';
 
-/** What goes wrong with engines, their containers and their registry. */
+/**
+ * The faults of Docker Engines, containers and the image registry that the simulator can inject, by
+ * kind.
+ */
 export function engineFaults(world: World): Readonly<Record<EngineFault, Begin>> {
   return {
     containerExit: (node, random) =>
@@ -67,7 +70,7 @@ export function engineFaults(world: World): Readonly<Record<EngineFault, Begin>>
   };
 }
 
-/** Does something to a running container that `suits`. */
+/** Applies a fault to a random running container that passes the `suits` filter. */
 function toContainer(
   node: SimNode,
   random: Random,

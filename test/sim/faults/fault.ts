@@ -1,10 +1,13 @@
 import type { Random } from '../../../common/pure/random.ts';
 import type { SimNode } from '../sim-node.ts';
 
-/** Ends a fault; called once. */
+/** A function that heals an injected fault. It is called once. */
 export type End = () => void;
 
-/** Begins a fault at `node`; undefined when what it needs is not there. */
+/**
+ * Injects a fault at `node` and returns the function that heals it; undefined if the fault does not
+ * apply there now.
+ */
 export type Begin = (node: SimNode, random: Random) => End | undefined;
 
 export const noEnd: End = () => undefined;

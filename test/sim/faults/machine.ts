@@ -5,7 +5,10 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 
 const hourMs = 3_600_000;
-/** Delay between a daemon's crash and the container exit that it misses. */
+/**
+ * The delay between a daemon's crash and the container exit that it misses, in virtual
+ * milliseconds.
+ */
 const whileAwayMs = 100;
 
 type MachineFault =
@@ -54,7 +57,7 @@ function kill(world: World, node: SimNode): End | undefined {
   };
 }
 
-/** Whether the manager ends while a service is being updated. */
+/** Records, for coverage, that a manager is being killed while a service update is in progress. */
 function noteUpdates(world: World): void {
   const services = world.manager?.view.services() ?? [];
   const isUpdating = services.some(({ lifecycle }) => lifecycle?.message.includes('in progress'));

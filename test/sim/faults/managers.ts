@@ -4,7 +4,10 @@ import type { SimNode } from '../sim-node.ts';
 import type { World } from '../world.ts';
 import type { Begin, End } from './fault.ts';
 
-/** A thread that is always late runs for a moment every so often, in virtual milliseconds. */
+/**
+ * The range of the pauses of a starved consensus thread, which runs only briefly between them, in
+ * virtual milliseconds.
+ */
 const lateMsMin = 60;
 const lateMsMax = 400;
 const awakeMs = 1;
@@ -67,7 +70,9 @@ function stallConsensus({ daemon }: SimNode): End | undefined {
   };
 }
 
-/** The thread of consensus is late at each wake-up. */
+/**
+ * Starves the consensus thread: pauses it repeatedly, and lets it run for only a moment in between.
+ */
 function delayConsensus(world: World, { daemon }: SimNode, random: Random): End | undefined {
   if (daemon?.consensus === undefined || daemon.thread.isPaused) return undefined;
   const { thread } = daemon;
@@ -125,7 +130,7 @@ function loseLog(world: World, node: SimNode): End | undefined {
 export function canSpare(world: World, node: SimNode): boolean {
   const managers = world.nodes.filter((one) => world.isManager(one));
   const others = managers.filter((one) => one !== node);
-  // One that is about to leave serves until it does.
+  // A manager that is about to leave still serves, but must not be counted on for the quorum.
   if (managers.some(isLeaving) || world.changingRole.size > 0) return false;
   const ids = managers.flatMap(({ daemon }) => daemon?.identity?.raftId ?? []);
   const confState = world.leader?.daemon?.consensus?.confState;
@@ -149,7 +154,7 @@ function isLeaving({ nodeId }: SimNode): boolean {
   return nodeId === '';
 }
 
-/** Two groups of machines, with a manager in each. */
+/** Partitions the machines into two random groups, each with at least one manager. */
 function part(world: World, random: Random, isBothWays: boolean): End | undefined {
   const managers = world.nodes.filter((node) => world.isManager(node));
   if (managers.length < 2) return undefined;

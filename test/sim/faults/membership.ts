@@ -100,13 +100,14 @@ function leaveManager({ world, admin, owner }: People, node: SimNode): Steps | u
   };
 }
 
-/** A manager is demoted, removed, and comes back as a new one. */
+/** Demotes and removes a manager, then joins its machine again as a new manager. */
 function replaceManager({ world, admin, owner }: People, node: SimNode): Steps | undefined {
   if (!canSpare(world, node)) return undefined;
   const { nodeId } = node;
   return {
     first: async () => {
-      // No row shows the demotion before it has arrived.
+      // Mark the node as changing its role now, because the store shows the demotion only once it
+      // is applied.
       world.changingRole.add(node);
       await admin.remove(nodeId);
       world.changingRole.delete(node);

@@ -37,11 +37,11 @@ export type Action =
       readonly arrived: boolean;
     };
 
-/** Lets a group do more than its members can: grow. */
+/** The Raft group that simulated actions are performed on, with a way to add members. */
 export interface ActionTarget {
   readonly group: RaftGroup;
   addMember(): void;
-  /** Called with whatever a member says is ready, before it is done. */
+  /** Called with each `Ready` of a Raft member, before it is processed. */
   readonly onReady: Parameters<RaftGroup['ready']>[1];
 }
 
@@ -51,7 +51,10 @@ type OfKind<Kind extends Action['kind']> = Extract<Action, { readonly kind: Kind
 type OnMessage = OfKind<'deliver-one' | 'duplicate-one' | 'drop-one'>;
 type OnMember = Exclude<Action, OnMessage | OfKind<'add-nodes'>>;
 
-/** How to perform an action on a member, and how to print its arguments. */
+/**
+ * The handler for one kind of action on a Raft member: how to perform it, and how to print its
+ * script arguments.
+ */
 interface Doing<Kind extends OnMember['kind']> {
   run(target: ActionTarget, member: ScriptMember, action: OfKind<Kind>): void;
   words(action: OfKind<Kind>): string;
@@ -130,7 +133,7 @@ function doingOf(action: OnMember): Doing<OnMember['kind']> {
   return doings[action.kind] as Doing<OnMember['kind']>;
 }
 
-/** The action as the command of a script. */
+/** Formats an action on a Raft group as a test script command. */
 export function describeAction(action: Action): string {
   if (action.kind === 'add-nodes') return 'add-nodes 1';
   if ('at' in action) return `${action.kind} ${action.at}`;

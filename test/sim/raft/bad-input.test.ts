@@ -90,7 +90,8 @@ describe('a member in the middle of the life of a group, that hears whatever a m
         try {
           for (const [lie, offset] of lies) {
             const before = member.node.status().hardState;
-            // Near its own term, so that more than the term is looked at.
+            // Use a term near the member's own, so that the message is not rejected for its term
+            // alone.
             const isNear = Number.isSafeInteger(lie.term) && lie.term > 0;
             const term = isNear ? Math.max(0, before.term + offset) : lie.term;
             member.node.step({ ...lie, to: member.id, term });

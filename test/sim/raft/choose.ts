@@ -22,17 +22,20 @@ const transitions: readonly Transition[] = [
   'ConfChangeTransitionJointExplicit',
 ];
 
-/** Beyond so many messages the oldest are lost, as in a queue that is full. */
+/**
+ * The maximum number of Raft messages in flight. Beyond it the oldest are dropped, as from a full
+ * queue.
+ */
 const messagesMax = 150;
 
-/** Decides, one after another, what happens next to a group. */
+/** Draws the next random action of a Raft simulation, one step at a time. */
 export class Chooser {
   readonly #random: Random;
   readonly #setup: Setup;
   readonly #group: RaftGroup;
   readonly #kinds: readonly (keyof Weights)[];
   readonly #total: number;
-  /** Members between whom and the rest nothing is delivered. */
+  /** The Raft members that are partitioned from the rest of the group. */
   #cutOff: ReadonlySet<MemberId> = new Set();
   #commands = 0;
   #reads = 0;
@@ -123,7 +126,9 @@ export class Chooser {
     return { kind: isCut ? 'drop-one' : 'deliver-one', at };
   }
 
-  /** Only what goes from one member to another can be lost or come twice. */
+  /**
+   * Picks a Raft message to drop or duplicate. Local messages from a member to itself are exempt.
+   */
   #onMessage(kind: 'drop-one' | 'duplicate-one'): Action | undefined {
     const at = this.#random.below(Math.max(1, this.#group.messages.length));
     const one = this.#group.messages[at];
@@ -165,7 +170,10 @@ export class Chooser {
       : { kind: 'report-snapshot', id, peer, arrived: this.#random.below(2) === 0 };
   }
 
-  /** Not an action of its own: it decides what is delivered from now on. */
+  /**
+   * Starts or heals a random network partition. It returns no action, and only affects which later
+   * messages are delivered.
+   */
   #partition(): undefined {
     const ids = this.#group.members.map(({ id }) => id);
     const isHealed = this.#random.below(2) === 0;

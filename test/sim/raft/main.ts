@@ -4,12 +4,16 @@ import { scriptOf, shrink } from './shrink.ts';
 import { Sometimes } from './sometimes.ts';
 
 /**
- * Runs simulated groups of the Raft library: `--seed N`, or from `--first N` on for `--minutes M` or so many seeds
- * (`--count`). Prints what was reached, and for each seed that fails the shortest script found that fails in the same
- * way; with `--bail` it ends at the first one, without a script.
+ * Runs simulations of the Raft library: one with `--seed N`, or consecutive seeds from `--first N`
+ * for `--minutes M` or `--count N`. Prints the rare branches reached and, for each failing seed,
+ * the shortest script found that fails in the same way. With `--bail` it stops at the first
+ * failure, without a script.
  */
 
-/** Every so many seeds are traced, which costs time, to see in which branches they were. */
+/**
+ * One in this many seeds runs with Raft tracing, which is slow, to count the rare branches that it
+ * reaches.
+ */
 const tracedEvery = 10;
 
 const { values } = parseArgs({

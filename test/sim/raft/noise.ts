@@ -17,7 +17,7 @@ const kinds: readonly NoiseKind[] = [
   'future',
 ];
 
-/** No group here ever has a member of this id. */
+/** A Raft member id that no simulated group ever contains. */
 const strangerId: MemberId = 99;
 
 /**
@@ -31,7 +31,10 @@ const termsToCome: readonly number[] = [2 ** 33, 2 ** 48, 2 ** 52];
 
 const pastMax = 400;
 
-/** An invalid message for a member. With `refused`, the member must reject it explicitly. */
+/**
+ * An invalid Raft message for a member. If `refused` is set, the member must reject the message
+ * with that outcome.
+ */
 export interface Noise {
   readonly kind: NoiseKind;
   readonly to: MemberId;
@@ -50,7 +53,7 @@ export class NoiseSource {
     this.#group = group;
   }
 
-  /** Remembers what is under way. */
+  /** Samples the Raft messages in flight, as material for later invalid messages. */
   listen(): void {
     for (const one of this.#group.messages) {
       const isKnown = isOwn(one) || one.to > this.#group.members.length;

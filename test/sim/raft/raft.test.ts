@@ -15,7 +15,10 @@ import { Sometimes } from './sometimes.ts';
 const smokeSeeds = 1200;
 const freshSeeds = 400;
 
-/** A seed for a branch that the others miss: a snapshot that waits until its recipient responds. */
+/**
+ * A seed that reaches a Raft branch that the others miss: the leader delays a snapshot until the
+ * follower responds.
+ */
 const rareSeed = 4116;
 
 function expectToHold(seed: number, result: RunResult): void {
@@ -65,7 +68,7 @@ describe('a run that fails', { tags: ['long'] }, () => {
     expect(shrunk.actions.map(({ kind }) => kind)).toEqual(['restart', 'propose']);
     const script = scriptOf(shrunk);
     expect(script).toMatch(/^# planted\nadd-nodes /);
-    // Whatever is printed, the interpreter knows every command.
+    // Check only that the script interpreter understands every command, whatever the output is.
     expect(renderDirectives(script, interpreterOf('planted.txt'))).toContain('restart');
   });
 

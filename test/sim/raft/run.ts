@@ -12,7 +12,10 @@ import { drawSetup, startOf, type Setup } from './setup.ts';
 import { foldHash, Violation, Watch } from './watch.ts';
 
 export interface Failure {
-  /** R1 to R12, S6, L1; `invariant` for one of the library's own. */
+  /**
+   * The code of the broken invariant (R1 to R12, S6 or L1), or `invariant` if an assertion of the
+   * Raft library failed.
+   */
   readonly invariant: string;
   readonly detail: string;
 }
@@ -25,7 +28,10 @@ export interface RunResult {
   readonly reads: number;
 }
 
-/** A new member knows nothing: the log and the configuration come from the leader. */
+/**
+ * The empty initial state of a newly added Raft member, which gets its log and configuration from
+ * the leader.
+ */
 const emptyStart: Snapshot = {
   data: new Uint8Array(0),
   index: 0,
@@ -33,7 +39,10 @@ const emptyStart: Snapshot = {
   confState: { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
 };
 
-/** A log of hundreds of entries may be behind, and go over one entry a round trip. */
+/**
+ * The maximum number of rounds for a healed Raft group to converge. A follower may lag by hundreds
+ * of entries and receive only one per round trip.
+ */
 const healingRounds = 3000;
 
 /** A Raft group with its invariant checker. */
@@ -62,7 +71,7 @@ export class World implements ActionTarget {
     );
   }
 
-  /** Performs the action and checks the affected member. */
+  /** Performs one action on the Raft group and checks the invariants of the affected member. */
   do(action: Action): void {
     const concerned = 'at' in action ? this.group.messages[action.at]?.to : undefined;
     if (action.kind === 'read-index') this.watch.readAsked(action.context);
@@ -71,7 +80,9 @@ export class World implements ActionTarget {
     if (id !== 0) this.watch.check(id);
   }
 
-  /** Ends all faults. The group must then commit again, and every member must apply the entry. */
+  /**
+   * Ends all faults. The Raft group must then commit a new entry, and every member must apply it.
+   */
   heal(): void {
     for (const { id, node } of this.group.members) {
       for (const peer of this.group.members) node.reportSnapshot(peer.id, false);
@@ -87,7 +98,7 @@ export class World implements ActionTarget {
 
   #calmRound(pace: Random): void {
     for (const { id } of this.group.members) {
-      // Members do not tick in step forever.
+      // Skip some ticks at random, so that the members' election timers do not stay in lockstep.
       if (pace.below(3) > 0) this.do({ kind: 'tick', id });
     }
     for (const { id } of this.group.members) this.#work(id);
@@ -107,7 +118,10 @@ export class World implements ActionTarget {
     }
   }
 
-  /** One leader, and all members of its configuration have applied all that it has. */
+  /**
+   * True if the Raft group has a leader, and all members of its configuration have applied its
+   * whole log.
+   */
   #isConverged(round: number): boolean {
     const leaders = this.group.members.filter(
       ({ node }) => node.softState.role === 'StateLeader' && node.status().progress.size > 0,
@@ -149,7 +163,9 @@ export function runSeed(seed: number, trace: Trace = silentTrace): RunResult {
   return { setup, actions, failure, committed, reads: answered };
 }
 
-/** Plays these actions; what follows after the last is calm. */
+/**
+ * Replays actions on a fresh Raft group and then heals it. Returns the invariant failure, if any.
+ */
 export function replayActions(setup: Setup, actions: readonly Action[]): Failure | undefined {
   const world = new World(setup);
   return failureOf(() => {

@@ -52,7 +52,10 @@ describe('the search', () => {
   });
 });
 
-/** Does the same, by numbers and step by step, and compares all members and all that is on its way. */
+/**
+ * Takes the same random walk through the search's numbered states and through a real Raft group,
+ * and compares members and in-flight messages after each step.
+ */
 function walkBoth(scope: Scope, random: Random): void {
   const search = new Search(scope);
   const player = new WayPlayer(scope, search);
@@ -88,7 +91,7 @@ function walkBoth(scope: Scope, random: Random): void {
   }
 }
 
-/** What is planted, where the search finds it, and as what. */
+/** Each planted Raft bug, the search scope that finds it, and the invariants that it may break. */
 const bugs: readonly (readonly [name: string, scope: string, invariants: RegExp])[] = [
   ['double-vote', 'elections', /R1|R7/],
   ['vote-told-before-it-is-durable', 'async-votes', /R1/],
@@ -127,7 +130,7 @@ describe('a bug', () => {
     const script = stdout.slice(stdout.indexOf('# '));
     expect(script).toMatch(invariants);
     expect(script).toContain('\nadd-nodes ');
-    // The library without the bug knows every command of it.
+    // The printed failure script must also run on the Raft library without the planted bug.
     expect(renderDirectives(script, interpreterOf('found.txt'))).toContain('process-ready');
   });
 });

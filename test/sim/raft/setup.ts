@@ -3,17 +3,20 @@ import type { RaftOptions } from '../../../manager/raft/config.ts';
 import { silentTrace, type Trace } from '../../../manager/raft/trace.ts';
 import type { Snapshot } from '../../../manager/raft/snapshot.ts';
 
-/** What a run begins with, and what may happen in it: chosen by the seed, so that runs differ in kind. */
+/**
+ * The initial state and fault rates of one Raft simulation. They are drawn from the seed, so that
+ * runs differ in their mix of faults.
+ */
 export interface Setup {
   readonly voters: number;
   readonly membersMax: number;
   readonly steps: number;
   readonly options: Omit<RaftOptions, 'id' | 'storage' | 'applied'>;
-  /** Likelihoods, relative to one another. */
+  /** The relative probability of each kind of action on the Raft group. */
   readonly weights: Weights;
-  /** A write that could be done is put off with this likelihood. */
+  /** The probability that a pending storage write is postponed. */
   readonly slowDisk: number;
-  /** A message other than the oldest of its bag is taken with this likelihood. */
+  /** The probability that a random in-flight Raft message is delivered instead of the oldest. */
   readonly reorder: number;
 }
 
@@ -36,7 +39,10 @@ export interface Weights {
   readonly partition: number;
 }
 
-/** Scripts begin the same way, so what a run does can be replayed as one. */
+/**
+ * The election timeout in ticks. It equals the one in Raft test scripts, so that a simulation can
+ * be replayed as a script.
+ */
 const electionTicks = 3;
 
 export function startOf(setup: Setup): Snapshot {

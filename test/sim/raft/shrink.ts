@@ -9,7 +9,7 @@ export interface Shrunk {
   readonly failure: Failure;
 }
 
-/** What can be written as a script. */
+/** The parts of a failing Raft simulation that are needed to write it as a test script. */
 export interface Told extends Pick<Shrunk, 'actions' | 'failure'> {
   readonly setup: Pick<Setup, 'voters' | 'options'>;
 }
@@ -40,7 +40,10 @@ export function shrink(
   return { setup, actions, failure: replay(setup, actions) ?? failure };
 }
 
-/** A script, in the format of the vectors, that does the same; its output is written by replaying it. */
+/**
+ * Writes a failing Raft simulation as a script in etcd's data-driven format. The expected output is
+ * left empty; replaying the script fills it in.
+ */
 export function scriptOf({ setup, actions, failure }: Told): string {
   const { options } = setup;
   const voters = Array.from({ length: setup.voters }, (_, position) => position + 1);
@@ -64,7 +67,10 @@ export function scriptOf({ setup, actions, failure }: Told): string {
   return `${title}\n${commands.map((command) => `${command}\n----\n`).join('\n')}`;
 }
 
-/** A member that comes later has the options of the first ones. */
+/**
+ * Formats an action as a script command. An `add-nodes` command gets the same Raft options as the
+ * initial members.
+ */
 function commandOf(action: Action, options: readonly string[]): string {
   const command = describeAction(action);
   return action.kind === 'add-nodes' ? [command, ...options].join(' ') : command;

@@ -56,7 +56,10 @@ export const rareBranches: Readonly<Record<string, RegExp>> = {
   'a lower term is ignored': /message with lower term/,
 };
 
-/** Counts, over many runs, in which branches they were. */
+/**
+ * Counts how often simulations reach each rare branch of the Raft library, by matching its log
+ * lines.
+ */
 export class Sometimes {
   readonly #seen = new Map<string, number>(Object.keys(rareBranches).map((name) => [name, 0]));
 

@@ -19,10 +19,13 @@ export class Violation extends Error {
 
 interface Chosen {
   readonly term: number;
-  /** The term in which it was first applied: it was committed in that one, or before. */
+  /**
+   * The term in which the Raft entry was first applied. It was committed in that term or an earlier
+   * one.
+   */
   readonly knownIn: number;
   readonly data: Uint8Array;
-  /** The state machine after it. */
+  /** The state machine's state after this entry was applied. */
   readonly state: Uint8Array;
 }
 
@@ -34,7 +37,7 @@ export const foldHash: Fold = (state, command) => {
   return Uint8Array.of(hash & 255, (hash >>> 8) & 255, (hash >>> 16) & 255, hash >>> 24);
 };
 
-/** How much a leader may hold, as the group was told. */
+/** The Raft group's configured flow-control limits, which the checker enforces on the leader. */
 export interface WatchLimits {
   readonly inflightMessagesMax: number;
 }
@@ -43,21 +46,24 @@ export interface WatchLimits {
 export class Watch implements MemberObserver {
   readonly #group: RaftGroup;
   readonly #limits: WatchLimits;
-  /** R2: by index and term, the one entry that ever had them, and the term before it. */
+  /**
+   * For the Log Matching check (R2): the data of every entry ever written, and the term of the
+   * entry before it, by index and term.
+   */
   readonly #written = new Map<string, { readonly data: string; readonly before: number }>();
-  /** R4: what is decided, by index. */
+  /** For the State Machine Safety check (R4): the committed entry at each log index. */
   readonly #chosen = new Map<number, Chosen>();
   #lastChosen: number;
-  /** R1. */
+  /** For the Election Safety check (R1): the leader of each term. */
   readonly #leaders = new Map<number, MemberId>();
-  /** R6: the highest index that any leader has committed. */
+  /** For the commit quorum check (R6): the highest index that any leader has committed. */
   #committed: number;
-  /** R7: what each disk said last. */
+  /** The hard state that each member last persisted, for checking that it never goes back (R7). */
   readonly #hardStates = new Map<MemberId, HardState>();
   readonly #commits = new Map<MemberId, { readonly life: number; readonly commit: number }>();
-  /** Reads that were asked for: what was committed then. */
+  /** The commit index at the time of each ReadIndex request, by request context. */
   readonly #reads = new Map<number, number>();
-  /** Reads that were answered. */
+  /** The number of ReadIndex requests that were answered. */
   answered = 0;
 
   constructor(group: RaftGroup, start: Snapshot, limits: WatchLimits) {
@@ -127,7 +133,7 @@ export class Watch implements MemberObserver {
     }
   }
 
-  /** Looks at a member to which something has just happened. */
+  /** Checks the Raft invariants for a member that an action has just affected. */
   check(id: MemberId): void {
     const member = this.#group.members[id - 1];
     if (member === undefined) return;
@@ -189,7 +195,10 @@ export class Watch implements MemberObserver {
     return found === term || found === 'compacted';
   }
 
-  /** R3: a new leader has everything that was committed before its term. It may learn late that it was elected, when another has already led in a later term. */
+  /**
+   * Checks invariant R3: a new leader has everything that was committed before its term. It may
+   * learn late that it was elected, when another has already led in a later term.
+   */
   #checkComplete(member: ScriptMember, leaderTerm: number): void {
     for (let index = this.#lastChosen; index > this.#lastChosen - 20; index -= 1) {
       const chosen = this.#chosen.get(index);
