@@ -9,7 +9,7 @@ export interface FileReport {
   readonly durationMs: number;
   readonly passed: number;
   readonly failed: number;
-  /** Includes `withoutShared`. */
+  /** The number of skipped tests, including those in `withoutShared`. */
   readonly skipped: number;
   /** Tests that were skipped because ../shared/reference is absent. */
   readonly withoutShared: number;

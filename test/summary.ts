@@ -11,14 +11,14 @@ interface Counts {
   readonly skipped: number;
 }
 
-/** One check or one vitest project. */
+/** The result of one check or one vitest project of a test run. */
 interface Part extends Counts {
   readonly name: string;
   readonly seconds: number;
   readonly files: readonly FileReport[];
 }
 
-/** How much of a failure is repeated at the end of the log. */
+/** The number of characters of each failure that are repeated at the end of the log. */
 const failureChars = 1500;
 const slowestFiles = 10;
 

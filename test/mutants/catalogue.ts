@@ -5,7 +5,7 @@ import { quorumMutants } from './quorums.ts';
 import { replicationMutants } from './replication.ts';
 import { storageMutants } from './storage.ts';
 
-/** All planted bugs. */
+/** All mutants (deliberate bugs) that the mutation test applies. */
 export const catalogue: readonly Mutant[] = [
   ...electionMutants,
   ...quorumMutants,

@@ -1,6 +1,6 @@
 import { inFile, type Mutant } from './mutant.ts';
 
-/** Votes, terms, leases and roles. */
+/** Mutants of Raft elections: votes, terms, leases and roles. */
 export const electionMutants: readonly Mutant[] = [
   ...inFile('manager/raft/election.ts', [
     {

@@ -21,10 +21,10 @@ const page = join(root, 'docs/mutants.md');
 
 const leastKilled = 0.95;
 
-/** A suite that takes so much longer than without a bug hangs. */
+/** A suite counts as hung when it takes this many times longer than on the unmodified code. */
 const slowerMax = 8;
 const limitMsMin = 180_000;
-/** Without a bug. */
+/** Timeout in milliseconds for a suite's first run, on the unmodified code. */
 const limitMsFirst = 600_000;
 
 const { values } = parseArgs({
@@ -50,7 +50,10 @@ function wanted(): readonly Mutant[] {
   return mutants;
 }
 
-/** How long each suite may take, by how long it takes on the tree as it is. @throws if it does not pass. */
+/**
+ * Runs each suite on the unmodified tree, and derives its timeout from the duration. @throws if a
+ * suite fails
+ */
 async function limitsOf(tree: Tree, suites: readonly Suite[]): Promise<ReadonlyMap<Suite, number>> {
   const limits = new Map<Suite, number>();
   for (const suite of suites) {

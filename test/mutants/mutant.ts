@@ -1,18 +1,21 @@
-/** One planted bug: in one file, a text that stands there exactly once becomes another. */
+/** A deliberate bug: replaces a text that occurs exactly once in one source file. */
 export interface Mutant {
-  /** What goes wrong, in kebab-case; unique in the catalogue. */
+  /** The mutant's unique name, which describes the bug in kebab-case. */
   readonly name: string;
-  /** From the root of the repository. */
+  /** The mutated file, relative to the repository root. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
-  /** Why that is wrong: a section of the paper or the thesis, or where it really happened. */
+  /** Why the mutation is a bug: a section of the Raft paper or thesis, or a real incident. */
   readonly reason: string;
-  /** Why no suite can find it, if none does. */
+  /** For a mutant that survives, why no test suite can detect it. */
   readonly survives?: string;
 }
 
-/** Core is the Raft library, log is what a member keeps on disk, driver is what connects them. */
+/**
+ * The part that a mutant changes: `core` is the Raft library, `log` its disk storage, and `driver`
+ * the code between them.
+ */
 export type MutantGroup = 'core' | 'log' | 'driver';
 
 const logFiles = ['manager/consensus/wal/', 'manager/consensus/storage.ts'];
@@ -22,15 +25,12 @@ export function groupOf({ file }: Mutant): MutantGroup {
   return logFiles.some((path) => file.startsWith(path)) ? 'log' : 'driver';
 }
 
-/** Planted bugs of one file. */
+/** Declares several mutants of one source file. */
 export function inFile(file: string, mutants: readonly Omit<Mutant, 'file'>[]): readonly Mutant[] {
   return mutants.map((mutant) => ({ ...mutant, file }));
 }
 
-/**
- * The text of a file with the bug in it.
- * @throws if the place is not there, or not the only one: the catalogue must follow the code.
- */
+/** Applies a mutant to a file's text. @throws unless the text to replace occurs exactly once */
 export function planted(text: string, { name, file, from, to }: Mutant): string {
   const at = text.indexOf(from);
   if (at < 0) throw new Error(`${name}: its text is not in ${file} any more`);

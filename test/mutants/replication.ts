@@ -1,6 +1,6 @@
 import { inFile, type Mutant } from './mutant.ts';
 
-/** Entries, commit, progress and limits. */
+/** Mutants of Raft log replication: entries, commit, follower progress and limits. */
 export const replicationMutants: readonly Mutant[] = [
   ...inFile('manager/raft/core.ts', [
     {

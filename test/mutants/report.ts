@@ -2,7 +2,7 @@ import { groupOf, type Mutant, type MutantGroup } from './mutant.ts';
 import type { Verdict } from './runner.ts';
 import type { Suite } from './suites.ts';
 
-/** What each suite said to one planted bug, by the suite's name. */
+/** The verdict of each test suite on one mutant, by suite name. */
 export interface Judged {
   readonly mutant: Mutant;
   readonly verdicts: ReadonlyMap<string, Verdict>;
@@ -14,7 +14,7 @@ export function isKilled({ verdicts }: Judged): boolean {
 
 const cells: Readonly<Record<Verdict, string>> = { passed: '–', failed: '✔', hung: '✔ (hangs)' };
 
-/** Who killed what, as a Markdown table of one group. */
+/** Formats a Markdown table of which suite killed which mutant of one group. */
 function tableOf(judged: readonly Judged[], suites: readonly Suite[]): string {
   const names = suites.map(({ name }) => name);
   const head = ['mutant', ...names];
@@ -34,7 +34,7 @@ function countsOf(judged: readonly Judged[], suites: readonly Suite[]): string {
   return `${killed} of ${judged.length} killed (${bySuite.join(', ')})`;
 }
 
-/** Tables and totals of all groups, and who survived. */
+/** Formats the tables and totals of all mutant groups, and lists the surviving mutants. */
 export function reportOf(judged: readonly Judged[], suites: readonly Suite[]): string {
   const groups: readonly MutantGroup[] = ['core', 'log', 'driver'];
   const parts = groups.flatMap((group) => {
@@ -50,7 +50,7 @@ export function reportOf(judged: readonly Judged[], suites: readonly Suite[]): s
 
 const heading = '\n## Measured\n';
 
-/** The page with these figures in place of those that it had. */
+/** Returns the text of docs/mutants.md with its results replaced by `measured`. */
 export function pageWith(page: string, measured: string): string {
   const [before = ''] = page.split(heading);
   return `${before}${heading}\n${measured}\n`;

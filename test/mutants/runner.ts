@@ -2,13 +2,13 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { vectorsDirectory } from '../lib/raft/vectors-place.ts';
 import type { Suite } from './suites.ts';
 
-/** Ended with 0; did not; or did not end. */
+/** The outcome of a test suite: it exited with 0, exited with an error, or timed out. */
 export type Verdict = 'passed' | 'failed' | 'hung';
 
 export interface Outcome {
   readonly verdict: Verdict;
   readonly ms: number;
-  /** The end of what it printed. */
+  /** The last part of the suite's output. */
   readonly output: string;
 }
 
@@ -16,11 +16,11 @@ export interface Outcome {
 const heapMegabytesMax = 1024;
 const outputCharsMax = 20_000;
 
-/** Runs suites; what still runs when it is disposed of is ended, with all that it began. */
+/** Runs test suites. Disposal kills those that still run, including their child processes. */
 export class Runner implements Disposable {
   readonly #running = new Set<ChildProcess>();
 
-  /** Runs a suite in a tree, for so long at most. */
+  /** Runs a test suite in the directory `tree`, for at most `limitMs`. */
   async run(suite: Suite, tree: string, limitMs: number): Promise<Outcome> {
     const started = performance.now();
     let output = '';
@@ -46,7 +46,7 @@ export class Runner implements Disposable {
     const child = spawn(process.execPath, [heap, ...command], {
       cwd: tree,
       env: { ...process.env, ...place },
-      // A group of its own, so that all of it can be ended.
+      // Give the suite its own process group, so that its children can be killed with it.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     });

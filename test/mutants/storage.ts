@@ -1,6 +1,6 @@
 import { inFile, type Mutant } from './mutant.ts';
 
-/** What a member keeps on disk: the log, snapshots, identity. */
+/** Mutants of a Raft member's storage: the log, snapshots and the identity file. */
 export const storageMutants: readonly Mutant[] = [
   ...inFile('manager/consensus/wal/scan.ts', [
     {

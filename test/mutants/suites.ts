@@ -3,19 +3,24 @@ import { join } from 'node:path';
 import { ownScripts, vectorsDirectory } from '../lib/raft/vectors-place.ts';
 import type { MutantGroup } from './mutant.ts';
 
-/** One way to find a bug. */
+/** A test suite that is run against mutants. */
 export interface Suite {
   readonly name: string;
-  /** It can only find what is wrong there. */
+  /** The group of mutants that this suite can detect. */
   readonly group: MutantGroup;
-  /** Arguments of node, for one process after the other until one fails: cheap ones first. */
+  /**
+   * The `node` arguments of each process to run, cheapest first. The first failure ends the suite.
+   */
   readonly commands: readonly (readonly string[])[];
 }
 
 /** Number of simulation seeds per mutant. They are fixed, so that results are reproducible. */
 const simulatedSeeds = 300;
 
-/** Of each scope, the shortest executions first: the whole search would take as long as all else together. */
+/**
+ * The number of states that the model checker explores per scope, shortest executions first. A full
+ * search would take as long as all other suites together.
+ */
 const searchedStates = 10_000;
 
 /** Timeout of one test. It is generous, so that a busy machine does not count as a kill. */
@@ -26,13 +31,13 @@ const search = 'test/search/raft/main.ts';
 /** Exhaustive tests over every byte, length and call, which take seconds of CPU each. */
 const longTests = ['wal/damage', 'storage', 'driver'].map((name) => `consensus/${name}.test.ts`);
 
-/** All others of the log. */
+/** The Raft log's test files, except the exhaustive ones. */
 function shortTests(tree: string): readonly string[] {
   const names = readdirSync(join(tree, 'test/unit/manager/consensus/wal'));
   return names.map((name) => `consensus/wal/${name}`).filter((path) => !longTests.includes(path));
 }
 
-/** Of the driver over a log; cheap ones first. */
+/** The test files of the consensus driver, cheapest first. */
 function driverTests(tree: string): readonly string[] {
   const names = readdirSync(join(tree, 'test/unit/manager/consensus'));
   const tests = names.filter((name) => name.endsWith('.test.ts') && name !== 'storage.test.ts');
@@ -53,7 +58,7 @@ function unitTests(...paths: readonly string[]): readonly string[] {
   ];
 }
 
-/** In the order in which they run. */
+/** All test suites for mutants, in the order in which they run. */
 export function suitesOf(tree: string): readonly Suite[] {
   const scripts = vectorsDirectory() === undefined ? [ownScripts] : [];
   const seeds = ['--first', '1', '--count', String(simulatedSeeds), '--bail'];

@@ -14,21 +14,22 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { planted, type Mutant } from './mutant.ts';
 
-/** The tree that this file is in. */
+/** The root of the repository that contains this file. */
 export const root: string = fileURLToPath(new URL('../..', import.meta.url));
 
-/** What git knows of the tree, and what is new in it. */
+/** Runs git in the repository and returns its output. */
 function git(...args: readonly string[]): string {
   return execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 1 << 26 }).trim();
 }
 
-/** A copy of the tree in which one bug at a time is planted. */
+/** A copy of the repository to which one mutant at a time is applied. */
 export class Tree implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'shoal-mutants-'));
 
   constructor() {
     for (const file of git('ls-files', '-co', '--exclude-standard').split('\n')) this.#copy(file);
-    // Links of its own: what tools keep beside the packages is not shared.
+    // Link each package separately, so that tool caches in node_modules are not shared with the
+    // copy.
     const packages = join(root, 'node_modules');
     mkdirSync(join(this.path, 'node_modules'));
     for (const name of readdirSync(packages)) {
@@ -36,7 +37,7 @@ export class Tree implements Disposable {
     }
   }
 
-  /** Puts the bug in, runs, and takes it out again. */
+  /** Applies `mutant`, calls `run`, and restores the file. */
   async with<Result>(mutant: Mutant, run: () => Promise<Result>): Promise<Result> {
     const path = join(this.path, mutant.file);
     const text = readFileSync(path, 'utf8');
@@ -55,7 +56,7 @@ export class Tree implements Disposable {
   #copy(file: string): void {
     const to = join(this.path, file);
     mkdirSync(dirname(to), { recursive: true });
-    // A file that was removed and is not committed yet is none.
+    // Skip files that git tracks but that were deleted in the working tree.
     try {
       copyFileSync(join(root, file), to);
     } catch (error) {

@@ -15,7 +15,7 @@ export const quiet: Expected = { name: 'quiet', replicas: 0 };
 const web: Expected = { name: 'web', replicas: 4, port: 8101 };
 const back: Expected = { name: 'back', replicas: 2 };
 const passing = ['web', 'back', 'flaky', 'once', 'every'];
-/** Changes of a label that `changeOften` makes. */
+/** The number of label changes that `changeOften` makes. */
 export const smallChanges = 300;
 
 /** Creates the services that stay for the whole run. */
@@ -26,7 +26,10 @@ export async function createLasting(rig: Rig): Promise<void> {
   await rig.untilRunning('lasting', 2);
 }
 
-/** One of each kind: published, plain, one that fails all the time, one that ends, one on every node. */
+/**
+ * Creates one short-lived service of each kind: published, plain, always failing, exiting, and
+ * global.
+ */
 export async function createPassing(rig: Rig): Promise<void> {
   const kinds = [
     `--name web --replicas ${String(web.replicas)} -p 8101:80 --env GRACEFUL=1 --stop-grace-period 3s --update-parallelism 2 --update-monitor 100ms`,
@@ -45,7 +48,10 @@ export async function removePassing(rig: Rig): Promise<void> {
   for (const name of passing) await rig.docker(`service rm ${name}`);
 }
 
-/** Logs read to the end and given up in the middle, exec, a container of one's own, streams of events, a client that waits in vain. */
+/**
+ * Exercises the reading paths: complete and aborted log reads, exec, a plain container, event
+ * streams, and a client that waits for a stuck service.
+ */
 export async function look(rig: Rig, streams: EventStreams): Promise<void> {
   streams.open(10);
   await rig.docker('service logs --tail 5 back');
@@ -66,7 +72,7 @@ export async function look(rig: Rig, streams: EventStreams): Promise<void> {
   await removeStuck(rig);
 }
 
-/** The client was killed while it waited, or before it asked. */
+/** Removes the service `stuck` if it exists. Its client may have been killed before creating it. */
 async function removeStuck(rig: Rig): Promise<void> {
   const names = await rig.docker('service ls --format {{.Name}}');
   if (names.split('\n').includes('stuck')) await rig.docker('service rm stuck');
@@ -85,7 +91,7 @@ async function abandon(rig: Rig, command: string, afterMs: number): Promise<void
   await ended;
 }
 
-/** Many small changes: the log is to be compacted more than once. */
+/** Makes many small changes, so that the Raft log is compacted more than once. */
 export async function changeOften(rig: Rig, round: number): Promise<void> {
   const { socketPath } = rig.node;
   for (let count = 0; count < smallChanges; count += 1) {
@@ -120,7 +126,9 @@ export async function rollOut(rig: Rig, round: number): Promise<void> {
   }
 }
 
-/** Kills a container in one way each; all are replaced. */
+/**
+ * Ends three containers with `docker kill`, `rm -f` and `stop`, and waits until all are replaced.
+ */
 export async function killContainers(rig: Rig): Promise<void> {
   const [first = '', second = ''] = await rig.running('web');
   const [third = ''] = await rig.running('back');
@@ -136,7 +144,7 @@ async function onEngine(rig: Rig, ...args: readonly string[]): Promise<void> {
   outputOf(await runCommand(['docker', '-H', `unix://${rig.engine.socketPath}`, ...args], {}));
 }
 
-/** @param between looks at what is on the disk while no daemon runs. */
+/** Restarts the daemon. @param between inspects the data root while no daemon runs. */
 export async function restartDaemon(
   rig: Rig,
   signal: 'SIGTERM' | 'SIGKILL',

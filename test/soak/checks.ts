@@ -34,7 +34,7 @@ export interface Expected {
   readonly port?: number;
 }
 
-/** Everything that is not as it should be, in words; empty when all is well. */
+/** Runs all consistency checks and returns their problems as text; empty if there are none. */
 export async function complaintsOf(rig: Rig, expected: readonly Expected[]): Promise<string[]> {
   const tasks = await shownTasks(rig);
   return [
@@ -83,7 +83,10 @@ async function complaintsOfServices(
   return [...missing, ...foreign, ...short];
 }
 
-/** A container of ours belongs to a task that is known, and one that runs to a task that shall run. */
+/**
+ * Checks that every Shoal container belongs to a known task, and every running one to a task that
+ * should run.
+ */
 async function complaintsOfContainers(rig: Rig, tasks: readonly ShownTask[]): Promise<string[]> {
   await using engine = new EngineClient(rig.engine.socketPath);
   const containers = await engine.listContainers(
@@ -104,7 +107,7 @@ async function complaintsOfContainers(rig: Rig, tasks: readonly ShownTask[]): Pr
   return complaints;
 }
 
-/** What the proxy serves is what runs. */
+/** Checks that the proxy's endpoints are exactly the running tasks. */
 async function complaintsOfEndpoints(rig: Rig, tasks: readonly ShownTask[]): Promise<string[]> {
   const { log } = processLog('error', {});
   const path = join(rig.node.dataRoot, 'proxy', 'endpoints.bin');
@@ -127,7 +130,9 @@ async function complaintsOfEndpoints(rig: Rig, tasks: readonly ShownTask[]): Pro
   return complaints;
 }
 
-/** One bridge for the ingress network, and no container on it but those of tasks that run. */
+/**
+ * Checks that the ingress network has one bridge, with only the containers of running tasks on it.
+ */
 async function complaintsOfNetworks(rig: Rig, tasks: readonly ShownTask[]): Promise<string[]> {
   await using engine = new EngineClient(rig.engine.socketPath);
   const signal = AbortSignal.timeout(30_000);
@@ -191,7 +196,7 @@ export async function complaintsOfDataRoot(rig: Rig): Promise<string[]> {
   }
 }
 
-/** The proxy's log and the daemon's: lines at warning or above, by message. */
+/** Counts the warnings and errors in the proxy's and the daemon's logs, by message. */
 export async function countTroubles(rig: Rig): Promise<ReadonlyMap<string, number>> {
   const counts = new Map<string, number>();
   for (const line of (await readFile(rig.node.logPath, 'utf8')).split('\n')) {

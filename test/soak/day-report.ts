@@ -9,7 +9,10 @@ const megabyte = 1024 * 1024;
 const growthMax = { pssMegabytes: 12, descriptors: 3, threads: 2 } as const;
 /** Allowed growth of the daemon's heap after garbage collection, which has no noise. */
 const heapGrowthMax = 3;
-/** The log holds two segments of 16 MB and a spare one, and what a snapshot takes; the journal is rewritten at a MB more than its content. */
+/**
+ * Size limits for files on disk. The Raft log holds two 16 MB segments, a spare one and a snapshot;
+ * the journal is rewritten when it exceeds its content by 1 MB.
+ */
 const bytesMax = { dataRoot: 120 * megabyte, journal: 8 * megabyte } as const;
 
 /** Lists the growth limits that one process exceeded in the second half of the run. */
@@ -68,7 +71,7 @@ function growthOf(values: readonly number[]): number {
   return last - first;
 }
 
-/** One line a round, and the line through the second half at the end. */
+/** Prints one line per round, and then the trend over the second half of the run. */
 export function printTable(samples: readonly Sample[]): void {
   say(
     '\n| round | minutes | daemon MB | heap MB | fds | threads | proxy MB | fds | data root MB | log MB | journal kB |',

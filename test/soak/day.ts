@@ -33,7 +33,10 @@ import { bytesBelow, collectedHeapBytes, sampleProcess, type Sample } from './sa
 import { EventStreams } from './streams.ts';
 
 const settleLimitMs = 180_000;
-/** Requests that were under way when something was taken from them, or came before its port was served again. */
+/**
+ * Milliseconds around an outage in which requests may still fail: those in flight when it began,
+ * and those before the port is served again.
+ */
 const outageSlackMs = 3_000;
 
 /** Times in which requests may fail. */
@@ -179,7 +182,7 @@ class Day {
   }
 }
 
-/** @returns false when something was found */
+/** Runs the soak test for `minutes`. @returns false if it found a problem */
 export async function runDay(minutes: number): Promise<boolean> {
   await using rig = await Rig.start();
   await createLasting(rig);

@@ -3,7 +3,10 @@ import { eventually, ShoalNode } from '../e2e/lib/shoal-node.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage } from '../integration/lib/test-image.ts';
 
-/** A private engine, a daemon on it that has founded a swarm, and the newest stock client. */
+/**
+ * The soak test's fixture: a private engine, a daemon that has initialised a swarm, and the newest
+ * stock client.
+ */
 export class Rig implements AsyncDisposable {
   readonly engine: Dockerd;
   readonly node: ShoalNode;

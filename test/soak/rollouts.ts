@@ -12,7 +12,7 @@ import { Wrk, type WrkReport } from './wrk.ts';
 
 const port = 8080;
 const replicas = 10;
-/** Longer than one download. */
+/** The tasks' stop grace period, which is longer than one download. */
 const grace = '5s';
 const downloadMs = 3_500;
 const scales = [15, 6, replicas];
@@ -20,7 +20,7 @@ const parallelisms = [2, 3, 5];
 const keptConnections = 8;
 const freshConnections = 4;
 const killings = 5;
-/** A request that begins so long after a kill must not fail. */
+/** A request sent at least this many milliseconds after a container was killed must not fail. */
 const killSlackMs = 100;
 
 interface Phase {
@@ -32,7 +32,7 @@ interface Phase {
   readonly downloads: LoopsReport;
 }
 
-/** What a series of rollouts did: any failure is one too many. */
+/** The results of a series of rollouts under load, in which no request may fail. */
 interface RolloutsReport {
   readonly phases: readonly Phase[];
   readonly killed: { readonly failed: number; readonly late: readonly string[] };
@@ -65,7 +65,10 @@ async function createWeb(rig: Rig): Promise<void> {
   await eventually('the port answers', async () => await curl(rig.engine, port));
 }
 
-/** The way back is decided by the spec that one goes back to, so it is set before. */
+/**
+ * Updates the service and rolls it back. A rollback uses the settings of the previous spec, so they
+ * are set first.
+ */
 async function updateAndRollBack(rig: Rig, round: number): Promise<void> {
   const order = round % 2 === 0 ? 'stop-first' : 'start-first';
   const many = String(parallelisms[round % parallelisms.length] ?? 1);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { outputOf, runCommand } from '../e2e/lib/clients.ts';
 import type { Dockerd } from '../integration/lib/dockerd.ts';
 
-/** What one process holds. */
+/** The resource use of one process at one moment. */
 export interface ProcessSample {
   readonly pid: number;
   /** Proportional set size, bytes. */
@@ -13,21 +13,21 @@ export interface ProcessSample {
   readonly threads: number;
 }
 
-/** What a node holds at the end of a round. */
+/** The resource use of a node at the end of a soak round. */
 export interface Sample {
   readonly round: number;
   readonly atMinutes: number;
   readonly daemon: ProcessSample;
-  /** What the daemon's main heap holds after its garbage was collected. */
+  /** The daemon's main heap size after garbage collection, in bytes. */
   readonly heapBytes: number;
   readonly proxy: ProcessSample;
-  /** All files of the data root, the compiled code that the proxy keeps apart. */
+  /** Total size of the data root's files in bytes, excluding the proxy's compile cache. */
   readonly dataRootBytes: number;
   readonly logBytes: number;
   readonly journalBytes: number;
 }
 
-/** @throws when there is no such process */
+/** Reads a process's resource use. @throws if the process does not exist */
 export async function sampleProcess(pid: number): Promise<ProcessSample> {
   const folder = `/proc/${String(pid)}`;
   const rollup = await readFile(`${folder}/smaps_rollup`, 'utf8');
@@ -47,7 +47,7 @@ export async function collectedHeapBytes(engine: Dockerd, pid: number): Promise<
   return Number(outputOf(await runCommand([...engine.inside, process.execPath, script], {})));
 }
 
-/** Bytes of all files below `folder`, those of folders named in `without` apart. */
+/** Total size in bytes of the files below `folder`, excluding the folders named in `without`. */
 export async function bytesBelow(folder: string, without: readonly string[] = []): Promise<number> {
   let sum = 0;
   for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => [])) {

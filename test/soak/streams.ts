@@ -1,6 +1,6 @@
 import { request, type ClientRequest } from 'node:http';
 
-/** Streams of events that are opened and aborted, as dashboards and impatient people do. */
+/** Opens and aborts `/events` streams, as dashboards and interrupted clients do. */
 export class EventStreams implements Disposable {
   readonly #socketPath: string;
   readonly #open: ClientRequest[] = [];

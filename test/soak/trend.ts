@@ -1,6 +1,6 @@
 /** A straight line through points, by least squares. */
 export interface Trend {
-  /** Growth for one step. */
+  /** The trend line's growth per sample. */
   readonly slope: number;
   readonly first: number;
   readonly last: number;

@@ -4,28 +4,28 @@ import { join } from 'node:path';
 
 import type { Dockerd } from '../integration/lib/dockerd.ts';
 
-/** What wrk says at its end. */
+/** The summary that wrk prints when it exits. */
 export interface WrkReport {
   readonly requests: number;
   readonly perSecond: number;
-  /** Connects, reads and writes that failed, and answers that did not come in time. */
+  /** The number of failed connects, reads and writes, plus timeouts. */
   readonly socketErrors: number;
-  /** Answers with another status than 200 to 399. */
+  /** The number of responses with a status outside 200 to 399. */
   readonly badStatuses: number;
-  /** Such as `12.30ms`. */
+  /** The 99th percentile latency as wrk prints it, such as `12.30ms`. */
   readonly latency99: string;
 }
 
 interface WrkOptions {
   readonly port: number;
   readonly connections: number;
-  /** Whether each request asks for the end of its connection. */
+  /** Whether each request sends `Connection: close`. */
   readonly closes: boolean;
 }
 
-/** Longer than any test: it ends when it is told to. */
+/** wrk's run time, longer than any test, because the test stops it. */
 const duration = '24h';
-/** No answer for so long is an error. */
+/** wrk counts a request as failed after this long without a response. */
 const timeout = '30s';
 
 /** wrk against a published port, from within the network of the engine, until it is stopped. */
@@ -52,7 +52,7 @@ export class Wrk implements AsyncDisposable {
     });
   }
 
-  /** Ends it and tells what came of the requests. @throws when wrk said nothing of use */
+  /** Stops wrk and returns its summary. @throws if wrk printed none */
   async stop(): Promise<WrkReport> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       const ended = once(this.#child, 'close');
@@ -67,7 +67,7 @@ export class Wrk implements AsyncDisposable {
   }
 }
 
-/** Reads the summary of wrk. @throws when it is none */
+/** Parses wrk's summary. @throws if the text is not one */
 export function parseWrk(text: string): WrkReport {
   const requests = /(\d+) requests in/.exec(text)?.[1];
   const perSecond = /Requests\/sec:\s+([\d.]+)/.exec(text)?.[1];

@@ -61,7 +61,7 @@ describe('the table', () => {
   });
 });
 
-/** One import each, and the complaint that it must cause. */
+/** Forbidden imports, each with the error that the layout check must report. */
 const breaches: readonly (readonly [file: string, specifier: string, complaint: RegExp])[] = [
   ['common/pure/a.ts', '../ports/clock.ts', /pure code imports only pure code/],
   ['manager/store/a.ts', '../loop/loop.ts', /pure code imports only pure code/],

@@ -1,12 +1,12 @@
-/** One file that breaks one rule, and what the enforcer must say about it. */
+/** A file that breaks one rule, and the error that the linter or compiler must report for it. */
 export interface Breach {
   readonly path: string;
   readonly text: string;
-  /** A rule of the linter or a code of the compiler. */
+  /** The expected lint rule name or compiler error code. */
   readonly rule: string;
 }
 
-/** What the three compiler projects and their flags must refuse. */
+/** Code that the three TypeScript projects and their compiler flags must reject. */
 export const compilerBreaches: readonly Breach[] = [
   {
     path: 'common/pure/calls-timer.ts',
@@ -104,7 +104,7 @@ function inEdge(name: string, text: string, rule: string): Breach {
 
 const lines = (count: number): string => '  b += 1;\n'.repeat(count);
 
-/** What the linter bans in pure code, where the library of the language would let it through. */
+/** Code that the linter must reject in pure folders, although it compiles. */
 const pureBreaches: readonly Breach[] = [
   inPure('date', 'export const a: number = Date.now();\n', 'no-restricted-globals'),
   inPure('date-type', 'export type A = Date;\n', 'no-restricted-types'),
@@ -202,7 +202,10 @@ export const linterBreaches: readonly Breach[] = [
   ...everywhereBreaches,
 ];
 
-/** Files without a fault in each kind of folder: enforcers that complain about everything show nothing. */
+/**
+ * A valid file for each kind of folder, to show that the compiler and linter do not reject
+ * everything.
+ */
 export const cleanFiles: Readonly<Record<string, string>> = {
   'common/pure/clean.ts': 'export type Clean = number;\n',
   'common/ports/clean.ts': 'export type Port = (signal: AbortSignal) => Promise<void>;\n',

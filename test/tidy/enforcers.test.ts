@@ -28,14 +28,14 @@ const configurations = [
 
 const directories: string[] = [];
 
-/** A tree in a directory of its own with the real configurations and packages. */
+/** Writes `files` to a temporary tree that has the real tool configurations and packages. */
 function plant(files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-tidy-'));
   directories.push(directory);
   const tree = join(directory, 'tree');
   mkdirSync(join(tree, 'test/tidy'), { recursive: true });
   for (const name of configurations) cpSync(join(root, name), join(tree, name));
-  // Beside the tree, where resolution finds the packages and no tool walks into them.
+  // Link node_modules next to the tree, where module resolution finds it but no tool scans it.
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(join(tree, dirname(path)), { recursive: true });
@@ -49,7 +49,7 @@ interface Outcome {
   readonly output: string;
 }
 
-/** Runs one of the installed tools to its end, whatever it says. */
+/** Runs an installed tool on the tree and returns its output, whatever its exit code. */
 async function run(tree: string, tool: string, ...options: string[]): Promise<Outcome> {
   const { promise, resolve } = Promise.withResolvers<Outcome>();
   const env = { ...process.env, PATH: `${join(root, 'node_modules/.bin')}:${process.env['PATH']}` };
@@ -65,7 +65,7 @@ function filesOf(breaches: readonly Breach[]): Record<string, string> {
   return Object.fromEntries(breaches.map((breach) => [breach.path, breach.text]));
 }
 
-/** What no enforcer found, as `path: rule`. */
+/** Lists the expected violations that no tool reported, as `path: rule`. */
 function missed(breaches: readonly Breach[], found: ReadonlySet<string>): string[] {
   return breaches
     .map((breach) => `${breach.path}: ${breach.rule}`)

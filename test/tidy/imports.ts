@@ -1,11 +1,14 @@
 export interface Import {
-  /** As written: a relative path, `node:x` or a package with what is below it. */
+  /**
+   * The imported module as written: a relative path, `node:x`, or a package with an optional
+   * subpath.
+   */
   readonly specifier: string;
-  /** 1-based. */
+  /** The line number of the import, starting at 1. */
   readonly line: number;
 }
 
-/** What a dynamic import is called whose argument is not one literal: nothing can be said about it. */
+/** The placeholder specifier of a dynamic import whose argument is not a literal. */
 export const unreadable = '(not a literal)';
 
 /**
@@ -44,7 +47,10 @@ const template = '`(?:\\\\[\\s\\S]|[^`\\\\])*`';
 const regex = String.raw`(?<=[=(,:;!&|?{}\n]\s*)\/(?![*/])(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/\\\n[])+\/[a-z]*`;
 const tokenPattern = new RegExp(`${comment}|${regex}|${quoted}|${template}`, 'g');
 
-/** Keeps lengths and lines; keeps a quoted text only where it can be the name of a module. */
+/**
+ * Blanks out comments, templates and strings that cannot be module names, keeping offsets and line
+ * numbers.
+ */
 function blankCommentsAndTemplates(source: string): string {
   return source.replace(tokenPattern, (token, offset: number) => {
     const isQuoted = token.startsWith("'") || token.startsWith('"');

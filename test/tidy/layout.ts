@@ -1,17 +1,23 @@
-/** Pure, shell or edge code, code for the browser, or the tests, which may do anything. */
+/**
+ * The class of a source folder: pure, shell, edge or browser code, or tests, which have no
+ * restrictions.
+ */
 export type CodeClass = 'pure' | 'shell' | 'edge' | 'browser' | 'test';
 
 export interface Folder {
-  /** From the root of the repository, with forward slashes; '.' is the root itself. */
+  /** The folder's path from the repository root, with forward slashes; '.' is the root. */
   readonly path: string;
   readonly codeClass: CodeClass;
   /** Folders whose every file may be imported, besides its own. */
   readonly mayImport: readonly string[];
-  /** Folders of the same row: only their `port.ts` may be imported. */
+  /** Sibling folders of which this folder may import only `port.ts`. */
   readonly mayImportPortOf: readonly string[];
   /** npm packages that may be imported. */
   readonly packages: readonly string[];
-  /** Only files directly in it belong to it; a folder below must have its own line. */
+  /**
+   * If true, this entry covers only the files directly in the folder, and each subfolder needs its
+   * own entry.
+   */
   readonly flat: boolean;
 }
 
@@ -158,7 +164,7 @@ function worker(): Folder[] {
   ];
 }
 
-/** Edge code that an entry puts together. */
+/** The edge folders that each entry point may import in order to wire them together. */
 const composed: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/thread': ['manager/consensus/transport'],
 };

@@ -6,7 +6,10 @@ import { root } from './repository.ts';
 
 const lib = ['es2025', 'esnext.disposable'];
 
-/** A project sees only its own libraries and the projects that it references. */
+/**
+ * The TypeScript projects to generate. Each sees only its own libraries and the projects that it
+ * references.
+ */
 const projects = [
   { codeClass: 'pure', options: { lib: ['es2025'] }, ambient: [], references: [] },
   { codeClass: 'shell', options: { lib }, ambient: ['shell.d.ts'], references: ['pure'] },

@@ -11,7 +11,7 @@ const textFiles = files.filter((path) => !/\.(?:bin|png|ico|woff2|gz|zst|tar)$/.
 
 const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.(?:test|long\.test|config|d))?\.ts$/;
 const emptyName = /^(?:utils?|helpers?|misc|common|types)\./;
-/** The folder that this was written in: a path of one machine has no place in the product. */
+/** Matches an absolute path of a developer's machine, which must not appear in the repository. */
 const workplacePath = /(?<![\w.-])\/wor[k](?![\w-])/;
 
 function misnamed(paths: readonly string[]): string[] {

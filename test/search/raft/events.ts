@@ -5,11 +5,17 @@ import type { ScriptMember } from '../../lib/raft/script-member.ts';
 import { allNames, nameOf } from './names.ts';
 import type { BudgetKind, Scope } from './scopes.ts';
 
-/** What can happen to a member besides a message that arrives. */
+/**
+ * Something that happens to a Raft member other than a message's arrival, such as a timeout or a
+ * crash.
+ */
 export interface Event {
   readonly id: MemberId;
   readonly actions: readonly Action[];
-  /** What it costs; undefined: storage and state machine work as often as there is work. */
+  /**
+   * The budget that this event uses up. Undefined for storage and state machine work, which is
+   * unlimited.
+   */
   readonly budget: BudgetKind | undefined;
   /** The ordinal of a command or read, which makes each one distinct. 0 for other events. */
   readonly ordinal: number;
@@ -17,7 +23,7 @@ export interface Event {
   readonly isEnd: boolean;
 }
 
-/** Knows what can happen to a member in the state that it is in. */
+/** Lists the events that are possible for a Raft member in its current state. */
 export class EventMaker {
   readonly #scope: Scope;
   readonly #changes: readonly ConfChange[];

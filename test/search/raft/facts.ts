@@ -10,20 +10,22 @@ import type { Seen } from './step-watch.ts';
 
 interface Chosen {
   readonly entry: Entry;
-  /** The term of the leader that committed it. */
+  /** The term of the leader that committed the entry. */
   readonly by: number;
   readonly text: string;
-  /** The state machine after it. */
+  /** The state machine's content after the entry is applied. */
   readonly state: Uint8Array;
 }
 
 /** History variables: facts that must stay true even after the members that knew them crash. */
 interface Facts {
-  /** Who led, by term. */
+  /** The leader of each term. */
   readonly leaders: readonly MemberId[];
-  /** What was decided, from the entry behind the start on. */
+  /** The committed entries that follow the initial snapshot, in order. */
   readonly chosen: readonly Chosen[];
-  /** What was decided when a read was asked for, by its context. */
+  /**
+   * For each read request, by its context: the last committed index when the read was requested.
+   */
   readonly reads: readonly number[];
 }
 
@@ -36,7 +38,7 @@ export class FactBook {
   readonly #members: Members;
   readonly #facts: Facts[] = [];
   readonly #numbers = new Map<string, number>();
-  /** Members that were held against facts, by both numbers. */
+  /** The pairs of member state and history that have already been checked. */
   readonly #checked = new Set<number>();
 
   constructor(members: Members) {
@@ -45,12 +47,12 @@ export class FactBook {
     this.#numberOf({ leaders: [], chosen: [], reads: [] });
   }
 
-  /** Nothing is known. */
+  /** The number of the initial, empty history. */
   get start(): number {
     return 0;
   }
 
-  /** A read is asked for. */
+  /** Records a read request in the history `number`, and returns the new history's number. */
   asked(number: number, context: number): number {
     const facts = this.#of(number);
     const reads = [...facts.reads];
@@ -59,9 +61,10 @@ export class FactBook {
   }
 
   /**
-   * What is true after a step of member `id`. `others` are the states of all members before it.
+   * Returns the history after a step of member `id`. `others` are the states of all members before
+   * the step.
    *
-   * @throws Violation if it contradicts what was true before, or is none of what may become true.
+   * @throws Violation if the step contradicts the history or breaks an invariant.
    */
   after(number: number, id: MemberId, step: Step, others: readonly number[]): number {
     let facts = this.#of(number);
@@ -90,7 +93,9 @@ export class FactBook {
     return this.#numberOf(facts);
   }
 
-  /** @throws Violation if the state of a member contradicts what is true. */
+  /**
+   * Checks a member's state against the history. @throws Violation if they contradict each other
+   */
   check(number: number, state: number): void {
     const key = number * 2 ** 26 + state;
     if (this.#checked.has(key)) return;
@@ -171,7 +176,7 @@ function lastOf(facts: Facts): number {
   return startIndex + facts.chosen.length;
 }
 
-/** R1 and R3. */
+/** Records an election, and checks it against the invariants R1 and R3. */
 function elected(facts: Facts, id: MemberId, term: number, log: LogView): Facts {
   const other = facts.leaders[term];
   if (other !== undefined && other !== 0 && other !== id) {
@@ -202,7 +207,7 @@ function withChosen(facts: Facts, { member }: Known, { index, term }: Committed)
   return { ...facts, chosen };
 }
 
-/** R4, R9 and R10. */
+/** Checks one member's state against the invariants R4, R9 and R10. */
 function checkMember(facts: Facts, { member, commit, log, state, changesAbove }: Known): void {
   const last = lastOf(facts);
   if (commit > last) {

@@ -4,7 +4,7 @@
  * is three in a million.
  */
 
-/** Marks of what has been numbered: `width` of them for each number. */
+/** Stores `width` fingerprints for each interned value, by the value's number. */
 export class Marks {
   readonly width: number;
   high: Uint32Array;
@@ -45,13 +45,16 @@ export function mixed(value: number): number {
   return (mix ^ (mix >>> 16)) >>> 0;
 }
 
-/** The marks that were seen: an open table that doubles when it is three quarters full. */
+/**
+ * The set of visited state fingerprints: an open-addressing hash table that doubles when it is
+ * three quarters full.
+ */
 export class SeenMarks {
   #high = new Uint32Array(1 << 16);
   #low = new Uint32Array(1 << 16);
   size = 0;
 
-  /** False: it was there. */
+  /** Adds a fingerprint. Returns false if it was already in the set. */
   add(high: number, low: number): boolean {
     if (this.size * 4 >= this.#high.length * 3) this.#grow();
     if (!this.#insert(high, low)) return false;
@@ -62,7 +65,7 @@ export class SeenMarks {
   #insert(high: number, low: number): boolean {
     const highs = this.#high;
     const lows = this.#low;
-    // Nought marks an empty place, so no mark may be that.
+    // Zero denotes an empty slot, so a fingerprint of zero is stored as one.
     const some = high === 0 && low === 0 ? 1 : low;
     const mask = highs.length - 1;
     let at = (high ^ Math.imul(some, 0x9e3779b1)) & mask;

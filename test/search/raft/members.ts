@@ -16,35 +16,35 @@ import type { Scope } from './scopes.ts';
 import { StepWatch, type Seen } from './step-watch.ts';
 import { confStateText, entryText, memberText, messageText } from './text.ts';
 
-/** A log, or what of it is durable, as it is compared with others. */
+/** A member's log, or its durable part, in a form for comparison with other logs. */
 export interface LogView {
   readonly first: number;
   readonly terms: readonly number[];
   readonly texts: readonly string[];
 }
 
-/** One state of one member, with what is asked of it again and again. */
+/** One interned state of one Raft member, with cached values derived from it. */
 export interface Known {
   readonly member: ScriptMember;
   readonly role: string;
   readonly durableTerm: number;
-  /** For whom, in that term. */
+  /** The member's persisted vote in its persisted term. */
   readonly durableVote: MemberId;
   readonly commit: number;
   readonly log: LogView;
   readonly disk: LogView;
-  /** Of the state machine. */
+  /** The applied index and content of the member's state machine. */
   readonly state: { readonly index: number; readonly data: string; readonly config: string };
   readonly changesAbove: (index: number) => number;
   readonly events: readonly number[];
-  /** By the number of what happens. */
+  /** The memoized transitions from this state, by the number of the message or event. */
   readonly steps: Map<number, Step>;
 }
 
 /** The result of an event on a member. It is deterministic, so it is computed once. */
 export interface Step {
   readonly next: number;
-  /** Numbers of messages. */
+  /** The interned numbers of the messages that the step sent. */
   readonly sent: readonly number[];
   readonly seen: readonly Seen[];
   readonly failure: Failure | undefined;
@@ -77,7 +77,7 @@ export class Members {
     this.#eventMaker = new EventMaker(scope);
   }
 
-  /** The members at the beginning. */
+  /** Creates the Raft members in their initial states. */
   start(): ScriptMember[] {
     const { voters, joining } = this.#scope;
     return Array.from({ length: voters + joining }, (_, position) =>
@@ -124,13 +124,13 @@ export class Members {
     return this.#links[message] ?? 0;
   }
 
-  /** What a member has for itself dies with its process. */
+  /** True for a local message of member `id`, which is lost when its process ends. */
   isOwnOf(message: number, id: MemberId): boolean {
     const one = this.message(message);
     return one.to === id && isOwn(one);
   }
 
-  /** What comes of a message that arrives. */
+  /** Returns the transition of a member in `state` that receives `message`. */
   arrival(state: number, message: number): Step {
     return this.#step(state, message * 2, () => {
       const one = this.message(message);
@@ -138,7 +138,7 @@ export class Members {
     });
   }
 
-  /** What comes of anything else. */
+  /** Returns the transition of a member in `state` for an event other than a message. */
   happening(state: number, event: number): Step {
     return this.#step(state, event * 2 + 1, () => ({ event: this.event(event), one: undefined }));
   }
@@ -174,7 +174,7 @@ export class Members {
     return found(this.events[number]);
   }
 
-  /** An event that is one action, and costs nothing. */
+  /** Makes an event from one script action. The event uses no budget. */
   eventOf(action: Action & { readonly id: number }): number {
     const event: Event = {
       id: action.id,
@@ -220,7 +220,7 @@ export class Members {
     };
   }
 
-  /** Does it, and whatever the member wants done at once. */
+  /** Runs an action on the member, and then the work that the member requests at once. */
   #run(group: RaftGroup, member: ScriptMember, event: Event): void {
     const target: ActionTarget = {
       group,
@@ -263,7 +263,7 @@ export class Members {
     };
   }
 
-  /** The place before the first entry stands for all that is compacted. */
+  /** The position before the first entry represents the whole compacted prefix of the log. */
   #view(first: number, before: number | string, entries: readonly Entry[] | string): LogView {
     const list = typeof entries === 'string' ? [] : entries;
     return {
@@ -330,7 +330,7 @@ export function memberOf(
 
 export const startIndex = 2;
 
-/** Scripts begin in the same way. */
+/** The initial snapshot of a group with `voters` voters, the same as in the test scripts. */
 export function startOf(voters: number): Snapshot {
   return {
     data: new Uint8Array(0),
@@ -343,7 +343,7 @@ export function startOf(voters: number): Snapshot {
   };
 }
 
-/** A member that comes later knows nothing. */
+/** The empty initial snapshot of a member that joins later. */
 export const emptyStart: Snapshot = {
   data: new Uint8Array(0),
   index: 0,

@@ -1,9 +1,9 @@
 import type { MemberId } from '../../../manager/raft/member.ts';
 
-/** Under which id each member goes: `names[id]`. Whatever is no member keeps its number. */
+/** A permutation of member ids: member `id` is renamed to `names[id]`. Other ids are unchanged. */
 export type Names = readonly MemberId[];
 
-/** All ways to name the members 1 to `count`; the first leaves everybody's name. */
+/** Returns all permutations of the member ids 1 to `count`, starting with the identity. */
 export function allNames(count: number): readonly Names[] {
   let partial: MemberId[][] = [[0]];
   for (let id = 1; id <= count; id += 1) {

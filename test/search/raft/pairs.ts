@@ -1,7 +1,10 @@
 import { Violation } from '../../sim/raft/watch.ts';
 import type { Known, LogView, Members } from './members.ts';
 
-/** Compares the states of two members: R2, and R4 of their state machines. Each pair once. */
+/**
+ * Checks pairs of member states, each pair once: their logs against invariant R2, and their state
+ * machines against R4.
+ */
 export class Pairs {
   readonly #members: Members;
   readonly #compared = new Set<number>();
@@ -10,7 +13,7 @@ export class Pairs {
     this.#members = members;
   }
 
-  /** @throws Violation if they contradict each other. */
+  /** Compares two member states. @throws Violation if they contradict each other */
   check(a: number, b: number): void {
     const key = Math.min(a, b) * 2 ** 26 + Math.max(a, b);
     if (this.#compared.has(key)) return;
@@ -29,7 +32,7 @@ function compare(a: Known, b: Known): void {
   }
 }
 
-/** Logs that share an entry share all before it. */
+/** Raft's log matching property: two logs that share an entry also share all earlier entries. */
 function doMatch(a: LogView, b: LogView): boolean {
   const first = Math.max(a.first, b.first);
   let areEqual = false;

@@ -7,7 +7,7 @@ import type { Action } from '../../sim/raft/actions.ts';
 
 export type MemberOptions = Omit<RaftOptions, 'id' | 'storage' | 'applied'>;
 
-/** What may happen only so often in one execution. */
+/** The kinds of event whose number per execution is limited. */
 export const budgetKinds = [
   'timeouts',
   'beats',
@@ -21,27 +21,30 @@ export const budgetKinds = [
   'transfers',
 ] as const;
 export type BudgetKind = (typeof budgetKinds)[number];
-/** Each at most 7. */
+/** How often each kind of event may happen in one execution; at most 7. */
 export type Budgets = Readonly<Partial<Record<BudgetKind, number>>>;
 
-/** A bounded group: everything that can happen in it is searched. */
+/** A bounded Raft group, all of whose executions the model checker explores. */
 export interface Scope {
   readonly name: string;
   readonly voters: number;
-  /** Members that begin with nothing, and are in no configuration yet. */
+  /** The number of members that start empty and are not yet in any configuration. */
   readonly joining: number;
   readonly options: MemberOptions;
   /**
-   * Whether a message may overtake another from the same sender to the same addressee. Where it may not, as on one
-   * connection, a message that arrives means that those before it are lost.
+   * Whether messages between two members may be reordered. If not, as on one connection, delivering
+   * a message drops those sent before it.
    */
   readonly network: 'any order' | 'in order';
-  /** Never arrive. */
+  /** Message types that are never delivered in this scope. */
   readonly lost: readonly MessageType[];
-  /** What has happened before the search begins, each until the group was at rest. */
+  /** Actions that set up the group before the search. Each runs until no message is in flight. */
   readonly before: readonly (Action & { readonly id: MemberId })[];
   readonly budgets: Budgets;
-  /** Each is proposed under all names, so that the members stay alike. */
+  /**
+   * The configuration changes to try. Each is proposed under every permutation of ids, to keep the
+   * members symmetric.
+   */
   readonly changes: readonly ConfChange[];
 }
 
@@ -64,7 +67,7 @@ const options: MemberOptions = {
   stepDownOnRemoval: true,
 };
 
-/** Member 1 leads, and all know all that is decided. */
+/** A setup in which member 1 is the leader and all members know every committed entry. */
 const firstLeads: Scope['before'] = [{ kind: 'campaign', id: 1 }];
 
 function scope(name: string, rest: Partial<Omit<Scope, 'name'>>): Scope {
@@ -96,7 +99,7 @@ const explicit = 'ConfChangeTransitionJointExplicit';
 const async: MemberOptions = { ...options, asyncStorageWrites: true };
 const leases: MemberOptions = { ...options, preVote: true, checkQuorum: true };
 
-/** Searched to the end by every run of the tests. */
+/** The scopes that every test run searches exhaustively. */
 export const smallScopes: readonly Scope[] = [
   scope('elections', { budgets: { timeouts: 2, crashes: 1, duplicates: 1 } }),
   scope('leases', { options: leases, before: firstLeads, budgets: { timeouts: 2, beats: 1 } }),
@@ -173,7 +176,7 @@ export const smallScopes: readonly Scope[] = [
   }),
 ];
 
-/** Searched by hand. */
+/** The scopes that are too large for the tests, and are searched only on request. */
 const largeScopes: readonly Scope[] = [
   scope('elections-large', { budgets: { timeouts: 3, crashes: 1, duplicates: 1 } }),
   scope('replication-large', {

@@ -8,26 +8,26 @@ import { Members, type Step } from './members.ts';
 import { Pairs } from './pairs.ts';
 import { budgetKinds, type Scope } from './scopes.ts';
 
-/** One thing that happened: a message that arrived (perhaps it will once more), or an event. */
+/** One step of an execution: a message delivery (possibly to be duplicated later), or an event. */
 export type Happening =
   | { readonly kind: 'message'; readonly message: Message; readonly stays: boolean }
   | { readonly kind: 'event'; readonly event: number };
 
 export interface Found {
   readonly failure: Failure;
-  /** A shortest way to it. */
+  /** A shortest sequence of steps that leads to the violation. */
   readonly way: readonly Happening[];
 }
 
 export interface SearchResult {
   readonly states: number;
   readonly transitions: number;
-  /** Things that happen in the longest execution among the shortest ways to each state. */
+  /** The depth of the search: the most steps that any state needs to be reached. */
   readonly depth: number;
-  /** States of single members, and messages, that there were. */
+  /** The numbers of distinct member states and messages that the search found. */
   readonly memberStates: number;
   readonly messages: number;
-  /** Everything was searched that the scope allows. */
+  /** True if the search visited every state of the scope. */
   readonly isExhausted: boolean;
   readonly found: Found | undefined;
 }
@@ -35,7 +35,7 @@ export interface SearchResult {
 const budgetBits = 3;
 const budgetMask = (1 << budgetBits) - 1;
 
-/** A list of numbers that grows. */
+/** A growable array of numbers. */
 class Numbers {
   words: Int32Array = new Int32Array(1 << 12);
   length = 0;
@@ -61,12 +61,18 @@ function listOf(words: Int32Array, from: number, to: number): number[] {
   return list;
 }
 
-/** A state of the group while it is looked at: numbers of its members' states, of facts and of messages. */
+/**
+ * A state of the whole group: the interned numbers of its members' states, its history and its
+ * messages in flight.
+ */
 interface Place {
   readonly members: number[];
   facts: number;
   budgets: number;
-  /** In the order in which they were sent, or, if that does not count, ascending. Twice if on its way twice. */
+  /**
+   * The messages in flight, with duplicates: in sending order on an ordered network, otherwise
+   * sorted.
+   */
   bag: number[];
 }
 
@@ -82,7 +88,7 @@ export class Search {
   readonly #facts: FactBook;
   readonly #pairs: Pairs;
   readonly #seen = new SeenMarks();
-  /** By the number of a state: from which it was first reached, and by what. */
+  /** For each state number, the state and the step from which it was first reached. */
   readonly #parents = new Numbers();
   readonly #ways = new Numbers();
   readonly #before: Happening[] = [];
@@ -132,7 +138,7 @@ export class Search {
     return { members, facts: this.#facts.start, budgets, bag: [] };
   }
 
-  /** Does what happens before the search, one after the other, until nothing is on its way any more. */
+  /** Runs the scope's setup actions in order, each until no message is in flight. */
   #rest(start: Place): Place | undefined {
     let place: Place | undefined = start;
     for (const action of this.#scope.before) {
@@ -145,7 +151,7 @@ export class Search {
     return place;
   }
 
-  /** What is to be done next without any choice. */
+  /** Returns the next pending step of the setup, which involves no choice. */
   #waiting(place: Place): Happening | undefined {
     const [first] = place.bag;
     if (first !== undefined) {
@@ -156,7 +162,7 @@ export class Search {
     return event === undefined ? undefined : { kind: 'event', event };
   }
 
-  /** Undefined: that broke a promise. */
+  /** Applies one setup step. Returns undefined if the step violates an invariant. */
   #lead(place: Place, happening: Happening): Place | undefined {
     this.#before.push(happening);
     const isEvent = happening.kind === 'event';
@@ -191,10 +197,10 @@ export class Search {
     }
   }
 
-  /** All that can happen next. */
+  /** Explores every step that is possible from a state. */
   #expand(place: Place, number: number): void {
     place.bag.forEach((message, at) => {
-      // Of equal messages one stands for all.
+      // Of several equal messages in flight, deliver only one.
       if (place.bag.indexOf(message) === at) this.#arrive(place, number, at);
     });
     for (const state of place.members) {
@@ -211,7 +217,8 @@ export class Search {
     const step = this.members.arrival(place.members[one.to - 1] ?? 0, message);
     const isNothing =
       step.next === place.members[one.to - 1] && step.sent.length === 0 && step.seen.length === 0;
-    // As if it were lost; but what a member has for itself cannot be.
+    // Skip a delivery without effect, which equals a lost message. A member's local messages cannot
+    // be lost.
     const isKept = this.#isInOrder && isOwn(one);
     if (isNothing && !isKept) return;
     if (isKept && place.bag.some(isBehind)) return;
@@ -250,7 +257,9 @@ export class Search {
     return budgets - (1 << (budgetKinds.indexOf(kind) * budgetBits));
   }
 
-  /** Member `id` makes a step; `place` has neither what was delivered nor what is sent. */
+  /**
+   * Applies a step of member `id`. `place` holds neither the delivered message nor the ones sent.
+   */
   #become(
     place: Place,
     id: number,
@@ -261,7 +270,7 @@ export class Search {
     this.#holding(by, step, () => this.#enter(this.#after(place, id, step), by.from, by.way));
   }
 
-  /** @throws Violation if the step breaks a promise. */
+  /** Checks a member's step against the history. @throws Violation if it breaks an invariant */
   #after(place: Place, id: number, step: Step): Place {
     const facts =
       step.seen.length === 0
@@ -272,7 +281,7 @@ export class Search {
     return { members, facts, budgets: place.budgets, bag };
   }
 
-  /** Notes the promise that is broken, if one is. */
+  /** Runs a check, and records the invariant that it finds violated, if any. */
   #holding<Result>(
     by: { readonly from: number; readonly way: number },
     { failure: broken }: Step,
@@ -292,7 +301,7 @@ export class Search {
     }
   }
 
-  /** What is on its way afterwards, without what can never have an effect again. */
+  /** Returns the messages in flight after a step, without those that can never have an effect. */
   #bagOf(
     bag: readonly number[],
     sent: readonly number[],
@@ -316,7 +325,7 @@ export class Search {
     return this.members.isVoid(members[to - 1] ?? 0, message);
   }
 
-  /** Notes a state, if it is a new one. */
+  /** Queues a state for exploration unless it was already visited. */
   #enter(place: Place, from: number, way: number): void {
     if (!this.#isNew(place)) return;
     this.#parents.push(from);
@@ -335,7 +344,10 @@ export class Search {
     for (const one of place.bag) level.push(one);
   }
 
-  /** The least of its marks under all names of the members. */
+  /**
+   * True for an unvisited state. States are compared by their smallest fingerprint over all
+   * permutations of member ids.
+   */
   #isNew(place: Place): boolean {
     const columns = this.members.names.length;
     const factors = this.#isInOrder ? this.#factorsOf(place.bag) : undefined;
@@ -384,7 +396,7 @@ export class Search {
   #told(): Found | undefined {
     if (this.#found === undefined) return undefined;
     const { failure, state, way } = this.#found;
-    // Before the search itself, the last thing that was done is what it was.
+    // The violation occurred during the setup, so the setup steps are its trace.
     if (way === -1) return { failure, way: this.#before };
     const codes = [way];
     for (let at = state; at > 0; at = this.#parents.at(at)) codes.push(this.#ways.at(at));

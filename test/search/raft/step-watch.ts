@@ -9,17 +9,17 @@ import type { MemberObserver, ScriptMember } from '../../lib/raft/script-member.
 import { Violation } from '../../sim/raft/watch.ts';
 import { decide } from './decide.ts';
 
-/** What others must know of something that happened to a member. */
+/** An observation about one member that the checks across members need. */
 export type Seen =
   | { readonly kind: 'elected'; readonly term: number; readonly voters: JointVoters }
   | {
       readonly kind: 'committed';
       readonly index: number;
-      /** Of the leader, and of the entry. */
+      /** The term of the leader and of the committed entry. */
       readonly term: number;
       readonly entryTerm: number;
       readonly voters: JointVoters;
-      /** The leader's own entry is durable. */
+      /** True if the leader's own copy of the entry is durable. */
       readonly isDurable: boolean;
     }
   | ({ readonly kind: 'read' } & ReadState);
@@ -33,7 +33,10 @@ export class StepWatch implements MemberObserver {
   #config: Config | undefined;
   seen: Seen[] = [];
 
-  /** Does it, and compares before and after. `isEnd`: what is in memory is lost. */
+  /**
+   * Runs one step and compares the member's state before and after. `isEnd` means that the step
+   * loses the member's memory.
+   */
   during(member: ScriptMember, isEnd: boolean, act: () => void): void {
     const before = member.node.status();
     const disk = member.storage.initialState().hardState;
@@ -57,7 +60,7 @@ export class StepWatch implements MemberObserver {
   }
 
   appended(): void {
-    // What logs hold is compared in every state.
+    // Appends need no check here, because logs are compared in every state.
   }
 
   applied(id: MemberId, entry: Entry): void {

@@ -197,8 +197,8 @@ function listText(messages: readonly Message[], names: Names): string {
 }
 
 /**
- * What goes to others goes into one bag, so its order says nothing; but what a member has for itself it may take in
- * order.
+ * Serialises a member's pending messages. Those to other members are sorted, because their order
+ * has no effect; local ones keep their order.
  */
 function bagText(messages: readonly Message[], names: Names): string {
   if (messages.length === 0) return '';

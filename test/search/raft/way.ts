@@ -9,7 +9,10 @@ import type { Scope } from './scopes.ts';
 import type { Found, Happening, Search } from './search.ts';
 import { messageText } from './text.ts';
 
-/** What happens, as a group of its own does it step by step: with the place that each message has in its bag. */
+/**
+ * Replays a trace of the search on a separate group, tracking each message's position among those
+ * in flight.
+ */
 export class WayPlayer {
   readonly group = new RaftGroup();
   readonly actions: Action[] = [];
@@ -54,13 +57,13 @@ export class WayPlayer {
   }
 }
 
-/** What was found, as a script in the format of the vectors. */
+/** Formats the trace of a violation as a script for the Raft conformance tests. */
 export function scriptOfFound(scope: Scope, search: Search, { failure, way }: Found): string {
   const player = new WayPlayer(scope, search);
   try {
     for (const happening of way) player.play(happening);
   } catch (error) {
-    // That is what was found.
+    // The replay is expected to end with the invariant violation that the search found.
     if (!(error instanceof RaftInvariantError)) throw error;
   }
   const { actions } = player;
