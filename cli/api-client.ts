@@ -1,4 +1,5 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
 
 import { limits } from '../common/pure/limits.ts';
 import { parseExactJson } from '../proto/http/json.ts';
@@ -47,17 +48,45 @@ export class ApiClient implements DaemonApi, Disposable {
     return this.#pieces(response, signal);
   }
 
+  async attach(
+    request: ApiRequest,
+    input: AsyncIterable<Uint8Array> | undefined,
+    signal: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const upgrade = { Connection: 'Upgrade', Upgrade: 'tcp' };
+    const response = await this.#send(request, encodeBody(request.body), signal, upgrade);
+    const { statusCode = 0, socket } = response;
+    if (statusCode !== 101)
+      throw new DaemonError(
+        statusCode,
+        refusalText(await this.#readText(response, signal), response),
+      );
+    const streams = process.getBuiltinModule('node:stream');
+    streams.addAbortSignal(signal, socket.setTimeout(0));
+    // A failure of the input shows as its end, and one of the socket shows in the output.
+    if (input !== undefined)
+      streams.Readable.from(input)
+        .on('error', () => socket.end())
+        .pipe(socket);
+    return this.#pieces(socket, signal);
+  }
+
   [Symbol.dispose](): void {
     this.#opened?.agent.destroy();
   }
 
-  async #send(request: ApiRequest, body: Body, signal: AbortSignal): Promise<IncomingMessage> {
+  async #send(
+    request: ApiRequest,
+    body: Body,
+    signal: AbortSignal,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<IncomingMessage> {
     const query = new URLSearchParams(request.query ?? {}).toString();
     const transport = this.#transport;
     const options = {
       method: request.method,
       path: query === '' ? request.path : `${request.path}?${query}`,
-      headers: { 'User-Agent': 'shoal', ...contentHeaders(body) },
+      headers: { 'User-Agent': 'shoal', ...contentHeaders(body), ...headers },
       signal,
     };
     try {
@@ -71,6 +100,10 @@ export class ApiClient implements DaemonApi, Disposable {
   #exchange(request: ClientRequest, body: Body): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       request.once('response', resolve);
+      request.once('upgrade', (response, socket, head) => {
+        if (head.length > 0) socket.unshift(head);
+        resolve(response);
+      });
       request.once('error', reject);
       request.setTimeout(limits.clientAnswerMs, () => {
         const seconds = String(limits.clientAnswerMs / 1000);
@@ -104,7 +137,7 @@ export class ApiClient implements DaemonApi, Disposable {
     return Buffer.concat(chunks).toString('utf8');
   }
 
-  async *#pieces(response: IncomingMessage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *#pieces(response: Readable, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     try {
       for await (const chunk of response as AsyncIterable<Buffer>) yield chunk;
     } catch (error) {

@@ -12,6 +12,7 @@ import { Output } from './output.ts';
 import { writePrivateFile } from './private-file.ts';
 import { buildProgram } from './program.ts';
 import { TerminalScreen } from './terminal-screen.ts';
+import { userTerminal } from './user-terminal.ts';
 import type { CommandBody } from './verbs.ts';
 
 const stdout = new Output(() => process.stdout);
@@ -49,6 +50,7 @@ function contextOver(api: ApiClient): CommandContext {
     err: complain,
     sinks: { out: stdout, err: stderr },
     openScreen,
+    terminal: userTerminal,
     variable: (name) => process.env[name],
     writePrivateFile,
     readFile,

@@ -7,6 +7,7 @@ import { describeCommand } from './describe-command.ts';
 import { exitCodes } from './commands/context.ts';
 import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
+import { addExecVerb } from './exec-verb.ts';
 import { addExplainVerbs } from './explain-verbs.ts';
 import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
@@ -87,6 +88,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addJobVerbs(program, { run, lazy });
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);
+  addExecVerb(program, run);
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
   addRouteVerbs(program, { run, lazy });

@@ -28,6 +28,29 @@ export interface DaemonApi {
    * @throws like `call`, also during iteration.
    */
   stream(request: ApiRequest, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
+
+  /**
+   * Sends a request that upgrades the connection to a raw stream. Sends `input`, half-closes at its
+   * end, and returns the daemon's bytes.
+   * @throws like `stream`.
+   */
+  attach(
+    request: ApiRequest,
+    input: AsyncIterable<Uint8Array> | undefined,
+    signal: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>>;
+}
+
+/** The user's side of an interactive command. */
+export interface UserTerminal {
+  /** True if standard input is a terminal. */
+  isInteractive(): boolean;
+  /** Starts to read standard input. In raw mode the terminal passes every key on and echoes nothing. */
+  openInput(options: {
+    readonly isRaw: boolean;
+  }): Disposable & { readonly bytes: AsyncIterable<Uint8Array> };
+  /** Reports the size of the window, if there is one, now and after each change. */
+  watchSize(changed: (rows: number, columns: number) => void): Disposable;
 }
 
 /** A progress display at the bottom of the terminal that is redrawn in place. */
@@ -66,6 +89,7 @@ export interface CommandContext {
   readonly sinks: { readonly out: ByteSink; readonly err: ByteSink };
   /** Opens a progress display. Returns `undefined` when standard error is not a terminal. */
   readonly openScreen: () => ProgressScreen | undefined;
+  readonly terminal: UserTerminal;
   /** Reads an environment variable of the CLI process, as for `--env NAME`. */
   readonly variable: (name: string) => string | undefined;
   /**

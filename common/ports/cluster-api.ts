@@ -25,6 +25,7 @@ import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { StreamOpener } from './streams.ts';
+import type { TaskContainerApi } from './task-container-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { UsageApi } from './usage-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
@@ -217,6 +218,7 @@ export interface ClusterApi {
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
   readonly moves: MoveApi;
+  readonly containers: TaskContainerApi;
   readonly routes: RouteApi;
   readonly usage: UsageApi;
 

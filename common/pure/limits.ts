@@ -360,6 +360,8 @@ export const limits = {
   /** Interval of a byte stream's pings, and the silence after which the stream fails. */
   streamPingMs: 1000,
   streamSilenceMs: 8000,
+  /** How long an exec or a copy waits for its timeline entry to be committed. */
+  taskAccessRecordMs: 1000,
 
   // ---- Joining and node addresses ----
 

@@ -68,6 +68,7 @@ import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
 import { submitAnyway, submitChange } from './submit.ts';
+import { TaskContainers } from './task-containers.ts';
 import { taskView } from './task-view.ts';
 import { timelineReport } from './timeline.ts';
 import { filterTasks, findTask } from './task.ts';
@@ -121,6 +122,7 @@ export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
   readonly moves: MoveControl;
+  readonly containers: TaskContainers;
   readonly routes: RouteControl;
   readonly usage: UsageControl;
   readonly #parts: ControlApiParts;
@@ -134,6 +136,7 @@ export class ControlApi implements ClusterApi {
       secret: new SecretControl('secret', parts, parts.newServiceId),
       config: new SecretControl('config', parts, parts.newServiceId),
     };
+    this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));

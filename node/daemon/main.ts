@@ -19,6 +19,7 @@ import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../httpapi/adapter/server.ts';
+import { taskContainerHandler } from '../httpapi/adapter/task-container-handler.ts';
 import { createApi } from '../httpapi/api.ts';
 import { MetricsListener } from '../listeners/metrics.ts';
 import { PrometheusMetrics } from '../listeners/prometheus.ts';
@@ -140,6 +141,7 @@ async function serve(
   const commands = new ProcessCommands(process.env['PATH']);
   const shared = { ...config, disk, engine, commands, publishedPorts: proxy, clock, random, log };
   await using doctor = wireDoctor({ ...shared, net, dataRoot: root.path, node: () => node });
+  const engineSocket = new EngineSocket(config.engineSocket);
   await using node: Node = new Node({
     ...shared,
     interfaces: networkInterfaces,
@@ -149,11 +151,11 @@ async function serve(
     routeCertificates: proxy,
     nets: new GrpcNets(counted),
     callHandlers: doctor.handlers,
+    streamHandlers: [taskContainerHandler({ engine: engineSocket, clock, node: () => node })],
     entropy,
     metrics: counted,
     failed: stop.fail.bind(stop),
   });
-  const engineSocket = new EngineSocket(config.engineSocket);
   const resumed = Promise.withResolvers<void>();
   const served = {
     handler: createApi({
@@ -173,11 +175,8 @@ async function serve(
     traceId: traceIdSource(random.fork('traces')),
   };
   await using api = new ApiServer(served);
-  await using metrics = new MetricsListener(
-    daemonMetrics(node, proxy, room),
-    counted,
-    dnsMetrics(proxy, counted, clock),
-  );
+  const gauges = daemonMetrics(node, proxy, room);
+  await using metrics = new MetricsListener(gauges, counted, dnsMetrics(proxy, counted, clock));
   await using group = new TaskGroup();
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.poll();

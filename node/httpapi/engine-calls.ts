@@ -154,7 +154,11 @@ export function relayAnswer(answer: EngineAnswer): Response {
   return { status: answer.status, headers: new Map(headers), body: answer.body };
 }
 
-async function readWhole(response: EngineResponse, signal: AbortSignal): Promise<EngineAnswer> {
+/** Buffers a response. @throws ShoalError `limitExceeded`, `engineUnavailable` */
+export async function readWhole(
+  response: EngineResponse,
+  signal: AbortSignal,
+): Promise<EngineAnswer> {
   const { status, headers } = response;
   if (response.body instanceof Uint8Array) return { status, headers, body: response.body };
   const pieces: Uint8Array[] = [];

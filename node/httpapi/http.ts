@@ -1,3 +1,4 @@
+import type { ByteStream } from '../../common/ports/streams.ts';
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
 
@@ -18,6 +19,8 @@ export interface Request {
    * after `signal` aborts.
    */
   readonly body: (bytesMax: number) => Promise<Uint8Array | undefined>;
+  /** Streams the body instead, with backpressure. Whatever the reader leaves is discarded. */
+  readonly pieces?: () => AsyncIterable<Uint8Array>;
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
 }
@@ -27,7 +30,11 @@ export interface Response {
   readonly headers: Headers;
   /** The whole body, or a stream whose chunks are flushed as they arrive. */
   readonly body: string | Uint8Array | AsyncIterable<Uint8Array>;
+  /** Makes the connection a raw stream: `body` goes to the client, and the client's bytes go here. */
+  readonly input?: RawInput;
 }
+
+export type RawInput = Pick<ByteStream, 'write' | 'end' | 'close'>;
 
 /** The sender of a request: always an actor, and a peer identity if the connection has one. */
 export interface Caller {

@@ -45,5 +45,5 @@ export function withHeaders(
 ): Response {
   const all = new Map(response.headers);
   for (const [name, value] of headers) all.set(name, value);
-  return { status: response.status, headers: all, body: response.body };
+  return { ...response, headers: all };
 }

@@ -23,6 +23,7 @@ import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
 import { summaryRoutes } from './routes/summary.ts';
 import { swarmRoutes } from './routes/swarm.ts';
+import { taskContainerRoutes } from './routes/task-containers.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
 import { usageRoutes } from './routes/usage.ts';
@@ -53,6 +54,7 @@ export function allRoutes(
     ...networkRoutes(parts, engine),
     ...attachmentRoutes(parts, engine),
     ...containerViewRoutes(parts, engine),
+    ...taskContainerRoutes(parts, engine),
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...doctorRoutes(parts),

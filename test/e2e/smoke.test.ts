@@ -19,6 +19,7 @@ import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
+import { taskSteps } from './smoke/task-steps.ts';
 
 const cluster = sharedCluster();
 
@@ -43,6 +44,9 @@ describe('shoal explain and shoal timeline', () => {
 });
 describe('an HTTP route', () => {
   routeSteps(cluster);
+});
+describe('a task on another node', () => {
+  taskSteps(cluster);
 });
 describe('drain and rebalance', () => {
   moveSteps(cluster);

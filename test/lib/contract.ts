@@ -5,6 +5,7 @@ import * as attachments from '../../proto/gen/attachments.ts';
 import * as calls from '../../proto/gen/calls.ts';
 import * as certificates from '../../proto/gen/certificates.ts';
 import * as changeset from '../../proto/gen/changeset.ts';
+import * as containers from '../../proto/gen/containers.ts';
 import * as diagnosis from '../../proto/gen/diagnosis.ts';
 import * as dispatcher from '../../proto/gen/dispatcher.ts';
 import * as logs from '../../proto/gen/logs.ts';
@@ -46,6 +47,7 @@ export interface Codec {
 const modules: Readonly<Record<string, unknown>> = {
   ...attachments,
   ...calls,
+  ...containers,
   ...streams,
   ...certificates,
   ...changeset,

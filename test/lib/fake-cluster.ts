@@ -64,6 +64,7 @@ export class FakeCluster implements ClusterApi {
    * store.
    */
   readonly files: ClusterApi['files'] = new ControlRig().api.files;
+  readonly containers: ClusterApi['containers'] = new ControlRig().api.containers;
   readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;

@@ -3,6 +3,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import { isPlaced } from '../../store/task-state.ts';
 import { taskName } from '../names.ts';
 import { writesServiceSpec, type History } from './history.ts';
+import { parseAccess } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 import { serviceChanges, serviceOutline } from './spec-changes.ts';
 
@@ -52,6 +53,8 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
   if (noise.has(action) || line.actor === 'controller:reaper') return [];
   if (action === 'node status' && detail === '') return [];
   if (action === 'status report') return rows.flatMap(({ id }) => reportFact(history, record, id));
+  const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
+  if (access !== undefined) return [{ ...blank, kind: 'access', ...access }];
   const [subject] = subjectTables.flatMap((name) => rows.find(({ table }) => table === name) ?? []);
   if (subject === undefined || action.startsWith('cluster'))
     return [{ ...blank, text: line.reason }];

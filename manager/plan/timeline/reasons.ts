@@ -38,3 +38,16 @@ function healthOf({ state, description }: NodeStatus): string {
   if (state !== NodeState.nodeReady) return 'not connected';
   return description?.engineAvailable === false ? 'without its Docker Engine' : 'ready';
 }
+
+/** The reason of the empty change set that records an exec, a copy or a kill in a task of a service. */
+export function accessReason(serviceId: string, text: string): string {
+  return `task access ${serviceId} ${text.toWellFormed()}`;
+}
+
+/** The inverse of `accessReason`; undefined for any other reason. */
+export function parseAccess(
+  reason: string,
+): { readonly serviceId: string; readonly text: string } | undefined {
+  const [, serviceId, text = ''] = /^task access (\w+) (.*)$/s.exec(reason) ?? [];
+  return serviceId === undefined ? undefined : { serviceId, text };
+}

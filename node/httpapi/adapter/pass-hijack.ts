@@ -90,7 +90,7 @@ function sendSmallBody(
  * parser release the handle. The server's own listeners are removed, because they would treat raw
  * bytes as parse errors and a half-close as a disconnect. adapter.test.ts checks that this works.
  */
-function takeSocket(response: http.ServerResponse): Duplex | undefined {
+export function takeSocket(response: http.ServerResponse): Duplex | undefined {
   const { socket } = response;
   if (socket === null || socket.destroyed) return undefined;
   response.detachSocket(socket);

@@ -59,10 +59,11 @@ export function passUpgrade(
     isAnswered = true;
     relayRaw(incoming, client);
   });
-  sendUpgradeBody({ client, outgoing, head, bodyLength });
+  readUpgradeBody({ client, head, bodyLength }, (body) => outgoing.end(body));
 }
 
-function upgradeProblem(
+/** Returns why the body of an upgrade request cannot be read, if it cannot. */
+export function upgradeProblem(
   request: http.IncomingMessage,
   bodyLength: number,
 ): { readonly status: number; readonly message: string } | undefined {
@@ -100,22 +101,20 @@ function relayRaw(incoming: http.IncomingMessage, client: Duplex): void {
 }
 
 /**
- * Sends the first `bodyLength` bytes from the client as the request body, and leaves the rest on
+ * Reads the first `bodyLength` bytes from the client as the request body, and leaves the rest on
  * the socket for the raw stream.
  */
-function sendUpgradeBody(parts: {
-  client: Duplex;
-  outgoing: http.ClientRequest;
-  head: Buffer;
-  bodyLength: number;
-}): void {
-  const { client, outgoing, bodyLength } = parts;
+export function readUpgradeBody(
+  parts: { client: Duplex; head: Buffer; bodyLength: number },
+  done: (body: Buffer) => void,
+): void {
+  const { client, bodyLength } = parts;
   const collected = [parts.head];
   let length = parts.head.length;
   const finish = (): void => {
     const bytes = Buffer.concat(collected);
     if (length > bodyLength) client.unshift(bytes.subarray(bodyLength));
-    outgoing.end(bytes.subarray(0, bodyLength));
+    done(bytes.subarray(0, bodyLength));
   };
   if (length >= bodyLength) {
     finish();

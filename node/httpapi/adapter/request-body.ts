@@ -25,3 +25,12 @@ export function requestBody(
     request.on('data', onData).on('end', onEnd);
   });
 }
+
+/** Streams a request body. The rest is discarded if the reader stops: some clients read the response only after they have sent everything. */
+export async function* requestPieces(request: http.IncomingMessage): AsyncGenerator<Uint8Array> {
+  try {
+    yield* request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+  } finally {
+    request.resume();
+  }
+}

@@ -8,6 +8,7 @@ import { bindPrivately } from '../../../common/platform/net.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { InvariantError } from '../../../common/pure/invariant.ts';
 import type { Log } from '../../../common/ports/log.ts';
+import { splitExecId } from '../containers/exec-id.ts';
 import type { Caller, Handler, Request, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
 import { isClusterPath } from '../router.ts';
@@ -16,11 +17,12 @@ import { onClientEnd } from './client-end.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { flatHeaders, maxHeaderSize } from './engine-http.ts';
 import { LoginGate } from './login-gate.ts';
-import { isHijack, passHijack } from './pass-hijack.ts';
+import { isHijack, passHijack, takeSocket } from './pass-hijack.ts';
 import { passThrough } from './pass-through.ts';
-import { passUpgrade, wantsUpgrade } from './pass-upgrade.ts';
+import { passUpgrade, readUpgradeBody, upgradeProblem, wantsUpgrade } from './pass-upgrade.ts';
 import { respondRaw } from './error-responses.ts';
-import { requestBody } from './request-body.ts';
+import { requestBody, requestPieces } from './request-body.ts';
+import { respondOnSocket } from './serve-hijack.ts';
 import { prepareSocketPath, publishSocket, type SocketOptions } from './socket-file.ts';
 
 /** The dependencies of `ApiServer`. */
@@ -43,8 +45,10 @@ export type Admission =
   | ({ readonly kind: 'caller' } & Pick<Caller, 'actor' | 'role'>)
   | { readonly kind: 'refused'; readonly response: Response };
 
+type Admitted = Extract<Admission, { kind: 'caller' }>;
+
 /** The socket's mode and group decide who may connect. All who can are one user. */
-const localAdmin: Admission = {
+const localAdmin: Admitted = {
   kind: 'caller',
   actor: { kind: 'user', name: 'local' },
   role: 'admin',
@@ -206,29 +210,76 @@ export class ApiServer implements AsyncDisposable {
     // process.
     socket.on('error', () => socket.destroy());
     socket.off('end', onClientEnd);
-    if (this.#parts.admit !== undefined && !(await this.#admitUpgrade(request, socket))) return;
+    const admitted =
+      this.#parts.admit === undefined ? localAdmin : await this.#admitUpgrade(request, socket);
+    if (admitted === undefined) return;
     // Cluster routes must never reach the engine, not even as upgrades: the engine may be in a
     // swarm of its own.
     if (!isOriginForm(url) || isClusterPath(requestTarget(url).path)) {
       respondRaw(socket, 400, 'the connection cannot be upgraded for this path');
       return;
     }
+    if (startsTaskExec(request) && (await this.#serveUpgrade(request, socket, head, admitted)))
+      return;
     passUpgrade(this.#parts.engine, url, request, socket, head);
   }
 
-  /** Upgraded connections go to the engine, so only an admin may open one. Responds to any other caller. */
-  async #admitUpgrade(request: http.IncomingMessage, socket: Duplex): Promise<boolean> {
+  /** Offers an upgrade request to the routes. Returns false if none serves it. */
+  async #serveUpgrade(
+    request: http.IncomingMessage,
+    client: Duplex,
+    head: Buffer,
+    { actor, role }: Admitted,
+  ): Promise<boolean> {
+    const bodyLength = Number(request.headers['content-length'] ?? 0);
+    if (upgradeProblem(request, bodyLength) !== undefined) return false;
+    const gone = new AbortController();
+    client.once('close', () => {
+      gone.abort(new ShoalError('cancelled', 'the client is gone'));
+    });
+    const body = (): Promise<Uint8Array> =>
+      new Promise((resolve) => {
+        readUpgradeBody({ client, head, bodyLength }, resolve);
+      });
+    const caller = { actor, role, peer: undefined, traceId: this.#parts.traceId() };
+    try {
+      const answer = await this.#parts.handler(
+        { ...portRequest(request, gone.signal), body },
+        caller,
+      );
+      if (answer === undefined) return false;
+      respondOnSocket(client, answer, true);
+    } catch (error) {
+      this.#parts.log.at('error', 'request failed', { traceId: caller.traceId, error });
+      respondRaw(client, 500, internalError);
+      if (error instanceof InvariantError) throw error;
+    }
+    return true;
+  }
+
+  /** Upgraded connections go to an engine, so only an admin may open one. Responds to any other caller. */
+  async #admitUpgrade(
+    request: http.IncomingMessage,
+    socket: Duplex,
+  ): Promise<Admitted | undefined> {
     this.#gates.get(socket)?.hold();
     const admission = await this.#parts.admit?.(request).catch(() => undefined);
     if (admission?.kind === 'caller') this.#gates.get(socket)?.open();
     if (admission === undefined || socket.destroyed) socket.destroy();
     else if (admission.kind !== 'caller')
       respondRaw(socket, admission.response.status, 'the caller could not be authenticated');
-    else if (admission.role === 'admin') return true;
+    else if (admission.role === 'admin') return admission;
     else respondRaw(socket, 403, 'an upgraded connection needs the admin role');
-    return false;
+    return undefined;
   }
 }
+
+function startsTaskExec({ method, url = '' }: http.IncomingMessage): boolean {
+  const id = /^\/exec\/(\w+)\/start$/.exec(requestTarget(url).path)?.[1];
+  return method === 'POST' && splitExecId(id ?? '') !== undefined;
+}
+
+const internalError = 'internal error; the daemon log has the details';
 
 const badTarget: Response = withHeaders(messageReply(400, 'the request target must be a path'), [
   ['connection', 'close'],
@@ -253,7 +304,7 @@ function answerFailure(response: http.ServerResponse): void {
     response.destroy();
     return;
   }
-  const body = JSON.stringify({ message: 'internal error; the daemon log has the details' });
+  const body = JSON.stringify({ message: internalError });
   response.writeHead(500, {
     'content-type': 'application/json',
     'content-length': Buffer.byteLength(body),
@@ -268,6 +319,7 @@ function portRequest(request: http.IncomingMessage, signal: AbortSignal): Reques
     ...target,
     headers: flatHeaders(request.headers),
     body: (bytesMax) => requestBody(request, bytesMax),
+    pieces: () => requestPieces(request),
     signal,
   };
 }
@@ -277,6 +329,12 @@ async function writeResponse(
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
+  if (answer.input !== undefined) {
+    const client = takeSocket(response);
+    if (client === undefined) answer.input.close();
+    else respondOnSocket(client, answer, false);
+    return;
+  }
   const headers: string[] = [];
   for (const [name, value] of answer.headers) headers.push(name, value);
   const { body } = answer;

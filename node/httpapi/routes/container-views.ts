@@ -3,39 +3,46 @@ import type { JsonObject, JsonValue } from '../../../proto/http/json.ts';
 import type { AttachmentSpec } from '../../../proto/gen/specs.ts';
 import type { BridgedNetwork } from '../../../worker/attachments/port.ts';
 import type { Call, Route } from '../call.ts';
-import { type EngineCalls, relayAnswer } from '../engine-calls.ts';
+import { type EngineAnswer, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';
 
 const decoder = new TextDecoder();
 
-/**
- * `docker ps` and `docker inspect`, with the cluster's networks in place of their bridges: Compose and Traefik look a container's network up
- * by name and id. Both routes pass through unless the cluster has an overlay network besides `ingress`.
- */
+/** `docker ps`. The route of `docker inspect` is in task-containers.ts. */
 export function containerViewRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
-  const handle = async (call: Call): Promise<Response | undefined> => {
-    const attachments = parts.attachments?.();
-    const networks = attachments?.knownNetworks() ?? [];
-    if (attachments === undefined || networks.length === 0) return undefined;
-    const answer = await engine.forward(call, { query: engineQuery(call.request.query, networks) });
-    const text = answer.status === 200 ? decoder.decode(answer.body) : '';
-    const used = networks.filter(({ engineName }) => text.includes(`"${engineName}"`));
-    if (used.length === 0) return relayAnswer(answer);
-    const show = (container: JsonValue): JsonValue =>
-      isJsonObject(container) ? shownContainer(container, used, attachments.held()) : container;
-    const value = parseExactJson(text);
-    const shown = Array.isArray(value) ? (value as readonly JsonValue[]).map(show) : show(value);
-    return { ...relayAnswer(answer), body: `${JSON.stringify(shown)}\n` };
-  };
-  return ['/containers/json', '/containers/:id/json'].map((path) => ({
-    method: 'GET',
-    path,
-    role: 'admin',
-    handle,
-    deadlineMs: undefined,
-  }));
+  const handle = (call: Call): Promise<Response | undefined> =>
+    localContainerView(parts, engine, call);
+  return [
+    { method: 'GET', path: '/containers/json', role: 'admin', handle, deadlineMs: undefined },
+  ];
+}
+
+/** Lists or inspects local containers. The request passes through unless the cluster has an overlay network besides `ingress`. */
+export async function localContainerView(
+  parts: ApiParts,
+  engine: EngineCalls,
+  call: Call,
+): Promise<Response | undefined> {
+  const networks = parts.attachments?.()?.knownNetworks() ?? [];
+  if (networks.length === 0) return undefined;
+  const query = engineQuery(call.request.query, networks);
+  return withClusterNetworks(parts, await engine.forward(call, { query }));
+}
+
+/** Shows the cluster's networks in place of their bridges: Compose and Traefik look a container's network up by name and id. */
+export function withClusterNetworks(parts: ApiParts, answer: EngineAnswer): Response {
+  const attachments = parts.attachments?.();
+  const text = answer.status === 200 ? decoder.decode(answer.body) : '';
+  const networks = attachments?.knownNetworks() ?? [];
+  const used = networks.filter(({ engineName }) => text.includes(`"${engineName}"`));
+  if (attachments === undefined || used.length === 0) return relayAnswer(answer);
+  const show = (container: JsonValue): JsonValue =>
+    isJsonObject(container) ? shownContainer(container, used, attachments.held()) : container;
+  const value = parseExactJson(text);
+  const shown = Array.isArray(value) ? (value as readonly JsonValue[]).map(show) : show(value);
+  return { ...relayAnswer(answer), body: `${JSON.stringify(shown)}\n` };
 }
 
 function shownContainer(

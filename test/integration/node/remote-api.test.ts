@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import { containerOperations } from '../../../node/httpapi/containers/operations.ts';
 import { allRoutes } from '../../../node/httpapi/route-table.ts';
 import { runCommand } from '../../e2e/lib/clients.ts';
 import { VirtualClock } from '../../lib/virtual-clock.ts';
@@ -107,7 +108,7 @@ describe('every route of the route table', () => {
   });
 
   test('lets a read-only token read the cluster and change nothing', async () => {
-    const hidden = /^\/(containers|distribution|swarm\/unlockkey|shoal\/(doctor|tokens))/;
+    const hidden = /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|tokens))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens['read-only'] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path);
@@ -117,7 +118,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|swarm\/|shoal\/(backup|restore|tokens)|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|tokens)|networks\/.*(prune|connect))/;
     const refused = [...routes.filter(({ path }) => adminOnly.test(path)), ...engineRoutes];
     for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
       const status = await statusOf(method, target, { token: tokens.operator, body });
@@ -361,6 +362,46 @@ test('the timeline names the token behind each change, and shows no login or val
       query,
       status,
     ]);
+});
+
+test('a reader gets the logs and statistics of a task, and only an admin anything else', async () => {
+  daemon.engine.addImage({ reference: 'talker:1', program: { lines: ['hello'] } });
+  const [{ ID, Version, Spec }] = (await admin('GET', '/nodes')).json;
+  await admin('POST', `/nodes/${ID}/update?version=${Version.Index}`, {
+    ...Spec,
+    Availability: 'active',
+  });
+  await admin(
+    'POST',
+    '/services/create',
+    service('talker', { Image: 'talker:1' }, {}, { Mode: {} }),
+  );
+  const inspect = () => admin('GET', '/containers/talker.1/json');
+  await expect
+    .poll(async () => (await inspect()).json.State?.Status, { timeout: 30_000 })
+    .toBe('running');
+  const { Id, Name } = (await inspect()).json;
+  expect((await reader('GET', '/containers/talker.1/json')).json).toEqual({
+    Id,
+    Name,
+    Config: { Tty: false },
+  });
+  const token = tokens['read-only'];
+  const logs = await open('GET', `/containers/${Id}/logs?stdout=1`, { token });
+  expect(Buffer.concat(await logs.toArray()).toString()).toContain('hello');
+  const exec = Id + Buffer.from(Name.split('.')[2]).toString('hex');
+  const allowed = [];
+  for (const { method, path } of Object.values(containerOperations)) {
+    const target = path.replace(':id', path.startsWith('/exec') ? exec : 'talker.1');
+    if ((await statusOf(method, target, { token: tokens.operator })) !== 403)
+      allowed.push(path.split('/')[3]);
+  }
+  expect(allowed).toEqual(['json', 'logs', 'stats']);
+  await admin('POST', '/containers/talker.1/exec', { Cmd: ['psql', 'hunter2'] });
+  const { Entries } = (await reader('GET', '/shoal/timeline?service=talker')).json;
+  expect(Entries.filter(({ Kind }) => Kind === 'access')).toMatchObject([
+    { Actor: 'user:admin', Message: 'exec in talker.1: psql' },
+  ]);
 });
 
 test('a removed or expired token ends its open streams and is refused', async () => {

@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+
+import type { ExecFlags } from './commands/exec.ts';
+import { collect, type RunBody } from './verbs.ts';
+
+/** Adds `exec`. */
+export function addExecVerb(program: Command, run: RunBody): void {
+  program
+    .command('exec')
+    .description("run a command in a task on any node; exits with the command's code")
+    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('[command...]', 'an interactive sh by default')
+    .option('-i, --interactive', 'send standard input to the command')
+    .option('-t, --tty', 'give the command a terminal')
+    .option('-u, --user <user>', 'run as NAME or UID[:GID]')
+    .option('-w, --workdir <directory>', 'run in this directory')
+    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
+    .passThroughOptions()
+    .action(async (target: string, words: string[], flags: ExecFlags) => {
+      const { runExec } = await import('./commands/exec.ts');
+      const command = words[0] === '--' ? words.slice(1) : words;
+      await run((context, signal) => runExec(context, { ...flags, target, command }, signal));
+    });
+}

@@ -1,0 +1,51 @@
+// What a node checks before a manager's request reaches its engine.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { taskLabels } from '../../../common/pure/task-labels.ts';
+import type { ContainerRequest } from '../../../proto/gen/containers.ts';
+import type { JsonObject } from '../../../proto/http/json.ts';
+import { readWhole } from '../engine-calls.ts';
+import type { EngineHttp } from '../engine-port.ts';
+import { objectAt, parseObject } from '../shapes/container-networks.ts';
+import { containerOperations, isOnExec, type OperationName } from './operations.ts';
+
+type Asked = ContainerRequest & { readonly operation: OperationName };
+
+/** @throws ShoalError unless the container, or the exec's container, belongs to that task on this node */
+export async function requireOwnTask(
+  engine: EngineHttp,
+  asked: Asked & { readonly nodeId: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const inspect = async (kind: 'container' | 'exec', id: unknown): Promise<JsonObject> => {
+    if (typeof id !== 'string' || !/^[0-9a-f]{64}$/.test(id))
+      throw new ShoalError('invalidArgument', `the id of the ${kind} is malformed`);
+    const path = `/${kind === 'exec' ? kind : 'containers'}/${id}/json`;
+    const request = { method: 'GET', path, headers: new Map(), body: undefined };
+    const { status, body } = await readWhole(await engine.request(request, signal), signal);
+    if (status === 404) throw new ShoalError('notFound', `the ${kind} no longer exists`);
+    if (status !== 200)
+      throw new ShoalError('engineRefused', `the engine responded with ${status}`);
+    return parseObject(new TextDecoder().decode(body));
+  };
+  const id = isOnExec(asked.operation)
+    ? (await inspect('exec', asked.id))['ContainerID']
+    : asked.id;
+  const labels = objectAt(objectAt(await inspect('container', id), 'Config'), 'Labels');
+  if (labels[taskLabels.nodeId] !== asked.nodeId || labels[taskLabels.taskId] !== asked.taskId)
+    throw new ShoalError('permissionDenied', 'the container does not belong to this task');
+}
+
+/**
+ * The engine's request target. The client has negotiated its API version with the manager's engine,
+ * so it is lowered to what this engine supports.
+ */
+export function enginePath(
+  { operation, id, apiVersion, query }: Asked,
+  engineVersion: string | undefined,
+): string {
+  const minorOf = (version = ''): number => Number(/^1\.(\d+)$/.exec(version)?.[1]);
+  const minor = Math.min(minorOf(apiVersion), minorOf(engineVersion ?? apiVersion));
+  const prefix = Number.isNaN(minor) ? '' : `/v1.${minor}`;
+  const search = query === '' ? '' : `?${new URLSearchParams(query).toString()}`;
+  return prefix + containerOperations[operation].path.replace(':id', id) + search;
+}

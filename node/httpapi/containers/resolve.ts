@@ -1,0 +1,91 @@
+import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { Call } from '../call.ts';
+import { readWhole } from '../engine-calls.ts';
+import type { ApiParts } from '../parts.ts';
+import { splitExecId } from './exec-id.ts';
+import { containerOperations, isOnExec, type OperationName } from './operations.ts';
+
+/** The task that a request is for. */
+export interface Resolved {
+  readonly container: TaskContainer;
+  /** The engine's id of the container or of the exec. */
+  readonly id: string;
+  /** True if the local engine knows the task's container by the name in the request. */
+  readonly isLocal: boolean;
+}
+
+/**
+ * Finds the task that the request's `:id` names. Returns undefined on a worker, and for anything
+ * that belongs to the local engine. Only a name that could mean a task costs a request to the engine.
+ *
+ * @throws ShoalError `notFound` for a slot that does not exist
+ */
+export async function resolveTask(
+  parts: ApiParts,
+  call: Call,
+  operation: OperationName,
+): Promise<Resolved | undefined> {
+  const ref = call.params['id'] ?? '';
+  const { controlAvailable, nodeId } = parts.control.facts();
+  const containers = controlAvailable ? containersOf(parts) : undefined;
+  if (containers === undefined) return undefined;
+  if (isOnExec(operation)) return resolveExec(containers, ref);
+  let container: TaskContainer | undefined;
+  try {
+    container = containers.find(ref);
+  } catch (error) {
+    if (await isLocalContainer(parts, call, ref)) return undefined;
+    throw error;
+  }
+  if (container === undefined) return undefined;
+  const { fullName, containerId: id } = container;
+  const isLocal = container.nodeId === nodeId && (ref === fullName || id.startsWith(ref));
+  if (!isLocal && (await isLocalContainer(parts, call, ref))) return undefined;
+  return { container, id, isLocal };
+}
+
+/** @throws ShoalError that says why the task's node cannot do the operation */
+export function requireReachable(
+  { container }: Resolved,
+  operation: OperationName,
+  ref: string,
+): void {
+  const { name, nodeName, containerId, stateText } = container;
+  if (container.isNodeDown)
+    throw new ShoalError('unavailable', `task ${name} is on node ${nodeName}, which is down`);
+  if (container.isRunning || (containerId !== '' && containerOperations[operation].worksOnEnded))
+    return;
+  // After a 404, `docker inspect` goes on to show the task of that name.
+  const code = containerId === '' && ref === container.fullName ? 'notFound' : 'conflict';
+  throw new ShoalError(code, `task ${name} is not running: its state is ${stateText}`);
+}
+
+function containersOf({ control }: ApiParts): TaskContainerApi | undefined {
+  try {
+    return control.cluster().containers;
+  } catch (error) {
+    if (isShoalError(error)) return undefined;
+    throw error;
+  }
+}
+
+function resolveExec(containers: TaskContainerApi, ref: string): Resolved | undefined {
+  const ids = splitExecId(ref);
+  const container = ids && containers.ofTask(ids.taskId);
+  return ids && container && { container, id: ids.engineId, isLocal: false };
+}
+
+/** A manager whose engine is down still reaches the tasks of other nodes. */
+async function isLocalContainer({ engine }: ApiParts, call: Call, ref: string): Promise<boolean> {
+  const path = `/containers/${encodeURIComponent(ref)}/json`;
+  try {
+    const request = { method: 'GET', path, headers: new Map(), body: undefined };
+    const { signal } = call.request;
+    const { status } = await readWhole(await engine.request(request, signal), signal);
+    return status !== 404;
+  } catch (error) {
+    if (isShoalError(error, 'engineUnavailable')) return false;
+    throw error;
+  }
+}
