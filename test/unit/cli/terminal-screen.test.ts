@@ -1,4 +1,4 @@
-/** Shows which sequences redraw lines on a terminal. */
+/** Checks the escape sequences with which the CLI redraws lines on a terminal. */
 import { expect, test } from 'vitest';
 
 import { TerminalScreen } from '../../../cli/terminal-screen.ts';

@@ -8,7 +8,8 @@ import { FakeEngine } from '../../lib/fake-engine/fake-engine.ts';
 import { fakeWebImage, webImage } from '../../lib/fake-engine/web-image.ts';
 import { VirtualClock } from '../../lib/virtual-clock.ts';
 
-// The fake engine keeps the promises of the port (the same tests run against a real engine), and can fail in the ways that tests need.
+// Shows that the fake engine passes the same contract tests as a real engine, and can inject the
+// failures that tests need.
 
 const signal = new AbortController().signal;
 

@@ -1,5 +1,6 @@
-// The checker of histories: histories whose verdict is known, all small histories of a register against every order there is, and histories of a
-// register that is one, told as it was and with one answer changed.
+// Tests the linearizability checker: on histories with known verdicts, on all small register
+// histories against brute force, and on histories of an atomic register, both intact and with one
+// result changed.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
@@ -16,7 +17,10 @@ type Input =
   | { readonly kind: 'write'; readonly to: number }
   | { readonly kind: 'read' }
   | { readonly kind: 'swap'; readonly from: number; readonly to: number };
-/** What was read, or whether it was swapped; nothing of a write. */
+/**
+ * The result of a register operation: the value read, whether a compare-and-swap succeeded, or
+ * `written`.
+ */
 type Output = number | boolean | 'written';
 type Step = Operation<Input, Output>;
 
@@ -139,11 +143,14 @@ interface AtomicHistory {
   readonly seed: number;
   readonly count: number;
   readonly clients: number;
-  /** One in so many operations does not return; none where it is 0. */
+  /** One in this many operations never returns; 0 means that all return. */
   readonly openOneIn: number;
 }
 
-/** What a register that is one answers: every operation takes effect at a random moment between the two that are noted; some that do not return never do. */
+/**
+ * Generates a history of an atomic register. Each operation takes effect at a random moment between
+ * call and return; some that never return have no effect.
+ */
 function atomicHistory({ seed, count, clients, openOneIn }: AtomicHistory): Step[] {
   const random = seededRandom(seed);
   const calls = Array.from({ length: count }, (_, at) => {
@@ -214,7 +221,10 @@ test('ten thousand operations of five clients take a few steps each', () => {
   expect(verdictOf(wrong)).toMatchObject({ kind: 'not linearizable' });
 });
 
-/** Whether any order of the operations, of those that did not return any that are taken, explains the answers: tries them all. */
+/**
+ * Brute-force linearizability check: tries every order of the operations, with every subset of
+ * those that never returned.
+ */
 function isExplained(history: readonly Step[], state: number): boolean {
   const left = history.filter(({ returned }) => returned !== undefined);
   if (left.length === 0) return true;
@@ -274,7 +284,7 @@ describe('the service of one name', () => {
 
   type Told = readonly [ServiceInput, ServiceOutput | undefined];
 
-  /** One after the other. */
+  /** Returns the checker's verdict on operations that ran one after the other. */
   function verdictOf(...told: readonly Told[]): string {
     const recorder = new HistoryRecorder<ServiceInput, ServiceOutput>();
     for (const [input, output] of told) {

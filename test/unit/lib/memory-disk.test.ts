@@ -1,4 +1,5 @@
-// Shows that the memory disk forgets what a real one may forget, and nothing that was synced.
+// Shows that the in-memory disk loses in a crash what a real disk may lose, and nothing that was
+// synced.
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { seededRandom } from '../../../common/pure/random.ts';

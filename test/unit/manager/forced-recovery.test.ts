@@ -6,7 +6,9 @@ import { limits } from '../../../common/pure/limits.ts';
 import { spec } from '../../lib/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager-group.ts';
 
-/** Creates a service through that manager; gives whether it was acknowledged within `limitMs`. */
+/**
+ * Creates a service through one manager, and returns whether it was acknowledged within `limitMs`.
+ */
 async function creates(
   group: ManagerGroup,
   via: number,

@@ -1,5 +1,5 @@
-// Several managers of production code, since cluster init to the death of most of them, on virtual time: every one answers, and what was
-// acknowledged is at all of them.
+// Runs several real managers on virtual time, from cluster init to the loss of most of them. Every
+// manager serves requests and has every acknowledged write.
 import { describe, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
@@ -15,7 +15,7 @@ const context: RequestContext = {
   signal: new AbortController().signal,
 };
 
-/** Creates a service through that manager; gives how it ended, later. */
+/** Starts creating a service through the manager `via`. The outcome is available later. */
 function create(group: ManagerGroup, via: number, name: string): { ended: string | undefined } {
   const result: { ended: string | undefined } = { ended: undefined };
   void group
@@ -47,7 +47,10 @@ async function settled(group: ManagerGroup): Promise<void> {
   expect(new Set(hashes).size).toBe(1);
 }
 
-/** Changes a row at that manager alone, and makes as many entries as it takes until managers compare what they have. */
+/**
+ * Corrupts a row at one manager only, and then writes entries until the managers compare their
+ * checksums.
+ */
 async function diverge(group: ManagerGroup, number: number): Promise<void> {
   const { state } = group.manager(number).store;
   const before = state.cluster();

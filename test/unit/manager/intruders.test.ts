@@ -37,7 +37,7 @@ type AnyMethod = RpcMethod<unknown, unknown>;
 
 const { ready, session: opening, ...duringSession } = dispatcherMethods;
 const { listenCalls, answerCall } = nodeCallsMethods;
-/** All that a node may call once it has a session. */
+/** The RPC methods that a node may call once it has a session. */
 const sessionMethods = Object.values<AnyMethod>({
   ...duringSession,
   ...logBrokerMethods,
@@ -81,14 +81,14 @@ function as(nodeId: string, role: PeerIdentity['role'] = 'worker'): RpcChannel {
   return server.channel({ nodeId: asId(nodeId), clusterId: asId('c'), role, host: '10.0.1.1' });
 }
 
-/** A worker that was taken in; its id. */
+/** Joins a worker, and returns its node id. */
 async function joined(key: number): Promise<string> {
   const publicKey = Buffer.concat([Buffer.from(keyHead, 'hex'), Buffer.alloc(64, 100 + key)]);
   const request = newJoinRequest({ token: joinTokens.worker, publicKey });
   return (await run(joiningClient(as('', 'anyone')).join(request, jobs))).nodeId;
 }
 
-/** Opens a session that lasts; its id. */
+/** Opens a lasting session for a node, and returns the session id. */
 async function session(nodeId: string): Promise<string> {
   const hello = newSessionRequest({
     protocolMin: 1,
@@ -101,7 +101,7 @@ async function session(nodeId: string): Promise<string> {
   return first.value.sessionId;
 }
 
-/** How a call ends: `done`, or the code that it fails with. */
+/** Makes a call, and returns `done` or its error code. */
 async function outcome(channel: RpcChannel, method: AnyMethod, request: unknown): Promise<string> {
   const ask = async (): Promise<void> => {
     if (method.kind === 'unary') await channel.unary(method, request, jobs);
@@ -120,7 +120,10 @@ async function codeOf(asked: Promise<unknown>): Promise<string> {
   }
 }
 
-/** Every call that there is, by `nodeId` with that session: refused, and nothing has changed. */
+/**
+ * Asserts that every session method is refused for this node and session, and that the state is
+ * unchanged.
+ */
 async function expectRefused(nodeId: string, sessionId: string): Promise<void> {
   const before = stateHash(group.manager(1).store);
   for (const method of sessionMethods) {

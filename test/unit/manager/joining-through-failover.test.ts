@@ -1,5 +1,5 @@
-// A node joins through a manager that follows, and the leader dies in the middle of it: whatever the node is told, it asks again with the same key, and there is one
-// node of it in the end, at every manager.
+// Kills the leader while a node joins through a follower. Whatever the response, the node retries
+// with the same key, and every manager ends up with exactly one record of it.
 import { expect, test } from 'vitest';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';

@@ -20,13 +20,13 @@ import { ManagerGroup } from '../../lib/manager-group.ts';
 const names = ['name-a', 'name-b', 'name-c'];
 const clientCount = 6;
 const steps = 200;
-/** Longer than anything waits for an answer, in virtual milliseconds. */
+/** A quiet period in virtual milliseconds that is longer than every request timeout. */
 const quietMs = 30_000;
 
 interface Client {
   readonly name: string;
   isBusy: boolean;
-  /** What it saw last of each name. */
+  /** The state of each service, by name, as this client last saw it. */
   readonly seen: Map<string, SeenService>;
 }
 
@@ -40,7 +40,10 @@ interface Run {
 /** Selects the API, possibly wrapped, that clients use on a manager. */
 type DoorOf = (manager: Manager) => ServiceDoor;
 
-/** Clients at random managers, while some of those die, come back or are cut off; then all is well again, and everybody looks once more. */
+/**
+ * Runs clients against random managers while some crash, restart or are partitioned. Then it heals
+ * the cluster, and every client reads once more.
+ */
 async function run(seed: number, doorOf: DoorOf): Promise<Run> {
   const random = seededRandom(seed).fork('linearizable');
   const size = seed % 3 === 0 ? 5 : 3;
@@ -74,7 +77,10 @@ async function run(seed: number, doorOf: DoorOf): Promise<Run> {
   };
 }
 
-/** Every few clients wait no longer than it takes to change something, more or less. */
+/**
+ * Returns a request's abort signal. One request in six times out within 60 ms, about the duration
+ * of a write.
+ */
 function patience({ clock }: ManagerGroup, random: Random): AbortSignal {
   const waiting = new AbortController();
   if (random.below(6) === 0) {

@@ -1,4 +1,4 @@
-/** The manager role put together, over consensus that is scripted by the test. */
+/** Tests the assembled manager role over scripted consensus. */
 import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
 import { expect, test } from 'vitest';
 
@@ -21,14 +21,14 @@ import { simBootstrap } from '../../sim/bootstrap.ts';
 
 const nodeId = asId<'node'>('n'.repeat(25));
 
-/** Of a manager that is alone. */
+/** A dialer that fails on use, because a single manager has no peers to dial. */
 const noDialer = {
   dial: () => {
     throw new Error('nobody is dialled');
   },
 };
 
-/** The snapshot of a cluster that was just founded, a row a piece. */
+/** The snapshot of a newly initialised cluster, with one row per chunk. */
 function snapshotPieces(): {
   readonly index: number;
   readonly term: number;
@@ -98,7 +98,7 @@ test('a manager that leads before it has taken in a snapshot of many pieces serv
   await starting;
   expect(failures).toEqual([]);
   expect(manager.view.nodes()).toHaveLength(1);
-  // What the log held was shown when it happened.
+  // Replaying the log emits no events, because they were emitted when the changes first happened.
   expect(noted).toEqual([]);
   await manager[Symbol.asyncDispose]();
 });

@@ -1,5 +1,5 @@
-// Managers whose machines get other addresses, on virtual time and a network that finds them by address only: one, the leader, most of them one after the
-// other and at once, all of them. Each of them takes changes afterwards, and the cluster knows where all are.
+// Changes the addresses of managers on a virtual network: one, the leader, a majority (in sequence
+// and at once), and all. Afterwards each manager accepts writes and knows every new address.
 import { afterEach, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { managersOf } from '../../../manager/cluster/peer-managers.ts';
@@ -19,14 +19,14 @@ afterEach(async () => {
   await group.end();
 });
 
-/** Where each manager says that all of them are. */
+/** Returns each manager's view of all managers' addresses. */
 function places(): readonly (readonly string[])[] {
   return group.living.map((number) =>
     managersOf(group.manager(number).view).map(({ address }) => address),
   );
 }
 
-/** Waits until every manager knows that all are where they are, and has made a change. */
+/** Waits until every manager knows all current addresses and has accepted a write. */
 async function settle(): Promise<void> {
   const now = group.members.map(({ host }) => `${host}:2377`).toSorted();
   await group.clock.advanceUntil(

@@ -1,4 +1,4 @@
-// Shows that what long runs read out of wrk and of samples is what stands there.
+// Tests how the soak runs parse wrk's output and compute trends from samples.
 import { expect, test } from 'vitest';
 import { floorGrowth, trendOf } from '../../soak/trend.ts';
 import { parseWrk } from '../../soak/wrk.ts';

@@ -1,4 +1,4 @@
-/** Shows how a wait ends: exit code, verdict and what was printed, over an API that follows a script. */
+/** Checks the exit code, verdict and output of waiting for a service, against a scripted API. */
 import { describe, expect, test } from 'vitest';
 
 import {
@@ -14,7 +14,7 @@ interface Look {
   readonly update?: string;
   readonly message?: string;
   readonly tasks?: readonly TaskFacts[];
-  /** The service is gone. */
+  /** If true, this poll finds that the service was removed. */
   readonly isGone?: boolean;
 }
 
@@ -33,7 +33,7 @@ interface WaitCase {
   readonly abortAt?: number;
 }
 
-/** The last look stays. */
+/** Waits for a service whose polls return `looks` in order; the last one repeats. */
 async function wait({ looks, options, hasTerminal, abortAt }: WaitCase): Promise<Outcome> {
   const printed = { out: '', err: '', drawn: [] as (readonly string[])[] };
   const controller = new AbortController();

@@ -1,4 +1,7 @@
-/** Shows Docker's words for durations (go-units `HumanDuration`), at each border between two of them. */
+/**
+ * Checks Docker's wording of durations (go-units `HumanDuration`) at each boundary between two
+ * units.
+ */
 import { describe, expect, test } from 'vitest';
 
 import { humanAgo, humanDuration } from '../../../../cli/render/age.ts';

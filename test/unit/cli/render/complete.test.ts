@@ -1,4 +1,4 @@
-/** Shows what is offered at the end of a command line of the real tree of commands. */
+/** Checks the shell completions for partial command lines, against the real command tree. */
 import { expect, test } from 'vitest';
 
 import { buildProgram } from '../../../../cli/program.ts';

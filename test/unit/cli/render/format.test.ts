@@ -1,4 +1,4 @@
-// `--format` of the verbs that list and inspect.
+// Tests the `--format` flag of the list and inspect commands.
 import { expect, test } from 'vitest';
 
 import { dataKinds } from '../../../../cli/render/data-kinds.ts';

@@ -1,4 +1,4 @@
-/** Shows how lines of logs are read, whatever they hold. */
+/** Shows how the CLI parses log lines with arbitrary content. */
 import { describe, expect, test } from 'vitest';
 
 import { detailsText, parseLogLine, sourceOf } from '../../../../cli/render/log-line.ts';

@@ -1,4 +1,7 @@
-/** Shows what a terminal shows of a service on its way, and that no line is wider than the terminal. */
+/**
+ * Checks the terminal progress display of a converging service, and that no line is wider than the
+ * terminal.
+ */
 import { expect, test } from 'vitest';
 
 import { progressScreen } from '../../../../cli/render/progress-screen.ts';
@@ -51,7 +54,7 @@ test('a narrow terminal gets cut lines and no bars, and many tasks only their co
   for (const columns of [8, 20, 40]) {
     for (const line of screen({ replicas: 1, tasks }, columns)) {
       const width = Array.from(line).reduce((sum, each) => sum + (each > '~' ? 2 : 1), 0);
-      // The sign that a line was cut is one wide.
+      // The ellipsis that marks a truncated line is one column wide.
       expect(width - (line.endsWith('…') ? 1 : 0)).toBeLessThanOrEqual(columns);
     }
   }

@@ -1,4 +1,4 @@
-/** Shows how names, images and foreign text come to the screen. */
+/** Shows how the CLI displays names, image references and untrusted text. */
 import { expect, test } from 'vitest';
 
 import { renderTable } from '../../../../cli/render/table.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { registryOf, splitImageReference } from '../../../../common/pure/image-reference.ts';
 
-// References come apart as the engine's pull call wants them.
+// Shows that image references are split into the parts that the engine's pull call takes.
 
 it.each([
   ['web', 'web', 'latest'],

@@ -1,4 +1,5 @@
-// Docker's multiplexed stream of logs comes apart into its frames, however it is cut, and what is none is refused.
+// Shows that Docker's multiplexed log stream is parsed into frames however it is chunked, and that
+// invalid input is refused.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 
-// Times of the engine, read without a Date.
+// Tests parsing the engine's RFC 3339 timestamps without `Date`.
 
 it.each([
   '1970-01-01T00:00:00Z',

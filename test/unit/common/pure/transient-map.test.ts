@@ -24,7 +24,10 @@ test('holds what a Map holds, in the same order', () => {
   }
 });
 
-/** Bytes by which the old generation of another process grows while 200,000 objects pass through a map that is old. */
+/**
+ * Measures in a child process how many bytes V8's old generation grows while 200,000 objects pass
+ * through a long-lived map.
+ */
 function promotedBytes(kind: 'Map' | 'TransientMap'): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8';

@@ -1,4 +1,4 @@
-// A deadline ends the work's signal and waits for the work to heed it.
+// Shows that a deadline aborts the work's signal, and then waits for the work to stop.
 import { describe, expect, it } from 'vitest';
 import { awaitWithin, withDeadline } from '../../../../common/run/deadline.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';

@@ -1,4 +1,5 @@
-// The semaphore on virtual time: how many permits at once, in which order, and what a hung holder does to the others.
+// Tests the semaphore on virtual time: the number of permits, their order, and the effect of a hung
+// holder on the waiters.
 import { expect, test } from 'vitest';
 import { Semaphore } from '../../../../common/run/semaphore.ts';
 import type { Permit } from '../../../../common/run/semaphore.ts';

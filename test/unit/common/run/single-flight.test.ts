@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
 
-// Work that several want at the same time is done once.
+// Shows that concurrent requests for the same work share one execution.
 
 const signal = new AbortController().signal;
 

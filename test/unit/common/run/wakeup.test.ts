@@ -6,7 +6,7 @@ import { Wakeup } from '../../../../common/run/wakeup.ts';
 
 const never = new AbortController().signal;
 
-/** True when `wait` resolves without any notice to come. */
+/** True if `wait` resolves without a further notification. */
 async function isReady(wait: Promise<void>): Promise<boolean> {
   let isDone = false;
   void wait.then(() => {

@@ -1,4 +1,5 @@
-// Shows, by scripts with their expected output, what networks, services and tasks are given and what is said when nothing is left.
+// Runs scripts with expected output: which addresses and ports networks, services and tasks get,
+// and the errors when a pool is exhausted.
 import { test } from 'vitest';
 import { runScript } from '../../../lib/decider-script.ts';
 

@@ -1,4 +1,5 @@
-// The state in a backup: one revision whatever is written meanwhile, verified when it is read, and taken over by one new manager.
+// Shows that a backup holds one revision despite concurrent writes, is verified when read, and can
+// be restored on a new manager.
 import { expect, test } from 'vitest';
 
 import { concatBytes } from '../../../../common/pure/bytes.ts';
@@ -64,7 +65,8 @@ test('a backup that is cut anywhere is refused, and a flipped bit never changes 
 
 test('a snapshot of a newer format asks for an upgrade', async () => {
   const { snapshot } = parseBackup(await backupOf(founded()));
-  // The record's length, the header's tag and length, then the tag and value of `format`.
+  // A backup starts with the record's length, the header's tag and length, then the tag and value
+  // of `format`.
   expect([...snapshot.subarray(3, 5)]).toEqual([8, 1]);
   await expect(loadBackupState(snapshot.with(4, 2), clock, signal)).rejects.toThrow(
     'newer version of Shoal (snapshot format 2): upgrade this node',
@@ -77,7 +79,7 @@ test.each([
 ])('a node at %s becomes the only manager of a new incarnation', async (managerAddress, fenced) => {
   const fixture = founded();
   const status = newNodeStatus({ state: NodeState.nodeReady });
-  // More nodes than one change set may have operations.
+  // Create more nodes than one change set may have operations.
   for (let number = 0; number < 600; number += 1) fixture.node(`w${number}`, { status });
   fixture.node('promoted', { status, spec: newNodeSpec({ role: NodeRole.manager }) });
   fixture.node('down', { status: newNodeStatus({ state: NodeState.nodeDown }) });

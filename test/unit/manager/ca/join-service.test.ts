@@ -1,5 +1,5 @@
-// Nodes join and renew over a store in this process, with a signer that writes down what it was asked to sign: which node a key becomes,
-// in which role, and every way to be turned away.
+// Tests node joins and certificate renewals over an in-process store and a recording signer: which
+// node and role a key gets, and every reason for refusal.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
@@ -44,7 +44,10 @@ function keyOf(fill: number): Uint8Array {
   return Uint8Array.from(Buffer.concat([Buffer.from(keyHead, 'hex'), Buffer.alloc(64, fill)]));
 }
 
-/** A digest that differs where the bytes do, and certificates that say what they would say. */
+/**
+ * A fake signer: its digest differs for different bytes, and its certificates record what it was
+ * asked to sign.
+ */
 class WritingSigner implements NodeSigner {
   readonly signed: { readonly template: CertificateTemplate; readonly key: Uint8Array }[] = [];
 
@@ -75,7 +78,7 @@ let signer: WritingSigner;
 let joining: JoinService;
 let raftIds: number[];
 let clock: VirtualClock;
-/** Where managers said that they are, before it was written. */
+/** The addresses that managers announced, recorded before they are written to the store. */
 let noted: string[];
 
 beforeEach(() => {

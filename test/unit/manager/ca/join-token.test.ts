@@ -1,4 +1,4 @@
-// Shows that join tokens are read strictly: what is not exactly one is none.
+// Shows that join tokens are parsed strictly, and that any deviation is refused.
 import { expect, test } from 'vitest';
 
 import { newJoinToken, parseJoinToken, rootDigestText } from '../../../../manager/ca/join-token.ts';

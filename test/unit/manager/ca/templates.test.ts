@@ -1,4 +1,4 @@
-// Shows what certificates and join tokens say, without making a key.
+// Checks the contents of certificates and join tokens, without generating keys.
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { newJoinToken } from '../../../../manager/ca/join-token.ts';

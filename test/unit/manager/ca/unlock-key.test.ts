@@ -11,7 +11,10 @@ let group: TaskGroup;
 
 afterEach(() => group[Symbol.asyncDispose]());
 
-/** The store has applied `applied`; a barrier brings it to `committed`. */
+/**
+ * Starts a key file follower over a store that has applied the key `applied`, and has `committed`
+ * after a read barrier.
+ */
 function follow(start: { file: string; applied: string; committed: string }) {
   const state = { ...start, written: [] as string[], failures: 0, hasQuorum: true };
   const clock = new VirtualClock();

@@ -39,7 +39,7 @@ const appliedIndex = 41;
 
 let server: MemoryRpcServer;
 let proposer: StoreProposer;
-/** By the first byte of a forwarded set. */
+/** The scripted outcomes of forwarded change sets, indexed by a set's first byte. */
 let outcomes: readonly (ForwardedOutcome | Error)[];
 
 beforeEach(() => {
@@ -114,7 +114,7 @@ async function read(stream: AsyncIterable<unknown>): Promise<number> {
   return count;
 }
 
-/** How each call of one manager to another ends. */
+/** Makes each manager-to-manager call as the given caller, and returns the result codes. */
 async function codes(role: PeerIdentity['role'], id: string): Promise<readonly string[]> {
   const client = managersClient(as(role, id));
   return await Promise.all([

@@ -1,4 +1,5 @@
-// What one manager tells its consensus of the others, and whether they answer it, over channels scripted by the test.
+// Shows which peer addresses a manager passes to its consensus thread, and how it tracks their
+// reachability, over scripted channels.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
@@ -15,7 +16,7 @@ import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
 import { nodeId } from '../../../lib/store-proposer.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
-/** One stream that the other side holds open. */
+/** A stream that a scripted peer manager holds open. */
 interface OpenStream {
   say(): void;
   fail(error: Error): void;

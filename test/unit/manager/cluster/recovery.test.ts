@@ -32,7 +32,10 @@ function manager(id: string, raftId: number, wanted: NodeRole = NodeRole.manager
   });
 }
 
-/** Managers `n1` and `n3`, and `n2` as given. @param owners who holds the raft ids from 1 on */
+/**
+ * Creates a store with the managers `n1`, `n3` and `second`.
+ * @param owners the nodes that hold the Raft ids, starting at 1
+ */
 async function founded(second = manager('n2', 2), owners = ['n1', 'n2', 'n3']) {
   const proposer = new StoreProposer();
   await proposer.submit(

@@ -59,7 +59,7 @@ describe('main', () => {
     await before.until(() => before.texts.length === 4);
     await before.stop();
     const probe = new ConsensusProbe(disk.crash(), {}, 2);
-    // The log is read, and its voter leads, while main is busy elsewhere.
+    // Let the driver load its log and elect its only voter while the main thread reads no messages.
     for (let turn = 0; turn < 200; turn += 1) {
       await new Promise<void>((resolve) => {
         setImmediate(resolve);

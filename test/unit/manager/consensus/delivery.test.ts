@@ -1,4 +1,5 @@
-// Shows that main gets entries in order, each once, within its credit, whatever the order of credit and entries.
+// Shows that the main thread gets committed entries in order, exactly once and within its
+// flow-control credit, however credit and entries interleave.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Delivery } from '../../../../manager/consensus/delivery.ts';
@@ -43,7 +44,7 @@ describe('Delivery', () => {
   });
 });
 
-/** The longest run of entries from the first that the whole credit covers. */
+/** Returns the longest prefix of the entries that the total flow-control credit covers. */
 function expectedOf(
   sizes: readonly number[],
   creditEntries: number,

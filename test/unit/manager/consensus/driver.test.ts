@@ -1,4 +1,5 @@
-// Shows what main may rely on behind the port: the three outcomes, order, credit, barriers, snapshots and the end.
+// Tests what the consensus driver guarantees to the main thread: the three proposal outcomes,
+// ordering, credit, read barriers, snapshots and shutdown.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { ConsensusProbe } from '../../../lib/consensus.ts';
@@ -140,7 +141,7 @@ describe('ConsensusDriver', () => {
     };
     await add(11);
     await probe.until(() => probe.all('snapshotWanted').length === 1);
-    // As much as 47 entries of 100 bytes.
+    // This entry counts as much as 47 entries of 100 bytes.
     const data = new Uint8Array(100_000);
     probe.post({ kind: 'snapshotChunk', index: 11, term: 1, data, last: true });
     await add(11 + 46);
@@ -175,11 +176,11 @@ describe('ConsensusDriver', () => {
 
   it('has no room on a full disk, keeps what it took, starts on it often, and goes on when there is space', async () => {
     const first = freshDisk();
-    // Each start takes up to three sectors of what is kept free for it.
+    // Each restart uses up to three sectors of the space that the log reserves for restarts.
     const options = { segmentBytes: 128 * 512 };
     let probe = await leading(first, options);
     let disk = first;
-    // Nothing but the log's own files fits.
+    // Shrink the disk until only the log's own files fit.
     await probe.until(() => disk.usedBytes >= 2 * options.segmentBytes);
     disk.setCapacity(disk.usedBytes);
     const taken: string[] = [];
@@ -317,7 +318,10 @@ describe('ConsensusDriver', () => {
   }, 60_000);
 });
 
-/** Runs a workload that dies at `call`, restarts it and checks. Gives the number of calls when it did not die. */
+/**
+ * Runs a workload that crashes at disk call number `call`, then restarts and checks it. Returns the
+ * number of calls if it did not crash.
+ */
 async function crashRun(call: number, seed: number): Promise<number> {
   const disk = freshDisk(seed * 10_000 + Math.min(call, 9999));
   const options = {

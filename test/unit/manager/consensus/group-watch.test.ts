@@ -21,7 +21,7 @@ function others(group: ConsensusGroup, leader: number): number[] {
   return group.ids.filter((id) => id !== leader);
 }
 
-/** What the newest `progress` of a member says. */
+/** Returns the latest `progress` report of member `id`. */
 function progressOf(group: ConsensusGroup, id: number): unknown {
   return group.probe(id).all('progress').at(-1)?.peers;
 }
@@ -163,7 +163,8 @@ describe('a leader', () => {
     group.probe(second).propose('goes on');
     await group.clock.advance(500);
     for (const id of others(group, first)) expect(group.texts(id)).toEqual(['stuck', 'goes on']);
-    // It follows, and so it counts: with another one down, two of three still decide.
+    // The member still follows and counts for the quorum: with another member down, two of three
+    // can commit.
     group.crash(others(group, first).find((id) => id !== second) ?? 0);
     const request = group.probe(second).propose('two of three');
     await group.clock.advance(500);
@@ -206,7 +207,7 @@ describe('a leader', () => {
     await group.clock.advance(2 * electionMs - 50);
     group.isolate(chosen);
     await group.clock.advanceUntil(() => group.leader === third, 4 * electionMs);
-    // It leaves the next election to the other one, too.
+    // The member that applies nothing also stays out of the next election.
     group.heal();
     await group.clock.advance(1000);
     group.crash(third);
@@ -297,7 +298,7 @@ describe('a leader', () => {
     const group = new ConsensusGroup();
     const first = await group.untilLeader();
     await group.clock.advance(1000);
-    // As long as the log waits behind a pull of images.
+    // Stall for as long as image pulls can delay the log's disk writes.
     for (let round = 0; round < 40; round += 1) {
       group.hangDisk(first);
       group.probe(first).propose(`${round}`);

@@ -8,7 +8,7 @@ import { message as raftMessage } from '../../../../manager/raft/message.ts';
 import { emptyConfState } from '../../../../manager/raft/snapshot.ts';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';
 
-/** A group of which one member has just come back, and needs a snapshot. */
+/** Creates a Raft group in which one member has just returned and needs a snapshot. */
 async function withOneFarBehind(): Promise<{
   group: ConsensusGroup;
   leader: number;
@@ -51,7 +51,7 @@ describe('several drivers', () => {
       const request = main.propose(text);
       await group.clock.advanceUntil(() => main.outcomeOf(request) === 'committed', 1000);
     }
-    // Less than the tick after which a heartbeat says it too.
+    // Advance by less than a tick, so that no heartbeat can have carried the commit index.
     await group.clock.advance(6);
     for (const id of group.ids) expect(group.texts(id)).toEqual(['a', 'b']);
   });
@@ -166,7 +166,7 @@ describe('several drivers', () => {
       const leader = await group.untilLeader();
       expect(group.probe(leader).all('snapshotChunk').length > 0).toBe(snapshotEntries === 4);
       for (const id of group.ids) expect(group.members(id)?.voters).toEqual([1, 2, 3]);
-      // Two of three decide: no member takes itself for the only one.
+      // A commit needs two of three members: none acts as if it were the only voter.
       group.isolate(leader);
       await group.clock.advance(2000);
       expect(group.probe(leader).all('leadership').at(-1)?.self).toBe(false);
@@ -397,14 +397,17 @@ async function* inPieces(text: string): AsyncGenerator<Uint8Array> {
   for (const letter of text) yield await Promise.resolve(new TextEncoder().encode(letter));
 }
 
-/** What was proposed and has no answer yet. */
+/** A proposal that has no outcome yet. */
 interface Asked {
   readonly id: number;
   readonly request: number;
   readonly text: string;
 }
 
-/** A group in which members crash, start, and are cut off, and what it acknowledged. */
+/**
+ * A Raft group under random crashes, restarts and partitions, with a record of its acknowledged
+ * entries.
+ */
 class Chaos {
   readonly group: ConsensusGroup;
   readonly acknowledged = new Map<number, string>();

@@ -7,7 +7,7 @@ import { clusterId, lonePorts, memberId } from '../../../lib/consensus.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
-/** Every message to main with its time. */
+/** Runs a seeded scenario, and returns every message to the main thread with its virtual time. */
 async function run(seed: number): Promise<string[]> {
   const clock = new VirtualClock();
   const random = seededRandom(seed);

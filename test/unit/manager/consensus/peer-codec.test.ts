@@ -1,5 +1,5 @@
-// Shows that a message between members comes out of its bytes as it went in, and that bytes which are cut off or changed are refused or are
-// another message, but never anything else.
+// Shows that Raft messages survive encoding and decoding, and that truncated or changed bytes are
+// either refused or decode to a valid message.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../common/pure/errors.ts';
@@ -18,7 +18,7 @@ function decode(bytes: Uint8Array): (Message | undefined)[] {
   return decodePeerFrame(bytes).messages.map(fromWire);
 }
 
-/** All numbers can be written. */
+/** True if every number in the message can be encoded. */
 function isPlain(one: Message): boolean {
   const numbers = JSON.stringify(one, (_key, value: unknown) =>
     typeof value === 'number' && !(Number.isSafeInteger(value) && value >= 0) ? 'absurd' : value,
@@ -26,7 +26,10 @@ function isPlain(one: Message): boolean {
   return !numbers.includes('absurd');
 }
 
-/** Of what goes to others only: a vote stands in what a member tells its own storage. */
+/**
+ * Generates messages to other members only. A message to a member's own storage also carries its
+ * vote.
+ */
 const plainMessages = anyMessage(to)
   .filter((one) => isPlain(one) && toWire(one) !== undefined)
   .map((one) => ({ ...one, vote: 0 }));

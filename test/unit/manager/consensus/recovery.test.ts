@@ -1,9 +1,12 @@
-// Shows that one member of a group whose quorum is lost begins alone with all that its log holds, also after further restarts, and that it
-// takes in new members then.
+// Shows that after a quorum loss one member can recover alone with its whole log, survive further
+// restarts, and admit new members.
 import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/consensus-group.ts';
 
-/** A group of which only one member is left, and what was acknowledged before. */
+/**
+ * Creates a Raft group with only one surviving member, and returns the entries acknowledged
+ * earlier.
+ */
 async function widowed(changes = {}): Promise<{ group: ConsensusGroup; left: number }> {
   const group = new ConsensusGroup({ changes });
   const leader = await group.untilLeader();

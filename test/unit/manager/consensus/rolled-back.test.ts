@@ -11,7 +11,10 @@ async function propose(group: ConsensusGroup, count: number): Promise<void> {
   await group.clock.advance(1000);
 }
 
-/** A group of three with 20 entries, and a follower of it that was down for a moment when there were ten. */
+/**
+ * Creates a group of three with 20 entries, and a copy of one follower's disk from when there were
+ * ten.
+ */
 async function withOldCopy(options: ConstructorParameters<typeof ConsensusGroup>[0] = {}): Promise<{
   group: ConsensusGroup;
   id: number;

@@ -1,4 +1,5 @@
-// Shows that a member finds its log and identity again after any crash of its first start, and its newest snapshot of any later.
+// Shows that a member recovers its log and identity after a crash at any point of its first start,
+// and its newest snapshot after any later crash.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Storage } from '../../../../manager/consensus/storage.ts';
@@ -66,7 +67,10 @@ describe('Storage', () => {
   }, 60_000);
 });
 
-/** Takes two snapshots, ends at `call`, and starts again. @returns how many calls it made. */
+/**
+ * Takes two snapshots, crashes at disk call number `call`, and restarts. @returns the number of
+ * disk calls made
+ */
 async function crashAt(call: number, seed: number): Promise<number> {
   const disk = await freshDisk(seed * 1000 + Math.min(call, 999));
   const first = await open(disk, 1);

@@ -6,7 +6,7 @@ import { runTicks } from '../../../../manager/consensus/ticks.ts';
 
 const tickMs = 50;
 
-/** Wakes each sleeper so late as it is told, in order. */
+/** A clock whose sleeps end late by each of `latenesses` in order. */
 function lateClock(latenesses: readonly number[]): Clock {
   let nowMs = 0;
   const rest = [...latenesses];
@@ -20,7 +20,10 @@ function lateClock(latenesses: readonly number[]): Clock {
   };
 }
 
-/** How many ticks each wake-up made, and what was told of its lateness, until the list of wake-ups is over. */
+/**
+ * Runs the ticker with the given delays, and returns the ticks and the reported lag of each
+ * wake-up.
+ */
 async function heardOf(latenesses: readonly number[]): Promise<{ ticks: number; late: number[] }> {
   const clock = lateClock(latenesses);
   const endMs = latenesses.reduce((sum, lateMs) => sum + tickMs + lateMs, 0);

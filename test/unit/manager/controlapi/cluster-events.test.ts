@@ -48,7 +48,7 @@ function report(taskId: string, status: object): void {
 }
 
 describe('events', () => {
-  /** What `change` brings, as `type action id {attributes}`. */
+  /** Runs `change`, and returns the resulting events as `type action id {attributes}`. */
   function eventsOf(change: () => void): readonly string[] {
     const seen: string[] = [];
     const stop = proposer.subscribe((events) => {

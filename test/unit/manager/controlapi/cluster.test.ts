@@ -50,7 +50,8 @@ test.each([
   [{ name: 'x' }, 'invalidSpec', 'swarm spec must be named "default"'],
   [{ nodeCertExpiryNs: 1 }, 'invalidSpec', 'minimum certificate expiry time is: 1h0m0s'],
   [{ heartbeatPeriodNs: -1 }, 'invalidSpec', 'heartbeat time period cannot be a negative duration'],
-  // Seconds or milliseconds, where the API has nanoseconds.
+  // Heartbeat periods mistakenly given in seconds or milliseconds, where the API expects
+  // nanoseconds.
   [{ heartbeatPeriodNs: 5 }, 'invalidSpec', heartbeatRange],
   [{ heartbeatPeriodNs: 3_601e9 }, 'invalidSpec', heartbeatRange],
   [

@@ -1,4 +1,5 @@
-// Uses the cluster as the HTTP API does, over a real store, and shows what changes, what is found and what is refused.
+// Calls the control API as the HTTP API does, over a real store, and checks its writes, lookups and
+// errors.
 import { beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -217,7 +218,7 @@ describe('creating a service', () => {
   });
 });
 
-/** What another user's creation of a service of that name is. */
+/** Builds the change set with which a concurrent client would create a service named `name`. */
 async function competing(name: string): Promise<Pick<SetRequest, 'id' | 'claims' | 'ops'>> {
   const other = new StoreProposer();
   const elsewhere = new ControlApi({

@@ -1,4 +1,4 @@
-// What the node remembers of its clusters' changes, and those who wait for the next.
+// Tests the node's history of cluster events, and the subscribers that wait for the next event.
 import { describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
 import { limits } from '../../../../common/pure/limits.ts';

@@ -50,7 +50,9 @@ function start(level = 2) {
     const { sets } = new Allocator().decide(view, `service/${id}`, now, { spend: () => true });
     for (const set of sets) fixture.change(set);
   };
-  /** Computes `first`, commits `second` before it, and returns how `first` ends. */
+  /**
+   * Computes the request `first`, commits `second` before it, and returns the outcome of `first`.
+   */
   const race = async (first, second) => {
     const release = proposer.holdOnce();
     const count = proposer.requests.length;

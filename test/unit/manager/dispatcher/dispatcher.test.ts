@@ -1,4 +1,5 @@
-// Talks to a dispatcher as nodes do, over encoded messages on virtual time, and shows what it tells them and what it writes.
+// Calls the dispatcher as agents do, with encoded messages on virtual time, and checks what it
+// sends them and writes to the store.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';

@@ -1,4 +1,5 @@
-// Stops tasks while nodes follow the endpoints at once, late or never, and shows when their nodes are told; on virtual time.
+// Tests the drain barrier on virtual time: when a task's node is told to stop it, if the other
+// nodes acknowledge the endpoint removal at once, late or never.
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
@@ -37,7 +38,10 @@ async function end(some: DispatcherRig): Promise<void> {
   await some.group[Symbol.asyncDispose]();
 }
 
-/** A node that has both streams, and follows the endpoints when told to. */
+/**
+ * A scripted node with an assignment stream and an endpoint stream. It acknowledges endpoints on
+ * request.
+ */
 class Follower {
   readonly client: NodeClient;
   readonly assignments: Reader<AssignmentsMessage>;
@@ -53,7 +57,7 @@ class Follower {
     this.endpoints = endpoints;
   }
 
-  /** Opens a session, and follows what it is told at first. */
+  /** Opens a node's session, and acknowledges the initial endpoints. */
   static async start(some: DispatcherRig, id: string): Promise<Follower> {
     const client = new NodeClient(some, id);
     await client.open();
@@ -68,7 +72,9 @@ class Follower {
     await this.client.acknowledge(this.endpoints.last?.version ?? 0);
   }
 
-  /** What the node was told last of each task; `gone` when it is to forget it. */
+  /**
+   * The last desired state that the node received for each task; `gone` if the task was removed.
+   */
   get told(): Readonly<Record<string, TaskState | 'gone'>> {
     const told: Record<string, TaskState | 'gone'> = {};
     for (const { assign, remove } of this.assignments.messages) {
@@ -355,9 +361,9 @@ type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 class RandomRun {
   readonly rig = new DispatcherRig();
   readonly nodes: Follower[] = [];
-  /** When each stop was wanted, and at which revision. */
+  /** For each task, the time and revision at which its stop was requested. */
   readonly stops = new Map<string, { readonly revision: number; readonly atMs: number }>();
-  /** Newest version that each node acknowledged. */
+  /** The newest endpoint version that each node has acknowledged. */
   readonly acknowledged: number[] = [];
   #services = 0;
 
@@ -424,7 +430,9 @@ class RandomRun {
     for (const id of this.stops.keys()) expect(told[id]).toBeGreaterThan(TaskState.running);
   }
 
-  /** Nodes that were too slow at some time: they may be waited for, or not. */
+  /**
+   * The nodes that once acknowledged too slowly. The drain barrier may or may not wait for them.
+   */
   get #suspects(): readonly unknown[] {
     return this.rig.log.lines
       .filter(({ message }) => message === slowWarning)

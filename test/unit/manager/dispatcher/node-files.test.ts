@@ -62,7 +62,10 @@ function wordsOf({ files, assign, remove, dropFiles }: AssignmentsMessage) {
   ];
 }
 
-/** Opens a node's stream. The result gives what came since it was last called. */
+/**
+ * Opens a node's assignment stream, and returns a function that yields the messages since its last
+ * call.
+ */
 async function follow(node: string) {
   const client = new NodeClient(rig, node);
   clients.push(client);

@@ -39,7 +39,7 @@ const running = newTaskStatus({ state: TaskState.running });
 const slowWarning = 'node did not acknowledge endpoints in time';
 const addressOfB = '10.0.0.2:2377';
 
-/** How manager A reaches manager B now. */
+/** The state of the link from manager A to manager B. */
 type Way = 'open' | 'cut';
 
 let a: DispatcherRig;
@@ -115,7 +115,7 @@ function connect(): MemoryRpcChannel {
   return channel;
 }
 
-/** Breaks what is open between the managers; from now on it goes `to`. */
+/** Breaks the open streams between the managers, and sets their link to the state `to`. */
 function turn(to: Way): void {
   way = to;
   for (const channel of channels) channel.disconnect();
@@ -267,7 +267,7 @@ describe('a node that stops answering the probes of two peers', () => {
   });
 });
 
-/** What a manager says of a node that has followed its endpoints up to `version`; it stays connected. */
+/** Yields a manager's report that a connected node has acknowledged endpoints up to `version`. */
 async function* tellsOf(
   id: string,
   version: number,
@@ -474,7 +474,7 @@ describe('a new leader', () => {
     const one = new NodeClient(b, 'one');
     await one.open();
     await one.describe({ engineAvailable: false });
-    // No event of what a snapshot skips.
+    // Simulate a snapshot install, which emits no events for the changes that it skips.
     a.stop.abort();
     await a.clock.settle();
     a.fixture.change({ ops: [deleteOp(Table.nodes, 'one')] });
@@ -487,7 +487,8 @@ describe('a new leader', () => {
   test('says of a node that it is down in its own term only', async () => {
     a.lead(7, leading.signal);
     await new NodeClient(a, 'one').open();
-    // The store goes by the term of the entry: this one was deposed before its set was.
+    // The store checks the entry's term, so simulate a leader that was deposed before its change
+    // set committed.
     a.fixture.term = 8;
     await a.clock.advance(30_000);
     expect(downsOf('one')).toBeGreaterThan(0);
@@ -495,7 +496,7 @@ describe('a new leader', () => {
   });
 });
 
-/** How often it was asked to mark the node down. */
+/** Counts the proposals to mark node `id` as down. */
 function downsOf(id: string): number {
   return a.proposer.requests.filter(({ ops }) => ops.some((op) => isDown(op, id))).length;
 }

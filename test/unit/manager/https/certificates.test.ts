@@ -181,7 +181,10 @@ describe('shoal.http.tls=auto', () => {
     await rig.create('shop', 'shop.test', 'auto');
     return rig;
   };
-  /** The leader starts hosts in the order of their services, so it has looked at the earlier ones when this resolves. */
+  /**
+   * Waits for a certificate pass. The leader handles host names in service order, so it has then
+   * checked all earlier ones.
+   */
   const afterPass = async (rig, name) => {
     await rig.create(name, `${name}.test`, 'internal');
     await rig.served(`${name}.test`);

@@ -31,12 +31,15 @@ class Cluster {
     for (const name of names) this.#beat(name);
   }
 
-  /** The nodes send no more heartbeats. */
+  /** Script command: the named nodes stop sending heartbeats. */
   stop(...names) {
     for (const name of names) this.live.delete(name);
   }
 
-  /** `report WITNESS,... +ANSWERING -SILENT ...` */
+  /**
+   * Script command `report WITNESS,... +ANSWERING -SILENT ...`: the witnesses report which peers
+   * answer their probes.
+   */
   report(witnesses, ...peers) {
     const marked = (sign) => peers.filter((peer) => peer[0] === sign).map((peer) => peer.slice(1));
     for (const name of witnesses.split(',')) {
@@ -45,12 +48,12 @@ class Cluster {
     }
   }
 
-  /** A new leader takes over. */
+  /** Script command: a new leader takes over. */
   elect(...names) {
     for (const name of names) this.table.grant(name, this.nowMs, this.periodMs);
   }
 
-  /** The leader stands still for some seconds. */
+  /** Script command: the leader freezes for `seconds`. */
   stall(seconds) {
     this.nowMs += seconds * 1000;
     this.table.forgive(seconds * 1000);

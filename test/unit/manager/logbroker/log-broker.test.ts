@@ -1,4 +1,5 @@
-// Reads logs as the API does, from workers that are asked over encoded messages, on virtual time: what comes, what is missing, what is let go.
+// Reads logs through the log broker as the API does, with encoded messages on virtual time: which
+// lines arrive, which nodes are reported missing, and which subscriptions are released.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { RpcChannel } from '../../../../common/ports/rpc.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -25,7 +26,7 @@ afterEach(async () => {
   await rig[Symbol.asyncDispose]();
 });
 
-/** Writes lines a millisecond apart, so that each has its time. */
+/** Writes log lines a millisecond apart, so that each has a distinct timestamp. */
 async function write(on: string, task: string, ...texts: readonly string[]): Promise<void> {
   for (const text of texts) {
     rig.at(on).engine.write(containerOf(task), text);

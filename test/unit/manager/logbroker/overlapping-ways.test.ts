@@ -55,7 +55,7 @@ class HandPlayedNode {
       try {
         for await (const order of orders) this.orders.push(order);
       } catch {
-        // It listens no more.
+        // The subscription stream has ended, so the node stops listening.
       }
     });
   }
@@ -64,7 +64,9 @@ class HandPlayedNode {
     this.#listening.abort(new Error('it listens no more'));
   }
 
-  /** What becomes of lines that are sent under the first order. */
+  /**
+   * Publishes log lines under the node's first subscription, and returns the manager's response.
+   */
   async publish(sequence: number, ...texts: readonly string[]): Promise<LogVerdict> {
     const lines = texts.map((text, at) =>
       newLogLine({

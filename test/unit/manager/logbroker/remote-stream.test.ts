@@ -23,9 +23,9 @@ let server: MemoryRpcServer;
 let stream: RemoteStream;
 let says: LogBatch['batch'][];
 let said: Wakeup;
-/** Names that were started. */
+/** The names of the log subscriptions that were started. */
 let names: string[];
-/** Sequences that the reader was given. */
+/** The sequence numbers of the log batches that the reader received. */
 let taken: number[];
 
 const none = (): never => {

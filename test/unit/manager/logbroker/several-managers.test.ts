@@ -25,7 +25,7 @@ afterEach(async () => {
   await rig[Symbol.asyncDispose]();
 });
 
-/** Writes lines a millisecond apart, so that each has its time. */
+/** Writes log lines a millisecond apart, so that each has a distinct timestamp. */
 async function write(on: string, task: string, ...texts: readonly string[]): Promise<void> {
   for (const text of texts) {
     rig.at(on).engine.write(containerOf(task), text);
@@ -33,12 +33,12 @@ async function write(on: string, task: string, ...texts: readonly string[]): Pro
   }
 }
 
-/** What came of one task. */
+/** Returns the log lines that `client` has received from one task. */
 function textsOf(client: LogClient, task: string): readonly string[] {
   return client.texts.filter((text) => text.startsWith(`${task} `));
 }
 
-/** `b1`, `b2`, … as they are read. */
+/** Returns the expected log lines `b1`, `b2`, … up to `count`. */
 function numbered(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `b b${index + 1}`);
 }

@@ -1,5 +1,5 @@
-// Shows the control loop at work on a real store: it comes to rest with what was asked for, decides on what is in flight
-// instead of deciding twice, and sees refused, dropped and unknown sets through. The proposer is a fake that takes its time.
+// Tests the control loop on a real store with a slow fake proposer. The loop converges, takes
+// change sets in flight into account, and recovers from refused, dropped and unknown outcomes.
 import { describe, expect, test } from 'vitest';
 import { actorName } from '../../../../common/ports/identity.ts';
 import { noDecision, type Decider } from '../../../../manager/store/decider.ts';
@@ -246,7 +246,8 @@ describe('what is decided on top of a set that comes to nothing', () => {
   test('a row that still holds an address is not deleted without giving it back', async () => {
     const bench = new LoopBench();
     newWorld(bench.rig);
-    // The allocator is asked before the reaper: the row is deleted on top of the release.
+    // Run the allocator before the reaper, so that the row's deletion follows the release of its
+    // addresses.
     bench.lead(allDeciders().toReversed());
     await bench.clock.advance(100);
     bench.rig.scale('web', 0);

@@ -1,5 +1,5 @@
-// Shows that the running loop keeps its promises through random histories: users scale and remove, tasks fail, nodes come
-// and go, while sets are dropped, lost, or lose their answer, and leaderships change.
+// Checks the control loop's invariants over random histories: scaling, removals, task failures and
+// node changes, with dropped change sets, lost responses and leader changes.
 import fc from 'fast-check';
 import { test } from 'vitest';
 import { NodeState } from '../../../../proto/gen/objects.ts';
@@ -80,7 +80,8 @@ test('the loop settles on what was asked for, whatever comes between', async () 
   await fc.assert(settles, { numRuns: 30 });
 }, 60_000);
 
-// -343508305: a task that was allocated again while an answer was lost held two more addresses forever.
+// Regression seed -343508305: a task that was allocated again after a lost response leaked two
+// addresses.
 test.each([-343508305])(
   'seed %i, which once failed, settles',
   async (seed) => {

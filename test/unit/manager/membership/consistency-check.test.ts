@@ -40,7 +40,7 @@ function check(content: number, index = 64): StateCheck {
   return newStateCheck({ index, sum: 1, content });
 }
 
-/** Another manager that tells `checks` and then stays connected. */
+/** Scripts a peer manager that sends the checksums `checks` and then stays connected. */
 async function tell(id: string, ...checks: readonly StateCheck[]): Promise<void> {
   group.spawn(id, async (signal) => {
     await votes.follow(

@@ -10,9 +10,9 @@ import { newManagerAddress, type ManagerAddress } from '../../../../proto/gen/di
 let open: string[];
 let opened: string[];
 let links: ManagerLinks;
-/** What goes wrong when a channel is closed. */
+/** The error that closing a channel throws, if any. */
 let failure: Error | undefined;
-/** What becomes of a call. */
+/** The error with which calls on a channel fail. */
 let refusal: Error;
 
 const dialer: RpcDialer = {

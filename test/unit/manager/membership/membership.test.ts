@@ -101,7 +101,7 @@ function want(id: string, role: NodeRole): void {
   });
 }
 
-/** The group as consensus says that it is. */
+/** Makes the scripted consensus report this Raft membership. */
 async function become(
   members: readonly number[],
   catchingUp: readonly number[] = [],
@@ -161,7 +161,7 @@ describe('a manager that comes', () => {
       await become([1]);
       await lead();
       expect(takeAsked()).toHaveLength(1);
-      // What it is told meanwhile does not make it hurry.
+      // A wake-up during the retry delay must not make the controller retry early.
       membership.look();
       await clock.advance(retryMs - 1);
       expect(takeAsked()).toEqual([]);
@@ -286,7 +286,7 @@ test('the level is raised when the last manager has been upgraded', async () => 
   await lead();
   await upgrade('a');
   expect(proposer.requests).toEqual([]);
-  // The store of this version could not apply it.
+  // Do not commit the level change, because this version's store could not apply it.
   proposer.answerOnce({ kind: 'unknown' });
   await upgrade('b');
   expect(proposer.requests).toMatchObject([{ term, reason: `level ${newestLevel + 1}` }]);

@@ -1,4 +1,5 @@
-// Who joins and leaves the group, step by step: cases, and a property over random groups that follow the plan until there is nothing to do.
+// Tests the plan that adds and removes Raft members one step at a time: examples, and a property
+// that random groups converge.
 import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../../common/pure/random.ts';
 import {
@@ -67,7 +68,7 @@ test('the quorum of those that are left counts the leader itself', () => {
   expect(canGo({ confState: conf([1, 2]), peers: [], self: 1 }, 2)).toBe(true);
 });
 
-/** What a step makes of a group in which everybody answers. */
+/** Applies the next planned step to a Raft group in which every member is reachable. */
 function follow(state: MembersView, random: Random): MembersView | undefined {
   const step = planMembers(state);
   if (step === undefined) return undefined;

@@ -1,4 +1,5 @@
-// Which role a node gets next: what its spec asks for, when it can have it, with the raft ids that come and go with it.
+// Shows when a node gets the role that its spec requests, and how Raft ids are assigned and
+// released with it.
 import { beforeEach, describe, expect, test } from 'vitest';
 import { planRole, renumber, type RoleChange } from '../../../../manager/membership/roles.ts';
 import { emptyConfState, type ConfState } from '../../../../manager/raft/snapshot.ts';

@@ -24,7 +24,7 @@ test('the delay doubles with each consecutive crash, and the attempts are counte
       rig.node('n1');
       const { options } = parseCommand(`service delay=${delayMs}ms attempts=${attempts}`);
       rig.service('web', parseServiceSpec(options));
-      // New deciders each time, as after a change of leader.
+      // Use new deciders each time, as after a change of leader.
       const newest = () => {
         rig.converge(allDeciders());
         return rig.tasks('web').at(-1);

@@ -90,7 +90,7 @@ class Stack {
     return this.tasks(at).some(isRunning);
   }
 
-  /** Takes a step, and checks what the loop did about it. */
+  /** Applies one random step to the stack, and checks the control loop's reaction. */
   async take({ kind, at }) {
     await this[kind](at);
     const before = this.#members.map((_, index) => this.tasks(index));

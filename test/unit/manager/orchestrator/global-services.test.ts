@@ -1,4 +1,5 @@
-// Shows that the index of global services has what a look at every service finds, also for what changes while it is read.
+// Shows that the index of global services matches a full scan, even when services change while it
+// is read.
 import { expect, test } from 'vitest';
 
 import { deleteOp } from '../../../../manager/store/ops.ts';

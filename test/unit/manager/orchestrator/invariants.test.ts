@@ -1,5 +1,5 @@
-// Shows that whatever happens to a cluster, every decider's work comes to rest at once, that no slot ever has two tasks
-// that are meant to run, and that in the end each service has what it asks for, or says why not.
+// Checks over random histories that every decider converges at once, that no slot has two tasks
+// that should run, and that each service finally has its tasks or reports why not.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {

@@ -78,7 +78,7 @@ function perform(rig: DeciderRig, next: Step): void {
     const all = deciders();
     const decider = all[next.at % all.length];
     if (decider === undefined) return;
-    // A budget of one row splits every decision.
+    // A budget of one row per call forces every decision to be split across calls.
     for (const key of [...decider.allKeys(rig.view)].flat())
       rig.apply(rig.ask(decider, key, 1).sets);
   }

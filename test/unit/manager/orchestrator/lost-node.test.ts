@@ -1,4 +1,4 @@
-// What ran on a lost node is replaced, unless it says in that moment that it is done.
+// Shows that a lost node's tasks are replaced, unless they report completion at that moment.
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';

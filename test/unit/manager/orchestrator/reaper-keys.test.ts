@@ -16,7 +16,7 @@ import {
 import { DeciderRig } from '../../../lib/decider-rig.ts';
 import { parseServiceSpec } from '../../../lib/decider-words.ts';
 
-/** Keys that the reaper is asked about when the update of `web` comes to `state`. */
+/** Returns the keys that are queued for the reaper when the update of `web` reaches `state`. */
 function keysWhen(rig: DeciderRig, state: UpdateState): readonly string[] {
   const watcher = rig.fixture.store.watch(undefined, () => undefined);
   const home = { table: Table.services, key: 'web', facet: Facet.lifecycle };

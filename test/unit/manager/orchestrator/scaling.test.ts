@@ -1,4 +1,5 @@
-// Shows that scaling keeps exactly as many slots as asked, in the lowest numbers, and takes from the fullest node one by one.
+// Shows that scaling keeps exactly the requested number of slots, prefers the lowest slot numbers,
+// and removes tasks from the fullest node first.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ServiceSlots } from '../../../../manager/orchestrator/replicated/service-slots.ts';
@@ -26,7 +27,9 @@ function slotsFrom(slots: readonly Slot[]): ServiceSlots {
   return ServiceSlots.of(slots.flatMap(({ tasks }) => tasks));
 }
 
-/** Takes one slot after the other away, looking at all of them each time. */
+/**
+ * The reference model for scaling down: removes one slot at a time, scanning all slots each time.
+ */
 function removeNaively(slots: readonly Slot[], count: number): number[] {
   let left = [...slots];
   for (let round = 0; round < count; round += 1) {

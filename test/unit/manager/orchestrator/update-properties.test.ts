@@ -1,5 +1,6 @@
-// Shows that rolling updates keep what they promise through random histories of failures, lost nodes, new specs and rollbacks, with
-// deciders that know nothing but the store: a naive model counts workers and failures beside them.
+// Checks the invariants of rolling updates over random histories of failures, lost nodes, new specs
+// and rollbacks. The deciders use only the store, and a naive model counts the slots in progress
+// and the failures.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
@@ -62,7 +63,7 @@ const others = [
   new Scheduler(),
 ];
 
-/** A slot that the update took, as the naive model remembers it. */
+/** A slot that the rolling update is working on, as the naive model records it. */
 interface Worker {
   settledMs: number | undefined;
 }
@@ -74,7 +75,9 @@ class History {
   readonly #watcher = this.rig.fixture.store.watch(undefined, () => undefined);
   #image = 0;
   #replicas: number;
-  /** Workers and failed slots of the update that runs, and the version of the spec that it is of. */
+  /**
+   * The model's state for the current update: its spec version, slots in progress and failed slots.
+   */
   #version = 0;
   #workers = new Map<number, Worker>();
   #failed = new Set<number>();
@@ -180,7 +183,7 @@ class History {
     else if (task.desiredState > task.reportedState) this.#tell(task, task.desiredState);
   }
 
-  /** The naive model watches what nodes say, and knows no rows but the one that they speak of. */
+  /** Feeds a task status report to the naive model, which sees only that task's row. */
   #tell(task: TaskRow, state: TaskState): void {
     this.#follow();
     this.rig.report(task, state);
@@ -206,7 +209,7 @@ class History {
     expect(decide(this.#following)).toEqual(decide(new UpdateDecider(hasRoom)));
   }
 
-  /** Lets the updater decide once, and holds its decision against the model. */
+  /** Runs the updater once, and checks its decision against the model. */
   update(): void {
     const { current } = this.service;
     this.#follow();
@@ -225,7 +228,7 @@ class History {
     this.#expectOneTaskWhilePaused();
   }
 
-  /** Another update than before begins with nothing. */
+  /** Resets the model when a different update has started. */
   #follow(): void {
     const version = this.service.lifecycle?.specVersion ?? 0;
     if (version === this.#version) return;
@@ -234,7 +237,10 @@ class History {
     this.#failed = new Set();
   }
 
-  /** A slot that was scaled away is another one when it comes back, unless it is known that it failed. */
+  /**
+   * Forgets the slots that were scaled away, so that they count as new if they return. Failed slots
+   * are remembered.
+   */
   #forgetGone(): void {
     const kept = this.#tasks().filter(({ desiredState }) => desiredState < TaskState.remove);
     const slots = new Set(kept.map(({ slot }) => slot));
@@ -293,7 +299,9 @@ class History {
     expect(current.spec.task).not.toBe(failed?.spec.task);
   }
 
-  /** At most one task a slot is meant to run; start-first one more, which is of another spec. */
+  /**
+   * Asserts that at most one task per slot should run, or with start-first two of different specs.
+   */
   checkSafety(): void {
     for (const tasks of Map.groupBy(this.#tasks(), ({ slot }) => slot).values()) {
       const wanted = tasks.filter(isLive);
@@ -304,7 +312,7 @@ class History {
     }
   }
 
-  /** Everything heals; nodes do what they are told. */
+  /** Heals all faults, and lets the nodes bring every task to its desired state. */
   calmDown(): void {
     this.rig.nodeState('n2', NodeState.nodeReady);
     for (let round = 0; round < 60; round += 1) {
@@ -341,7 +349,10 @@ const startFirst: Shape = {
   history: 1,
 };
 
-/** An old task that is dead before its successor starts, and comes back into force by a rollback that fails too. */
+/**
+ * A history in which an old task dies before its successor starts, and a rollback that also fails
+ * makes its spec current again.
+ */
 const deadBefore: Step[] = [
   { kind: 'fail', task: 0 },
   { kind: 'settle' },
@@ -361,7 +372,10 @@ const deadBefore: Step[] = [
   { kind: 'update' },
 ];
 
-/** An update replaces another while a slot has two tasks, and fails in another slot: both of the first are old. */
+/**
+ * Histories in which a second update starts while a slot has two tasks, and fails in another slot.
+ * Both tasks of the first slot are then outdated.
+ */
 const replacedUpdates: Step[][] = [0, 1, 2, 3].map((task) => [
   { kind: 'spec', image: 1 },
   { kind: 'fail', task: 1 },

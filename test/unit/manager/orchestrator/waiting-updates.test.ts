@@ -31,14 +31,14 @@ const deciders = [
   new Scheduler(),
 ];
 
-/** Three ways to allow one task on a node. */
+/** Three service settings that each allow only one task per node. */
 const onePerNode: readonly Words[] = [{ max: 1 }, { ports: 'host:8080:80' }, { cpus: 3 }];
 
 /** One service on nodes that start a task in one second and stop it in `stopSeconds`. */
 class Cluster {
   readonly rig = new DeciderRig();
   stopSeconds = 5;
-  /** Extremes since the last change of the spec. */
+  /** The extreme task counts observed since the last change of the service spec. */
   mostInSlot = 0;
   mostOnNode = 0;
   fewestServing = Infinity;

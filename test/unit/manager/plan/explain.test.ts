@@ -29,7 +29,7 @@ test('a task that waits for something else says for what', async () => {
   await runScript('explain/waits.txt');
 });
 
-/** Mostly `usual`, so that a case has few problems at a time. */
+/** A generator that mostly yields `usual`, so that a random case has few problems at a time. */
 const rarely = (usual, ...others) => fc.constantFrom(usual, usual, usual, usual, ...others);
 
 const nodeShape = fc.record({
@@ -79,7 +79,7 @@ function specOf(shape) {
 
 const creators = () => [new ReplicatedDecider(), new GlobalDecider(), new Allocator()];
 
-/** The other services are placed, and the tasks of `web` wait for the scheduler. */
+/** Builds a cluster in which the other services are placed and the tasks of `web` are pending. */
 function build({ nodes, others, web }) {
   const rig = new DeciderRig();
   for (const [index, node] of nodes.entries()) {

@@ -1,4 +1,5 @@
-// Sets of a manager that follows: on their way to a leader scripted by the test, through changes of leader, lost answers and refusals.
+// Tests how a follower forwards change sets to a scripted leader, across leader changes, lost
+// responses and refusals.
 import { describe, expect, it, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -39,7 +40,7 @@ interface Call {
 /** A leader that answers when the test says so. */
 class HandLeader implements LeaderLink {
   #calls: Call[] = [];
-  /** Index of the log that it says holds what it decided. */
+  /** The log index that the scripted leader reports in its responses. */
   index = 1;
 
   submit(
@@ -68,7 +69,7 @@ class HandLeader implements LeaderLink {
     return promise;
   }
 
-  /** Calls that were not looked at yet. */
+  /** Returns the forwarded calls that arrived since the last `take`. */
   take(): Call[] {
     const calls = this.#calls;
     this.#calls = [];

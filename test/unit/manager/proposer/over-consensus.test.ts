@@ -1,5 +1,5 @@
-// The proposer over the real consensus of one member, on a disk in memory: what was acknowledged is there after a crash, with and
-// without a snapshot in between.
+// Runs the proposer over real single-member consensus on an in-memory disk. Acknowledged writes
+// survive a crash, with and without a snapshot.
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
@@ -14,7 +14,7 @@ import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { silentLog } from '../../../lib/proposer-rig.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
-/** One life of a member's process. */
+/** One run of a member's process, from start to crash. */
 class Life {
   readonly store = new Store();
   readonly clock = new VirtualClock();

@@ -1,4 +1,5 @@
-// The proposer against consensus scripted by the test: what it proposes, what it answers and when, and that nothing is left waiting.
+// Tests the proposer against scripted consensus: what it proposes, when and how it responds, and
+// that no request is left pending.
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { decodeBatch, encodeBatch, newBatch } from '../../../../proto/gen/changeset.ts';
@@ -14,7 +15,7 @@ function setsOf(data: Uint8Array): string[] {
   return decodeBatch(data).sets.map((set) => set.id);
 }
 
-/** What `promise` rejects with; listened to from now on. */
+/** Returns the rejection reason of `promise`. The handler is attached at once. */
 async function failureOf(promise: Promise<unknown>): Promise<unknown> {
   return await promise.then(
     () => undefined,
@@ -22,7 +23,9 @@ async function failureOf(promise: Promise<unknown>): Promise<unknown> {
   );
 }
 
-/** A set of these is nearly as large as may be: eight fill an entry. */
+/**
+ * Operations that make a change set of nearly the maximum size. Eight such sets fill a log entry.
+ */
 const largeOps = [
   putValue('s', {
     kind: 'serviceSpec',
@@ -606,7 +609,9 @@ describe('leadership, failure and end', () => {
 });
 
 describe('an entry behind one with many sets', () => {
-  /** An entry of eight sets that took `tookMs`, and three more sets. */
+  /**
+   * Commits an entry of eight change sets that takes `tookMs`, and then proposes three more sets.
+   */
   const afterEight = async (rig: ProposerRig, tookMs: number): Promise<void> => {
     for (let set = 0; set < 8; set += 1) rig.submit();
     await rig.clock.settle();

@@ -22,7 +22,7 @@ const letters: Readonly<Record<string, ChangeType>> = {
   r: 'ConfChangeRemoveNode',
 };
 
-/** As the scripts write them: `v1 l2 r3`. */
+/** Parses a configuration change in the notation of the Raft test scripts, such as `v1 l2 r3`. */
 function changeOf(text: string, transition: Transition = 'ConfChangeTransitionAuto'): ConfChange {
   const words = text.split(' ').filter((word) => word !== '');
   return {
@@ -38,7 +38,7 @@ function configOf(member: TestMember): string {
   return describeConfig(member.node.status().config);
 }
 
-/** A group of three, led by 1, in which 4 and 5 exist and do not belong yet. */
+/** A group of three led by member 1. Members 4 and 5 run, but are not yet in the configuration. */
 function growing(options: MemberStart['options'] = {}): TestNetwork {
   const snapshot = snapshotOf(1, 2, confState([1, 2, 3]));
   const members = [1, 2, 3].map((id) => new TestMember(id, { snapshot, options }));

@@ -42,7 +42,7 @@ describe('a start', () => {
 
   it('knows of a vote that was given later in its term, when nothing else was new', () => {
     const member = new TestMember(1, { voters, terms: [1], hardState: { term: 1, commit: 1 } });
-    // Its log lacks an entry, so it is refused; but its term is entered.
+    // The candidate's log lacks an entry, so the vote is refused, but the member adopts its term.
     member.receive({ type: 'MsgVote', from: 3, term: 2, logTerm: 0, index: 0 });
     expect(member.storage.initialState().hardState).toEqual({ term: 2, vote: 0, commit: 1 });
     const asked = { from: 2, term: 2, logTerm: 1, index: 1 } as const;
@@ -143,7 +143,7 @@ describe('what is Ready', () => {
   });
 });
 
-/** The responses that come with the work for a local thread. */
+/** Returns the responses attached to the messages for a local storage thread. */
 function responsesOf(messages: readonly Message[], thread: number): readonly Message[] {
   return messages.filter(({ to }) => to === thread).flatMap(({ responses }) => responses);
 }

@@ -12,7 +12,7 @@ import {
 
 const voters = [1, 2, 3];
 
-/** Leads in term 1 with one entry of its own, which is committed. */
+/** Creates a leader of term 1 whose own first entry is committed. */
 function leaderOf(size: number, options: Parameters<typeof groupOf>[1] = {}): TestMember {
   const group = groupOf(size, options);
   group.elect(1);
@@ -133,7 +133,7 @@ describe('log replication (paper, §5.3)', () => {
     const hardState = { term: 8, commit: 3 };
     const leader = new TestMember(1, { voters, terms: leaderTerms, hardState });
     const follower = new TestMember(2, { voters, terms, hardState: { ...hardState, term: 7 } });
-    // The third votes, but gets nothing.
+    // The third member votes, but receives no entries.
     const group = new TestNetwork(leader, follower);
     leader.campaign();
     group.deliver(leader.receive({ type: 'MsgVoteResp', from: 3, term: 9 }));
@@ -183,7 +183,7 @@ describe('log replication (paper, §5.3)', () => {
   ])(
     'told that $commit is committed behind an entry at 3, a follower commits $committed',
     ({ commit, committed }) => {
-      // What stands at 4 and 5 may be none of the leader's.
+      // The follower's entries at indexes 4 and 5 may differ from the leader's.
       const member = new TestMember(2, { voters, terms: [1, 1, 1, 1, 1], hardState: { term: 1 } });
       const entries = entriesOf([1], 3);
       member.receive({ type: 'MsgApp', from: 1, term: 2, logTerm: 1, index: 2, entries, commit });
@@ -211,10 +211,10 @@ describe('only entries of its own term are committed by counting (paper, §5.4.2
     s1.campaign();
     s1.receive({ type: 'MsgVoteResp', from: 2, term: 4 });
     expect(s1.terms).toEqual([1, 2, 4]);
-    // (c): 2 is on a majority now, and yet not decided.
+    // Figure 8 (c) of the Raft paper: entry 2 is now on a majority, but is not committed.
     s1.receive({ type: 'MsgAppResp', from: 2, term: 4, index: 2 });
     expect(s1.commit).toBe(0);
-    // (e): with an entry of its own term, it is.
+    // Figure 8 (e): entry 2 commits once an entry of the leader's own term is on a majority.
     s1.receive({ type: 'MsgAppResp', from: 2, term: 4, index: 3 });
     expect(s1.commit).toBe(3);
   });

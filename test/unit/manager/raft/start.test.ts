@@ -17,7 +17,7 @@ import {
 } from '../../../lib/raft/network.ts';
 import { silentTrace } from '../../../../manager/raft/trace.ts';
 
-/** What is said of a start that is refused. */
+/** Returns the error message with which `start` is refused. */
 function refusalOf(start: () => unknown): string {
   try {
     start();
@@ -73,7 +73,7 @@ describe('options that cannot be are refused by name', () => {
   });
 });
 
-/** States that a corrupt disk could return. */
+/** A log storage that returns any given state, as a corrupt disk could. */
 class AnyStorage implements LogStorage {
   readonly #hardState: HardState;
   readonly #snapshot: Snapshot;

@@ -72,7 +72,7 @@ describe('terms (paper, §5.1)', () => {
     group.member(3).campaign();
     group.member(3).campaign();
     group.heal();
-    // Its vote requests reach members that are still in contact with their leader.
+    // Member 3 campaigns while the other members are still in contact with their leader.
     group.tick(3, 10);
     expect(group.member(1).role).toBe('StateLeader');
     group.tick(1);

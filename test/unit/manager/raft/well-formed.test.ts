@@ -9,7 +9,10 @@ import { confState, entriesOf, entry, snapshotOf, TestMember } from '../../../li
 const voters = [1, 2, 3];
 const malformed = 'raft: cannot step malformed message';
 
-/** In term 2, with entries of the terms 1 1 2 (and one of its own if it leads), of which two are committed. */
+/**
+ * Creates a member with `role` in term 2. Its log has the terms 1, 1, 2 (plus its own entry if it
+ * leads), and two entries are committed.
+ */
 function memberAs(role: string, options: object = {}): TestMember {
   const hardState = { term: 1, commit: 2 };
   const member = new TestMember(1, { voters, terms: [1, 1], hardState, options });

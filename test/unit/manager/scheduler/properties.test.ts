@@ -1,5 +1,5 @@
-// Shows that placement equals a naive implementation, never exceeds what a node has, and that the index that follows the
-// view says what a fresh one says.
+// Shows that placement matches a naive implementation and never overcommits a node, and that the
+// incrementally updated index matches a fresh one.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
@@ -61,7 +61,7 @@ function count(tasks: readonly string[], service: string): number {
   return tasks.filter((name) => name === service).length;
 }
 
-/** Tries every node for every task, one after the other. */
+/** The reference scheduler: tries every node for each task in order. */
 function placeNaively(shape: ClusterShape): (string | undefined)[][] {
   const nodes: NaiveNode[] = shape.nodes.map(({ zone, cpus }, index) => ({
     id: `n${index}`,

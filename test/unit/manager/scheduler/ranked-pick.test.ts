@@ -1,5 +1,5 @@
-// Shows that the scheduler, which looks at nodes in a kept order until one fits, picks what a look at every node for every task picks, and
-// says the same of tasks that fit nowhere.
+// Shows that the scheduler, which tries nodes in ranked order until one fits, picks the same nodes
+// as a full scan and gives the same reasons for unschedulable tasks.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
@@ -49,7 +49,10 @@ function wordsOf(service: Shape['services'][number], image: string): Map<string,
   return new Map(Object.entries(words).map(([name, value]) => [name, String(value)]));
 }
 
-/** What all tasks that wait get, and what is said of those that fit nowhere: every node is looked at for each. */
+/**
+ * The reference scheduler: scans all nodes for each pending task, and returns its node or why it
+ * fits nowhere.
+ */
 function pickNaively(view: StoreView, serviceId: string): Map<string, string> {
   const placedOn = new Map<string, string>();
   const waiting = [...view.tasks()].filter(
@@ -69,7 +72,7 @@ function isWaiting(task: TaskRow): boolean {
   return task.allocatedAtMs > 0 && task.desiredState <= TaskState.running && !isTerminal(task);
 }
 
-/** The id of the best of all nodes, or why there is none. */
+/** Returns the id of the best node for `task`, or the reason why none fits. */
 function pickFor(view: StoreView, task: TaskRow, placedOn: ReadonlyMap<string, string>): string {
   const { spec } = task.revision;
   const { serviceId } = task;
@@ -106,7 +109,10 @@ function pickFor(view: StoreView, task: TaskRow, placedOn: ReadonlyMap<string, s
   return best?.row.id ?? pipeline.explain();
 }
 
-/** When a task like this one failed on the node last, if five did; all that happens here happens within five minutes. */
+/**
+ * The time of the latest failure of such a task on the node, if there were five. All failures in
+ * this test fall within five minutes.
+ */
 function failedAtMs(view: StoreView, { serviceId, revision }: TaskRow, node: NodeRow): number {
   const failed = [...view.tasks()].filter(
     (task) =>
@@ -159,7 +165,10 @@ function offerOf(
   };
 }
 
-/** Something happens to the cluster: tasks fail or are given up, nodes go and come, a service gets another spec. */
+/**
+ * Makes one random change to the cluster: tasks fail or are shut down, nodes leave or join, or a
+ * service spec changes.
+ */
 function disturb(rig: DeciderRig, shape: Shape, step: number): void {
   const tasks = [...rig.view.tasks()];
   const task = tasks[step % Math.max(1, tasks.length)];
@@ -178,7 +187,8 @@ function disturb(rig: DeciderRig, shape: Shape, step: number): void {
     rig.update(`s${at}`, parseServiceSpec(wordsOf(service, `again:${step}`)));
   else if (task !== undefined) {
     rig.advance(1000);
-    // A whole node, as often as not: that is how five of a service come to fail in one place.
+    // Half of the time all tasks of a node fail, so that a service reaches five failures on one
+    // node.
     const failing = step % 4 < 2 ? [task] : tasks.filter(({ nodeId }) => nodeId === node);
     for (const one of failing) fail(rig, one);
   }

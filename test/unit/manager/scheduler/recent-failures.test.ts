@@ -1,4 +1,5 @@
-// Shows that the scheduler remembers failures whose rows the reaper has deleted, and for how long it keeps what of them.
+// Shows that the scheduler remembers task failures after the reaper has deleted their rows, and for
+// how long.
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';

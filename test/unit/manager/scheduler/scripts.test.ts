@@ -1,4 +1,5 @@
-// Shows, by scripts with their expected output, where tasks go and what is said when they fit nowhere.
+// Runs scripts with expected output: where the scheduler places tasks, and its messages for tasks
+// that fit nowhere.
 import { test } from 'vitest';
 import { runScript } from '../../../lib/decider-script.ts';
 

@@ -1,4 +1,5 @@
-// Shows that constraints are read and matched as swarm mode's: its texts for what is wrong, its rules for what is equal.
+// Shows that placement constraints are parsed and matched as in swarm mode, with the same error
+// messages and equality rules.
 import { describe, expect, test } from 'vitest';
 import {
   matchesAll,

@@ -12,7 +12,7 @@ import { decodeBatch, type PutValue } from '../../../../proto/gen/changeset.ts';
 import { codecOf, filledMessage, messageSchema, type AnyMessage } from '../../../lib/contract.ts';
 import { putValue } from '../../../lib/store-fixture.ts';
 
-/** Lines of bytes: an entry each, or a slice of a snapshot each. */
+/** Reads a golden file, in which each line encodes one log entry or one snapshot chunk. */
 async function linesOf(name: string): Promise<string[]> {
   const url = new URL(`../../../testdata/store/${name}.hex`, import.meta.url);
   return (await readFile(url, 'utf8')).trimEnd().split('\n');

@@ -92,7 +92,7 @@ describe('Table', () => {
   });
 
   it('is read as it was while it goes on', () => {
-    // Few keys, so that they change again and again; those that end alike share a shard.
+    // Use few keys, so that each changes often. Keys with the same suffix share a shard.
     const keys = fc.stringMatching(/^[a-d]-shard[0-4]$/);
     const step = fc.record({ key: keys, isDelete: fc.boolean() });
     const steps = fc.array(step, { size: 'medium' });

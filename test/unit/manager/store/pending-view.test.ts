@@ -1,4 +1,5 @@
-// What deciders see while their sets are in flight, one fact a test; pending-view's agreement with the store is in store-properties.
+// Tests the pending view, which deciders see while their change sets are in flight.
+// store-properties.test.ts checks that it agrees with the store.
 import { describe, expect, it } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import {
@@ -150,7 +151,8 @@ describe('a set in flight', () => {
     expect(seen()).toEqual([false, false, false]);
   });
 
-  // The version that is guessed for the second may be the very one that the first gets when a third comes between: it proves nothing.
+  // A predicted version proves nothing: if a third change set commits first, the first set gets the
+  // version predicted for the second.
   it('is waited for by who relies on what it writes, but not for a row that it makes', () => {
     const { fixture, pending } = rig();
     const desired = { table: Table.tasks, key: 'one', facet: Facet.desired };

@@ -24,7 +24,7 @@ function changeSum(before: TaskRow | undefined, after: TaskRow | undefined): num
   return rowChecksumDelta({ ...what, table: Table.tasks, key: 't', before, after });
 }
 
-/** Something else than what a field holds. */
+/** Returns a different value for a field of a task row. */
 function another(name: keyof TaskRow, value: unknown): unknown {
   if (name === 'revision') return revision;
   if (name === 'addresses') return [newTaskAddress({ networkId: 'n', address: '10.0.0.1/24' })];

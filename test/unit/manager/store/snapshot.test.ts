@@ -1,4 +1,5 @@
-// A snapshot is of one moment, may come in pieces of any length, and is refused when a byte of it is wrong.
+// Shows that a store snapshot captures one point in time, can be read in chunks of any size, and is
+// refused if any byte is wrong.
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
@@ -93,7 +94,8 @@ describe('a snapshot', () => {
     for (let at = 0; at < bytes.length; at += 1) {
       const damaged = bytes.slice();
       damaged[at] = (damaged[at] ?? 0) ^ 0x10;
-      // What is not refused must be without effect, as a longer form of the same number is.
+      // A changed byte that is accepted must not change the state, as with a longer encoding of the
+      // same number.
       let hash = intact;
       try {
         hash = stateHash(install(damaged));

@@ -31,7 +31,7 @@ describe('SortedRows', () => {
       expect(list).toEqual([...held.values()].sort((one, other) => (one.id < other.id ? -1 : 1)));
       if (before !== undefined) expect(before.list).toEqual(before.copy);
       before = { list, copy: [...list] };
-      // What is read little by little is as it was when that began, too.
+      // A lazy iteration also sees the rows as they were when it began.
       if (reading !== undefined) expect([...reading.rows]).toEqual(reading.copy);
       reading = { rows: rows.rows(), copy: [...list] };
       expect(rows.size).toBe(held.size);

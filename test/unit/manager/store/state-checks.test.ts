@@ -32,7 +32,7 @@ function checkFrom(
   return { index, term: 1, data: encodeBatch(newBatch({ check: leader.check })) };
 }
 
-/** True when the store has something else than the check says. */
+/** True if the store's checksum differs from the one in the leader's check entry. */
 function differs(store: Store, check: LogEntry): boolean {
   const { compared } = store.apply(check);
   return compared !== undefined && !agrees(compared.own, compared.leader);
@@ -69,7 +69,7 @@ test('one row that differs in what no set has said is found', () => {
   const after = { ...before, createdAtMs: before.createdAtMs + 1 };
   const what = { revision: 0, kind: 'update', facets: [] } as const;
   other.state.commitRow({ ...what, table: Table.clusters, key: before.id, before, after });
-  // What it makes of the entry that comes next shows it.
+  // The divergence shows only after the next entry is applied.
   const next = { index: 21, term: 1, data: new Uint8Array() };
   for (const store of [leader, other]) store.apply(next);
   expect(other.check.sum).toBe(leader.check.sum);

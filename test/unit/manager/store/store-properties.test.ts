@@ -1,5 +1,5 @@
-// What holds after any sequence of sets: the same state on every member, indexes that agree with the tables, claims that are
-// never given out twice, snapshots that lose nothing, and a pending view that foretells the store.
+// Checks the store after random change sets: all members have the same state, indexes match the
+// tables, claims are unique, snapshots lose nothing, and the pending view predicts the store.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
@@ -41,7 +41,9 @@ function restored(store: Store, sliceRows: number): Store {
   return other;
 }
 
-/** A snapshot of `store` as it is now, each slice of which is encoded only after one more entry of `later` was applied. */
+/**
+ * Snapshots `store` and restores it, applying one entry of `later` before each chunk is encoded.
+ */
 function restoredDuring(fixture: StoreFixture, later: readonly Partial<ChangeSet>[][]): Store {
   const cut = captureSnapshot(fixture.store);
   const installer = new SnapshotInstaller();
@@ -60,7 +62,7 @@ function restoredDuring(fixture: StoreFixture, later: readonly Partial<ChangeSet
 
 const buckets = ['services', 'nodes', 'service/s1', 'node/n1', 'network/w1'];
 
-/** Everything that a view shows but buckets, as plain data. */
+/** Dumps a store view as plain data, without its buckets. */
 function dump(view: StoreView): unknown {
   const services = serviceIds.map((id) => ({
     tasks: view.tasksOfService(id),
@@ -165,7 +167,8 @@ describe('any sequence of sets', () => {
       fc.property(anyEntries, anyEntries, fc.integer({ min: 1, max: 20 }), (first, more, slice) => {
         const fixture = filled(first);
         const other = restored(fixture.store, slice);
-        // Kept as rows change, it is what it would be if all were written at once.
+        // The incrementally updated checksum equals that of a store whose rows were all written at
+        // once.
         expect(other.check).toEqual(fixture.store.check);
         expect(dump(other.view)).toEqual(dump(fixture.view));
         for (const name of buckets) {
@@ -237,7 +240,8 @@ describe('the pending view', () => {
       fc.property(anyEntries, fc.array(anySet, { maxLength: 12 }), (entries, sets) => {
         const fixture = filled(entries);
         const pending = new PendingView(fixture.store);
-        // Without reads: they may rely on a bucket that the store forgets in between.
+        // Drop the sets' read conditions, which may refer to a bucket that the store deletes
+        // meanwhile.
         const inFlight = sets
           .map((set) => fixture.complete({ ...set, term: 0, reads: [] }))
           .filter((set) => pending.add(set) === undefined);
@@ -245,7 +249,7 @@ describe('the pending view', () => {
         const versions = buckets.map((name) => pending.bucketVersion(name));
         fixture.applyAll(inFlight);
         for (const [index, name] of buckets.entries()) {
-          // That the store forgets a bucket with its object is not foretold.
+          // The pending view does not predict that the store deletes a bucket with its object.
           const version = fixture.view.bucketVersion(name);
           if (version !== 0) expect(versions[index]).toBe(version);
         }
@@ -293,7 +297,7 @@ describe('the pending view', () => {
   });
 });
 
-/** Rows foretold lack only the cluster time at which they will be written. */
+/** Strips the timestamps from rows, because the pending view cannot predict them. */
 function withoutTimes(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value, (key, item: unknown) => (key.endsWith('Ms') ? 0 : item)));
 }

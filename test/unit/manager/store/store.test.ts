@@ -1,4 +1,5 @@
-// What apply does to rows, versions, reads, claims and the timeline, one fact a test. Sets go in encoded, as they come from the log.
+// Tests how applying an encoded change set affects rows, versions, read conditions, claims and the
+// timeline.
 import { describe, expect, it } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import type { ServiceId, TaskId, NodeId } from '../../../../common/pure/ids.ts';

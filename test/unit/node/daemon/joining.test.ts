@@ -1,4 +1,5 @@
-// Shows how a node is taken into a cluster, and what it refuses: managers over memory that sign with real keys, at addresses of which some answer and some do not.
+// Shows how a node joins a cluster and what it refuses, against in-memory managers with real keys,
+// some of which are unreachable.
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import type { JoinRequest } from '../../../../common/ports/node-control.ts';

@@ -1,4 +1,5 @@
-// Shows that a join or a restore which fails together with the disk leaves a node as free as before: managers over memory, and none of the roles that would follow.
+// Shows that a node can try again after a join or restore fails together with its disk. The
+// managers are in memory, and no roles are started.
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
@@ -81,7 +82,7 @@ test.each([
     'when it was taken in',
     [
       { operation: 'remove', pathPart: 'unfinished', nth: 1 },
-      // The first one is that of a file which was never there.
+      // Fail the second removal, because the first is of a file that does not exist yet.
       { operation: 'remove', pathPart: 'identity.json', nth: 2 },
     ],
   ],
@@ -97,7 +98,7 @@ test.each([
   } as const;
   const join = (): Promise<void> =>
     node.join(context, {
-      // The port after it is needed too, which on 127.0.0.1 any client may have.
+      // The node also needs the next port, which on 127.0.0.1 any client might be using.
       listenAddress: `127.0.8.1:${String(port)}`,
       advertiseAddress: '',
       dataPathAddress: '',
@@ -114,7 +115,7 @@ test.each([
   expect(await disk.exists(paths.node)).toBe(false);
 });
 
-/** The backup that format 1 was introduced with. */
+/** Reads the golden backup of format version 1. */
 function goldenBackup(): Uint8Array {
   const cwd = new URL('../../../testdata/backup', import.meta.url);
   return execFileSync('age', ['-d', '-i', 'key.txt', 'format-1.age'], { cwd });

@@ -1,4 +1,5 @@
-// Where a node takes itself to be as its machine's addresses change, and to whom it says so, with managers over memory.
+// Shows which address a node picks when its machine's addresses change, and which managers it
+// notifies. The managers are in memory.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -20,7 +21,7 @@ import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
-/** `{ eth0: ['10.0.0.1'] }` as the machine would tell it. */
+/** Converts `{ eth0: ['10.0.0.1'] }` into the interface list that the operating system reports. */
 function machine(addresses: Readonly<Record<string, readonly string[]>>): Interfaces {
   return Object.fromEntries(
     Object.entries(addresses).map(([name, list]) => [

@@ -1,4 +1,5 @@
-// The renewer of a manager against a real CA over memory: whom it asks, in which order, and what it tells the roles.
+// Tests a manager's certificate renewal against a real in-memory CA: which managers it asks, in
+// which order, and what it reports to the roles.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { noMetrics } from '../../../../common/ports/metrics.ts';
@@ -90,7 +91,10 @@ function start() {
   return { renewer, identity };
 }
 
-/** Signing takes real time, and backoff virtual time. */
+/**
+ * Advances both real and virtual time until `holds` is true, because signing takes real time and
+ * backoff virtual time.
+ */
 async function until(holds: () => boolean): Promise<void> {
   const check = async (): Promise<void> => {
     await rig.clock.advance(20);

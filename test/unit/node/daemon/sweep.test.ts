@@ -13,7 +13,7 @@ import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const signal = new AbortController().signal;
 
-/** Restarts while it is asked to remove the first container. */
+/** A fake engine that restarts during the removal of the first container. */
 class RestartingEngine extends FakeEngine {
   #hasRestarted = false;
 

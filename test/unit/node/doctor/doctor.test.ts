@@ -24,7 +24,7 @@ import { VirtualClock } from '../../../lib/virtual-clock.ts';
 const hang = () => new Promise<never>(() => undefined);
 const signal = new AbortController().signal;
 
-/** The kernel has no `nft`, and the engine and all other hosts hang. */
+/** Runs the doctor on a host without `nft`, while the engine and all other hosts hang. */
 async function run(facts: Partial<NodeFacts>, api: object = {}) {
   const clock = new VirtualClock();
   const commands = new FakeKernel({ address: '10.0.0.1' });

@@ -36,7 +36,10 @@ const healthy = newHostFacts({
 interface Damage {
   readonly facts?: Readonly<Record<number, Partial<HostFacts>>>;
   readonly nodes?: Readonly<Record<number, Partial<NodeObservation>>>;
-  /** Null loses all probes. */
+  /**
+   * The probe result for the path between two nodes on one port; null means that all probes are
+   * lost.
+   */
   readonly path?: (from: number, to: number, port: number) => Partial<ProbeArrival> | null;
   readonly wireGuardPort?: number;
 }

@@ -1,4 +1,5 @@
-// The routes over a fake node, cluster and engine: what a client asks and what it gets, byte for byte where clients look.
+// Tests the API routes over a fake node, cluster and engine. Responses are compared byte for byte
+// where clients depend on them.
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { limits } from '../../../../common/pure/limits.ts';

@@ -1,4 +1,5 @@
-// What is merged with the engine, what passes through to it, what never does, and which bodies are refused.
+// Shows which API responses are merged with the engine's, which requests pass through to it or
+// never do, and which bodies are refused.
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';

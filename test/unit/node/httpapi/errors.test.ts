@@ -1,4 +1,5 @@
-// Tools look for Docker's words: every failure of the cluster, row by row, as the status and text that a client gets.
+// Checks the HTTP status and message for every cluster error, because tools match on Docker's exact
+// texts.
 import { describe, expect, test } from 'vitest';
 
 import {

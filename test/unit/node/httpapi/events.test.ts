@@ -32,7 +32,7 @@ const line = (name: string): string =>
 const withFilters = (filters: unknown): string =>
   `/events?filters=${encodeURIComponent(JSON.stringify(filters))}`;
 
-/** The engine says `texts` and then waits for its signal. */
+/** Makes the fake engine send `texts` on its event stream, and then wait to be aborted. */
 function engineSays(texts: readonly string[], staysOpen: boolean): void {
   api.engine.answers.set('/events', (_, signal) => {
     async function* body(): AsyncGenerator<Uint8Array> {
@@ -46,7 +46,7 @@ function engineSays(texts: readonly string[], staysOpen: boolean): void {
   });
 }
 
-/** What the stream gives when `events` happen while it is read, until its end. */
+/** Reads the event stream at `target` to its end while `events` occur, and returns its text. */
 async function textWhile(target: string, ...events: readonly ClusterEvent[]): Promise<string> {
   const answer = api.ask('GET', target);
   await api.clock.advance(1);
@@ -167,12 +167,12 @@ describe('what was', () => {
     return { ...serviceEvent(name), timeMs };
   }
 
-  /** An engine's line of a moment, with microseconds that the cluster's times do not have. */
+  /** Builds an engine event line at `timeMs`, with microseconds that cluster timestamps lack. */
   function engineLine(name: string, timeMs: number): string {
     return `{"Type":"container","name":"${name}","timeNano":${timeMs}000500}\n`;
   }
 
-  /** An engine that remembers `lines` and says nothing new. */
+  /** Makes the fake engine replay the past events `lines` and send no new ones. */
   function engineRemembers(lines: readonly string[]): void {
     api.engine.answers.set('/events', (request, signal) => {
       const isPast = /until=/.test(request.path);

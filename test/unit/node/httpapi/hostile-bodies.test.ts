@@ -1,4 +1,5 @@
-// Whatever JSON comes, it is taken, refused by name, or said to be not there yet: never an internal error, never half done.
+// Shows that any JSON body is accepted, refused by field name, or reported as unsupported. It never
+// causes an internal error or a partial write.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
@@ -48,7 +49,7 @@ interface Place {
   readonly key: string;
 }
 
-/** Every place of a value in a body, so that a test can put something else there. */
+/** Lists the position of every value in a JSON body, so that a test can replace it. */
 function placesOf(value: unknown): Place[] {
   if (typeof value !== 'object' || value === null) return [];
   const holder = value as Record<string, unknown>;

@@ -52,7 +52,10 @@ async function bytes({ body }: Response): Promise<Uint8Array> {
   return concatBytes(pieces);
 }
 
-/** The frames of a multiplexed stream: `1 text`. */
+/**
+ * Parses a multiplexed log response into frames, formatted as the stream number and the text: `1
+ * text`.
+ */
 async function frames(response: Response): Promise<string[]> {
   const all = await bytes(response);
   const view = new DataView(all.buffer, all.byteOffset);

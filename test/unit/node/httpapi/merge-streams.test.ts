@@ -13,7 +13,7 @@ function sourceOf(...texts: readonly string[]): Source {
   };
 }
 
-/** Says `text`, then waits for its signal; `ended` tells that it did. */
+/** An event source that sends `text` and waits to be aborted, which it records in `ended`. */
 function waiting(text: string, ended: string[]): Source {
   return async function* given(signal) {
     try {

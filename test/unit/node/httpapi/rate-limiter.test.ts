@@ -6,7 +6,10 @@ import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const never = new AbortController().signal;
 
-/** Times at which `count` that come at once pass, in milliseconds. */
+/**
+ * Sends `count` requests at once, and returns the times in milliseconds at which the limiter admits
+ * them.
+ */
 async function passed(clock: VirtualClock, limiter: RateLimiter, count: number): Promise<number[]> {
   const times: number[] = [];
   const startMs = clock.nowMs();

@@ -1,4 +1,5 @@
-// What registries are asked through the engine while they answer, while they do not, and how long clients wait.
+// Shows which image lookups go to registries through the engine, while they respond and while they
+// hang, and how long clients wait.
 import { beforeEach, describe, expect, test } from 'vitest';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -11,7 +12,7 @@ beforeEach(() => {
   api = new ApiFixture();
 });
 
-/** Answers of the engine that come when told. */
+/** A fake registry lookup whose responses the test releases. */
 class Registry {
   readonly #waiting: ((response: EngineResponse) => void)[] = [];
 

@@ -1,4 +1,5 @@
-// Clients take the lower of their own and the offered version; what the engine does not speak is not offered.
+// Tests API version negotiation. Clients use the lower of their own and the offered version, so
+// Shoal offers none that the engine lacks.
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';

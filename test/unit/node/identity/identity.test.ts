@@ -1,4 +1,5 @@
-// Shows that an identity is there whole or not at all, and is refused with a cure when it cannot be used.
+// Shows that a node's identity is written atomically, and that an unusable one is refused with
+// advice on how to fix it.
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
@@ -37,7 +38,7 @@ function disk(seed = 1): MemoryDisk {
   return new MemoryDisk({ random: seededRandom(seed) });
 }
 
-/** A disk on which the data root itself is there for good. */
+/** Creates an in-memory disk on which the data root folder is already durable. */
 async function root(seed = 1): Promise<MemoryDisk> {
   const on = disk(seed);
   await on.makeDirectory('/root');

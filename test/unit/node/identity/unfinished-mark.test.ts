@@ -1,4 +1,5 @@
-// Shows that the mark is there after any crash once it was set, and gone once its folder is.
+// Shows that the `unfinished` marker survives any crash once it is set, and disappears with its
+// folder.
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { UnfinishedMark } from '../../../../node/identity/unfinished-mark.ts';

@@ -43,7 +43,7 @@ function nameOf(state: LifecycleState): string {
   }[state.purpose];
 }
 
-/** `next state, action`, or what is refused. */
+/** Applies an event to a node state, and returns `next state, action` or the refusal. */
 function stepped(state: string, event: string): string {
   const [from, what] = [states[state], events[event]];
   if (from === undefined || what === undefined) throw new Error(`no ${state} or ${event}`);

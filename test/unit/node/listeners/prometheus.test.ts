@@ -1,4 +1,5 @@
-// Shows what Prometheus is told of the store, the proposer and the loop, and that parts may come and go.
+// Checks the Prometheus metrics of the store, the proposer and the control loop, also as those
+// components start and stop.
 import { expect, test } from 'vitest';
 import { loopMetrics } from '../../../../manager/loop/metrics.ts';
 import { proposerMetrics } from '../../../../manager/proposer/metrics.ts';

@@ -1,5 +1,5 @@
-// Shows which manager a worker turns to: its own node's while that serves, else the one of the address book that answers first. All are asked within
-// a time that does not depend on how many they are.
+// Shows which manager an agent picks: the local one while it serves, otherwise the first known
+// manager to respond. The time to try all managers does not depend on their number.
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import type { DialedChannel, RpcChannel } from '../../../../common/ports/rpc.ts';
@@ -24,9 +24,9 @@ let identity: PersistedIdentity;
 let isServing: boolean;
 let dialed: string[];
 let closed: string[];
-/** What managers answer; those that are not here take the node. */
+/** The managers that refuse or stay silent. All other managers accept the node. */
 let answers: Map<string, 'refuses' | 'is silent'>;
-/** Incarnation of the cluster that managers serve; of those that are not here the second. */
+/** The cluster incarnation that each manager serves; 2 for managers that are not listed. */
 let incarnations: Map<string, number>;
 
 beforeEach(() => {
@@ -39,12 +39,15 @@ beforeEach(() => {
   incarnations = new Map();
 });
 
-/** Of node `m1`. */
+/** Creates the manager selector of node `m1`, which knows the managers `names`. */
 function ways(...names: readonly string[]): ManagerSelector {
   return waysBeside([], names);
 }
 
-/** @param managersAt where the daemon was told that managers are. */
+/**
+ * Creates the manager selector of node `m1`. @param managersAt manager addresses from the daemon's
+ * options.
+ */
 function waysBeside(managersAt: readonly string[], names: readonly string[]): ManagerSelector {
   const self = { nodeId: asId<'node'>('m1'), incarnation: 2, managers: managersNamed(names) };
   const disk = new MemoryDisk({ random: seededRandom(1) });
@@ -92,7 +95,7 @@ function channelTo(address: string): DialedChannel {
   } as unknown as DialedChannel;
 }
 
-/** The code that it fails with, as soon as it does. */
+/** Returns the error code with which a connection attempt fails. */
 async function codeOf(connecting: Promise<RpcChannel>): Promise<string> {
   const error: unknown = await connecting.then(
     () => 'connected',

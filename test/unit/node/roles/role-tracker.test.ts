@@ -1,4 +1,5 @@
-// Shows how a node follows what its cluster says of it: address book, role, removal and a lost log, with managers over memory that sign with real keys.
+// Shows how a node follows the cluster's view of it: manager addresses, its role, its removal and a
+// lost Raft log. The managers are in memory and use real keys.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -27,7 +28,7 @@ let disk: MemoryDisk;
 let kept: PersistedIdentity;
 let membership: RoleTracker;
 let group: TaskGroup;
-/** What was done to the roles, in order. */
+/** The calls that the tracker made on the node's roles, in order. */
 let done: string[];
 
 beforeEach(async () => {
@@ -42,7 +43,7 @@ afterEach(async () => {
   await group[Symbol.asyncDispose]();
 });
 
-/** A manager `m1` with a log, beside `m2`. */
+/** Creates the manager node `m1`, which has a Raft log and the peer `m2`. */
 async function node(fields: Partial<Identity> = {}): Promise<void> {
   const identity: Identity = {
     nodeId,
@@ -96,7 +97,10 @@ function said(role: NodeRole, fields: Partial<SessionMessage> = {}): SessionMess
   return newSessionMessage({ node: newNode({ lifecycle }), clusterIncarnation: 1, ...fields });
 }
 
-/** Advances time in small steps, so that what takes real time, as keys do, comes about meanwhile. */
+/**
+ * Advances virtual time in small steps until `look` is true, so that real-time work such as key
+ * generation can finish.
+ */
 async function until(look: () => boolean): Promise<void> {
   while (!look()) await clock.advance(1);
 }
@@ -227,7 +231,7 @@ describe('a role that the cluster gives', () => {
     await clock.advance(600_000);
     expect([asked, managers.dialed.length]).toEqual([1, 1]);
     expect(done).toEqual([]);
-    // The next change is made as any other.
+    // A later role change works normally.
     managers.role = NodeRole.manager;
     membership.handleSession(said(NodeRole.manager));
     await until(() => done.includes('start'));
@@ -344,7 +348,7 @@ describe('a manager that hears of a recovery without it', () => {
   async function expectOut(): Promise<void> {
     expect(membership.role.kind).not.toBe('expelled');
     await until(() => done.includes(leftBehind));
-    // No manager begins here, also where the daemon was about to start one.
+    // An expelled node starts no manager, even if the daemon was about to start one.
     expect(membership.role.kind).toBe('expelled');
     await clock.advance(600_000);
     expect(done).toEqual(['end', leftBehind]);

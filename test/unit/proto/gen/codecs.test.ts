@@ -41,7 +41,9 @@ import { codecOf, messageArbitrary, messageNames } from '../../../lib/contract.t
 const failure = (code: string, fields?: object): unknown =>
   expect.objectContaining(fields === undefined ? { code } : { code, fields });
 
-/** What `decode` gives; undefined for a refusal. Anything but `corrupt` is thrown on. */
+/**
+ * Returns the result of `decode`, or undefined for a `corrupt` error. Other errors are rethrown.
+ */
 function decodeOrRefuse<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | undefined {
   try {
     return decode(bytes);

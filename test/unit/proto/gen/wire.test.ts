@@ -35,7 +35,7 @@ describe('sint64', () => {
 });
 
 describe('nesting', () => {
-  /** A message that holds itself in field 1, `depth` times. */
+  /** Encodes a message that is nested in its own field 1, `depth` levels deep. */
   function nested(depth: number): Uint8Array {
     const writer = new Writer();
     const marks = Array.from({ length: depth }, () => writer.begin(10));

@@ -1,4 +1,5 @@
-// Shows what the generator makes of small contracts, and that it refuses what it does not carry instead of making less of it.
+// Checks the code generated from small .proto files, and that the generator refuses unsupported
+// features instead of ignoring them.
 import { describe, expect, test } from 'vitest';
 import { generateContract } from '../../../../proto/generate/generate.ts';
 

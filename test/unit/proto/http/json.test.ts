@@ -1,4 +1,5 @@
-// Requests come from strangers: JSON that is malformed, too deep or hostile is refused with words that say why and repeat nothing of it.
+// Shows that malformed, too deeply nested or hostile JSON is refused with an error that gives the
+// reason and does not quote the input.
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';

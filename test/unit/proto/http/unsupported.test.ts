@@ -1,4 +1,5 @@
-// What Shoal cannot do yet is refused by name and never dropped; what clients send without meaning anything by it is not refused.
+// Shows that unsupported API fields are refused by name and never dropped, while the empty defaults
+// that clients send are accepted.
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -19,7 +20,7 @@ function refusal(check: (value: JsonValue) => void, value: JsonValue): string {
   return 'accepted';
 }
 
-/** `value` at the end of a path. */
+/** Builds nested JSON objects with `value` at `path`. */
 function nested(path: string, value: JsonValue): JsonValue {
   return path
     .split('.')

@@ -58,7 +58,7 @@ class FakeEndpointServer implements EndpointServer {
   readonly connections = new OpenConnections();
   #held: PromiseWithResolvers<void> | undefined;
 
-  /** What is to be applied waits until the result is called. */
+  /** Blocks the next apply until the returned function is called. */
   holdOnce(): () => void {
     this.#held = Promise.withResolvers<void>();
     return () => {
@@ -82,7 +82,10 @@ class FakeEndpointServer implements EndpointServer {
   }
 }
 
-/** Random waits end between two milliseconds, but a timestamp must be a whole number. */
+/**
+ * A virtual clock that rounds its time, because random delays are fractional and timestamps must be
+ * whole milliseconds.
+ */
 class WholeClock extends VirtualClock {
   override wallMs(): number {
     return Math.floor(super.wallMs());
@@ -172,7 +175,7 @@ class Rig {
     return agent;
   }
 
-  /** The daemon is killed; containers, disk and manager stay. */
+  /** Simulates a killed daemon. The containers, the disk and the manager stay. */
   async killAgent(): Promise<void> {
     this.disk = this.disk.crash('kept');
     for (const channel of this.channels) channel.disconnect();
@@ -324,7 +327,7 @@ describe('an agent', () => {
     expect(rig.agent?.hasSession).toBe(true);
     expect(rig.proposer.view.node(one)?.status.description?.engineAvailable).toBe(false);
     release();
-    // No event tells that an engine is quick again.
+    // No event announces that an engine is responsive again, so wait for the agent's next check.
     await rig.clock.advance(4_000);
     expect(rig.proposer.view.node(one)?.status.description?.engineAvailable).toBe(true);
   });

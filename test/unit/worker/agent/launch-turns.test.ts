@@ -1,4 +1,5 @@
-// Many tasks at once over an executor in memory on virtual time: how much of it the engine gets at one time, and in which order.
+// Launches many tasks at once over an in-memory executor, and checks the concurrency and order of
+// the engine calls.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';

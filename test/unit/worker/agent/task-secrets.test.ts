@@ -10,7 +10,10 @@ import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryFiles } from '../../../lib/memory-files.ts';
 
-/** @returns the task's files, with the config that `template` gives as the last. */
+/**
+ * Writes a task's files. @returns the files, of which the last is the config rendered from
+ * `template`
+ */
 async function provide(template, files = new MemoryFiles()) {
   const secrets = new TaskSecrets(files, new KeptLog(), () => ({ nodeId: 'n1', hostname: 'host' }));
   const file = (id, text, templating = '') =>

@@ -51,7 +51,10 @@ async function open(on: MemoryDisk, log = new KeptLog()): Promise<Journal> {
   return Journal.open(on, directory, log);
 }
 
-/** Reopens what is on `on` now, as the next process would after kill -9. */
+/**
+ * Reopens the journal on the disk `on`, as the next process would after kill -9, and returns its
+ * content.
+ */
 async function remembered(on: MemoryDisk): Promise<unknown> {
   await using journal = await open(on.crash('kept'));
   return plain(journal.content);
@@ -176,7 +179,7 @@ describe('a journal that was cut', () => {
     const bytes = await on.readFile(path);
     await journal[Symbol.asyncDispose]();
     {
-      // A frame of one byte, a wire type that does not exist; its checksum is right.
+      // A one-byte record with a valid checksum but an invalid protobuf wire type.
       const record = Uint8Array.of(0x3f);
       const frame = new Uint8Array(9);
       const view = new DataView(frame.buffer);

@@ -1,4 +1,5 @@
-// A worker's side of logs against a manager that is written here: batches, refusals, ends. The whole way is tested with the broker.
+// Tests a worker's log server against a scripted manager: batches, refusals and stream ends. The
+// log broker's tests cover the whole path.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ContainerLogLine, EngineApi } from '../../../../common/ports/engine-api.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -21,7 +22,10 @@ import { LogServer } from '../../../../worker/logs/log-server.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
-/** A manager that gives orders and answers batches as it is told; `accepted` unless told otherwise. */
+/**
+ * A manager that sends log subscriptions and responds to batches as scripted; `accepted` by
+ * default.
+ */
 class ScriptedBroker implements LogBrokerServer {
   readonly batches: PublishLogsRequest[] = [];
   readonly answers: (LogVerdict | ShoalError)[] = [];
@@ -60,7 +64,7 @@ let clock: VirtualClock;
 let broker: ScriptedBroker;
 let rpc: MemoryRpcServer;
 let group: TaskGroup;
-/** Lines that the engine gives at once, piece by piece. */
+/** The log lines that the engine returns, grouped into the chunks in which they arrive. */
 let pieces: ContainerLogLine[][];
 let opened: number;
 let closed: number;
@@ -106,7 +110,9 @@ afterEach(async () => {
   await rpc.close();
 });
 
-/** How serving ended; undefined while it runs. */
+/**
+ * Starts the log server. The result's `reason` says why it ended, and is undefined while it runs.
+ */
 function serve(server: MemoryRpcServer = rpc): { reason: string | undefined } {
   const peer = {
     nodeId: asId<'node'>('n'),

@@ -14,12 +14,12 @@ import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-f
 import { plainNetworks } from '../../../lib/plain-networks.ts';
 
 const front = overlay('front', 50);
-// Docker ignores the value.
+// An encrypted network. Docker ignores the value of the `encrypted` option.
 const vault = overlay('vault', 51, { driverOptions: new Map([['encrypted', 'false']]) });
 const members = [1, 2, 3].map((node) => memberOf(node, 10 + node, [front, vault]));
 const settleMs = 2 * limits.bridgeSpareMs;
 
-/** Node 3 has no usable key. */
+/** Builds a topology in which node 3 has no usable WireGuard key. */
 function topology(networks = [front, vault], keys = [fakeKey('P'), fakeKey('B'), 'x remove']) {
   const plain = topologyOf(networks, 3);
   const peers = plain.peers.map((peer, index) => ({ ...peer, wireguardKey: keys[index] ?? '' }));

@@ -84,7 +84,7 @@ function makeHost(
   };
   const bridges = () =>
     engine.networks().flatMap(({ name }) => (name.startsWith('shoal') ? name : []));
-  /** What the commands since the last call wrote. */
+  /** Returns what the kernel commands have written since the last call. */
   const writes = () =>
     ran
       .splice(0)

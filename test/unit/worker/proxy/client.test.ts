@@ -1,4 +1,5 @@
-// Daemon and proxy process on a virtual network: starting, adopting, acknowledging, coming back, replacing.
+// Tests the daemon's client of the proxy process on a virtual network: start, adoption,
+// acknowledgements, reconnection and replacement.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import type { ByteStream } from '../../../../common/ports/net.ts';
@@ -403,7 +404,7 @@ describe('the end of a task’s connections', () => {
 
 /** Waits for the end of the connections to task `a`. */
 class Ending {
-  /** `drained`, or the message with which it failed. */
+  /** The drain's outcome: `drained`, or its error message. */
   outcome: string | undefined;
 
   constructor(daemon: ProxyClient, signal: AbortSignal = never) {
@@ -423,7 +424,9 @@ async function outcomeOf(stage: Stage, ending: Ending): Promise<string | undefin
   return ending.outcome;
 }
 
-/** Speaks only what every version understands. */
+/**
+ * A fake proxy of an old version, which speaks only the messages that every version understands.
+ */
 class OldProxy {
   readonly messages: string[] = [];
   /** The task to which a connection is open. */

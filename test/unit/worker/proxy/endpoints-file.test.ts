@@ -1,4 +1,4 @@
-// The endpoints that a proxy remembers: whole or not at all.
+// Shows that the proxy's endpoints file is read either completely or not at all.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpointSet } from '../../../../proto/gen/dispatcher.ts';

@@ -1,4 +1,4 @@
-// Frames of the proxy protocol, however the stream cuts them.
+// Shows that frames between the daemon and the proxy are decoded however the stream is chunked.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../common/pure/bytes.ts';

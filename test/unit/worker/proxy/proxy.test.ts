@@ -1,4 +1,5 @@
-// The proxy on a virtual network: whom a connection reaches, what flows, what happens when endpoints fail or go.
+// Tests the TCP proxy on a virtual network: which task a connection reaches, the data that flows,
+// and endpoints that fail or are removed.
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
@@ -49,7 +50,7 @@ class Stage implements AsyncDisposable {
     return new StreamPeer(stream);
   }
 
-  /** Connects while time passes. */
+  /** Connects to a published port while advancing virtual time. */
   async open(port = 8080): Promise<StreamPeer> {
     const connecting = this.connect(port);
     await this.clock.advance(0);
@@ -360,7 +361,8 @@ describe('Proxy', () => {
       openFilesMax: 4,
     });
     expect((await proxy.apply(1, [webSet([1])], never)).failures).toEqual([]);
-    // The third address exceeds the limit of open files, which must not cost the others.
+    // Listening on the third address exceeds the open file limit, which must not affect the other
+    // addresses.
     addresses.push('192.168.1.2', '192.168.1.3');
     await clock.advance(10_000);
     expect(proxy.status().failures).toEqual([]);
@@ -446,7 +448,7 @@ describe('Proxy', () => {
 
 /** Waits for the end of a task's connections. */
 class Wait {
-  /** `drained`, or the message with which it failed. */
+  /** The drain's outcome: `drained`, or its error message. */
   outcome: string | undefined;
 
   constructor(proxy: Proxy, taskId: string, signal: AbortSignal = never) {

@@ -19,7 +19,7 @@ beforeEach(() => {
   udp = new MemoryDatagrams();
   const net = new MemoryNetwork({ clock }).host('node');
   const parts = { net, clock, random: seededRandom(1), log: new KeptLog() };
-  // Room for 6 UDP ports and 6 flows.
+  // A proxy whose limits allow 6 UDP ports and 6 flows.
   proxy = new Proxy({ ...parts, http: memoryHttpPlatform(), datagrams: udp, openFilesMax: 24 });
 });
 afterEach(() => proxy[Symbol.asyncDispose]());

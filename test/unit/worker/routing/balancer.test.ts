@@ -197,7 +197,10 @@ describe('Balancer', () => {
   });
 });
 
-/** Which tasks may be picked: of those not avoided (or, without any, due first) the ones with fewest connections. */
+/**
+ * The reference model of the balancer: the tasks with the fewest connections among those not
+ * avoided or, if all are avoided, among those due first.
+ */
 class NaiveModel {
   current: readonly string[];
   readonly open = new Map<string, number>();

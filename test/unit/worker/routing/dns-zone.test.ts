@@ -1,4 +1,5 @@
-// What a container sees of the cluster's names, and that differences lead to the same answers as a whole state.
+// Shows which cluster DNS names a container can resolve, and that incremental updates give the same
+// answers as a full state.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { newNetworkUpdate, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
@@ -39,7 +40,7 @@ function zoneOf(...sets: EndpointSet[]): DnsZone {
   return zone;
 }
 
-/** Sorted addresses, a pointer's name, or the kind of answer. */
+/** Queries the zone, and returns the sorted addresses, the PTR name, or the kind of response. */
 function ask(zone: DnsZone, source: string, name: string): string | string[] {
   const client = zone.client(source);
   if (client === undefined) return 'dropped';

@@ -34,7 +34,7 @@ function stopFailed(isLasting: boolean): ActionFailure {
   return { action: 'stop', message: 'engine said no', isLasting };
 }
 
-/** `state message error | action`, or `- | action` without a report. */
+/** Formats a task step as `state message error | action`, or `- | action` if it has no report. */
 function words({ report, action }: TaskStep): string {
   if (report === undefined) return `- | ${action}`;
   return `${report.state} ${report.message} ${report.error}`.trim() + ` | ${action}`;

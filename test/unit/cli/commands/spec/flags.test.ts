@@ -1,4 +1,7 @@
-/** Shows how flags are read into the API's fields, and that each wrong one is named with what to give instead. */
+/**
+ * Shows how CLI flags are parsed into API fields, and that each invalid flag's error names it and
+ * says what to pass instead.
+ */
 import { describe, expect, test } from 'vitest';
 
 import { CliError, exitCodes } from '../../../../../cli/commands/context.ts';

@@ -1,4 +1,4 @@
-// Takes an engine's streams of logs apart, cut into pieces in every way.
+// Parses an engine's log streams into lines, with the input split into chunks in every way.
 import { describe, expect, test } from 'vitest';
 import { containerLogLines } from '../../../../../common/platform/engine/log-lines.ts';
 import { concatBytes } from '../../../../../common/pure/bytes.ts';
@@ -20,7 +20,7 @@ async function* pieces(bytes: Uint8Array, size: number): AsyncGenerator<Uint8Arr
   for (let at = 0; at < bytes.length; at += size) yield bytes.slice(at, at + size);
 }
 
-/** Each line as `source timestamp|details|text`. */
+/** Parses a log stream, and formats each line as `source timestamp|details|text`. */
 async function read(bytes: Uint8Array, tty: boolean, size = 65_536): Promise<string[]> {
   const lines: string[] = [];
   for await (const together of containerLogLines(pieces(bytes, size), tty)) {

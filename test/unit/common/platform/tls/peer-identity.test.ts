@@ -1,5 +1,5 @@
-// Reads certificates that the real signer made, as it should and as a forger would (names doubled, in one RDN, of other characters or
-// string types), and holds that only the exact form names anybody.
+// Shows that only a certificate subject in the exact expected form yields a peer identity. Forged
+// forms are refused: duplicate names, names in one RDN, and other characters or string types.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
@@ -24,7 +24,10 @@ beforeAll(async () => {
   ]);
 });
 
-/** A certificate with any subject and names, signed by itself: who signed is not what is tested. */
+/**
+ * Creates a self-signed certificate with any subject and names. These tests do not check the
+ * issuer.
+ */
 async function forge(
   subject: x509.JsonName,
   dnsNames: readonly string[] = [],

@@ -25,7 +25,7 @@ test.each([
   ['{{index .Service.Labels "com.example/x-y"}}{{index .Service.Labels `none`}}', 'y'],
   ['a {{- .Task.Slot -}} b{{/* nothing */}}', 'a1b'],
   ['{{"{{"}}{{.Service.Name}}}}', '{{web}}'],
-  // Go rejects these two.
+  // Go's template parser rejects these two label references.
   ['{{.Service.Labels.com.example/x-y}}', 'y'],
   ['{{ /* spaced */ }}', ''],
 ])('every node makes %j into %j', (text, expected) => {

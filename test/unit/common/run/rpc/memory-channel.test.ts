@@ -35,10 +35,10 @@ function notCalled(): never {
 }
 
 async function* noMessages(): AsyncGenerator<never, void, undefined> {
-  // Ends at once.
+  // This stream ends without yielding a message.
 }
 
-/** A dispatcher of which the test gives the methods that it calls. */
+/** Builds a dispatcher server that implements only the given methods. */
 function dispatcherOf(methods: Partial<DispatcherServer>): DispatcherServer {
   return {
     ready: notCalled,
@@ -68,7 +68,10 @@ function connect(setup: Setup) {
   return { clock, server, channel, controller, signal, client: dispatcherClient(channel) };
 }
 
-/** What `work` is rejected with; undefined when it is not. Heard from the start, whenever the test asks. */
+/**
+ * Returns the rejection reason of `work`, or undefined if it resolves. The handler is attached at
+ * once.
+ */
 async function failureOf(work: Promise<unknown>): Promise<unknown> {
   return await work.then(
     () => undefined,
@@ -82,7 +85,7 @@ async function collect<T>(messages: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-/** Resolves never; rejects when the call is over. */
+/** Never resolves, and rejects when the server call is aborted. */
 async function untilAborted(call: ServerCall): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>();
   call.signal.addEventListener('abort', () => {

@@ -1,4 +1,4 @@
-// Shows that no nonce comes twice, neither in one opening of the log nor in the next.
+// Shows that the log's cipher never reuses a nonce, even after the log is reopened.
 import { describe, expect, it } from 'vitest';
 import { NonceSource } from '../../../../../manager/consensus/wal/cipher.ts';
 import { fixedEntropy } from '../../../../lib/consensus.ts';

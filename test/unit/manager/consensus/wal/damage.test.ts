@@ -1,4 +1,5 @@
-// Shows that no damage goes unseen: every byte of a small log is flipped, every length tried, every call made the last one.
+// Shows that the Raft log detects all damage: every byte of a small log is flipped, every
+// truncation is tried, and a crash is injected at every disk call.
 import { describe, expect, it } from 'vitest';
 import { crc32 } from '../../../../../common/pure/crc.ts';
 import { isShoalError, ShoalError } from '../../../../../common/pure/errors.ts';
@@ -14,7 +15,10 @@ const segmentBytes = 8 * 512;
 const small = { segmentBytes, groupBytes: 2048 };
 const cipher = testCipher();
 
-/** Two segments: groups of one and of several frames, of one sector and of several. */
+/**
+ * Writes a log of two segments, with write groups of one and several frames and of one and several
+ * sectors.
+ */
 async function writeSmallLog(disk: MemoryDisk): Promise<void> {
   const log = await openLog(disk, { ...small });
   await log.append([{ kind: 'entries', entries: entriesFrom(1, 2) }]);
@@ -62,7 +66,7 @@ async function diskOf(files: readonly Files[]): Promise<MemoryDisk> {
   return disk;
 }
 
-/** The entries of a log as one text, or the code of the refusal. */
+/** Opens the log, and returns its entries as one string or the error code. */
 async function readingOf(disk: MemoryDisk): Promise<string> {
   try {
     const read = await readLog(smallLog, { disk, cipher });
@@ -97,7 +101,7 @@ describe('a damaged log', () => {
     const disk = await diskOf(files);
     const seen = new Set<string>();
     for (const { name, bytes } of files) {
-      // Every byte that was written, the sector behind them, and samples of the zeros that follow.
+      // Corrupt every written byte, the sector after them, and samples of the zeros that follow.
       const used = Math.min(bytes.length, (bytes.findLastIndex((byte) => byte !== 0) | 511) + 513);
       for (let offset = 0; offset < bytes.length; offset += offset < used ? 1 : 61) {
         const mask = offset % 3 === 0 ? 0xff : 1 << (offset % 8);
@@ -132,9 +136,10 @@ describe('a damaged log', () => {
     const { groups, end } = scanSegment(content, testCipher());
     const disk = await diskOf(files);
     const seen = new Set<string>();
-    // Every byte of the last group, which takes three sectors, and samples of those before it.
+    // Tear the log at every byte of its last write group (three sectors), and at samples of the
+    // earlier groups.
     for (let from = end - 1; from >= segmentHeaderBytes; from -= from > end - 3 * 512 ? 1 : 32) {
-      // The reader puts another file in its place.
+      // Reopen the segment each time, because opening the log replaces the file.
       await using file = await disk.open(`/raft/wal/${last.name}`, 'write');
       await file.write(segmentHeaderBytes, last.bytes.subarray(segmentHeaderBytes, from));
       await file.write(from, new Uint8Array(end - from));
@@ -142,7 +147,8 @@ describe('a damaged log', () => {
     }
     seen.delete('corrupt');
     expect(groups.length).toBeGreaterThan(2);
-    // All of them (behind the last there is padding), all but one, and so on.
+    // Every prefix of the write groups must occur: all of them (when only padding is lost), all but
+    // one, and so on.
     expect(seen.size).toBe(groups.length + 1);
     const right = await reading(files);
     for (const text of seen) expect(right).toContain(text.replace(/\|[^|]*$/, ''));
@@ -248,7 +254,7 @@ async function countCalls(): Promise<number> {
   return disk.mutations;
 }
 
-/** Appends until the disk ends it; what was acknowledged stands in `acknowledged`. */
+/** Appends entries until the disk crashes, and records the acknowledged ones in `acknowledged`. */
 async function workload(disk: MemoryDisk, acknowledged: number[]): Promise<void> {
   const log = await openLog(disk, {
     ...small,
@@ -325,7 +331,7 @@ describe('refusals', () => {
   });
 
   it('say that an unfinished write is damage where the log goes on in another segment', async () => {
-    // Groups of two sectors.
+    // With entries of this size, each write group takes two sectors.
     const files = await threeSegments(700);
     const torn = changed(files, files[0]?.name ?? '', (bytes) => lastSectorZeroed(bytes));
     expect(await refusalOf(torn)).toContain('the log is damaged');
@@ -369,7 +375,7 @@ async function threeSegments(entryBytes = 20): Promise<Files[]> {
   return await filesOf(disk.crash());
 }
 
-/** Why the log is refused; nothing if it is not. */
+/** Opens a log made of these files, and returns the error if it is refused. */
 async function refusalOf(files: readonly Files[]): Promise<string> {
   try {
     await readLog(smallLog, { disk: await diskOf(files), cipher });
@@ -385,7 +391,9 @@ function withZeros(bytes: Uint8Array, count: number): Uint8Array {
   return longer;
 }
 
-/** Without the last sector of what was written: one group, in a log of small entries. */
+/**
+ * Zeroes the last written sector of a segment. In a log of small entries that is one write group.
+ */
 function lastSectorZeroed(bytes: Uint8Array): Uint8Array {
   const last = bytes.findLastIndex((byte) => byte !== 0);
   return bytes.slice().fill(0, last - (last % 512));

@@ -8,7 +8,8 @@ import { MemoryDisk } from '../../../../lib/memory-disk.ts';
 
 describe('a failed sync', () => {
   it('fails all appends, whenever they came', async () => {
-    // From the first tick to after the sync: the second append joins the group, waits behind it, or comes after it.
+    // Vary when the second append arrives: it joins the first one's write group, queues behind it,
+    // or follows its sync.
     for (let ticks = 0; ticks < 40; ticks += 1) {
       const begun = new MemoryDisk({ random: seededRandom(1) });
       await (await openLog(begun)).close();

@@ -1,4 +1,5 @@
-// Shows that a frame's header is believed only as it was written, and that a sealed frame can be moved nowhere.
+// Shows that a log frame with a changed header is rejected, and that an encrypted frame is invalid
+// at any other position.
 import { describe, expect, it } from 'vitest';
 import {
   frameAssociated,

@@ -42,7 +42,7 @@ async function write(): Promise<MemoryDisk> {
   storage.log.takeEntries();
   const vote: LogRecord = { kind: 'hardState', state: { term: 1, vote: memberId, commit: 0 } };
   await storage.log.append([vote, entry(1, '')]);
-  // One more entry comes while it is written.
+  // One more entry is appended while the snapshot is being written.
   let snapshot: Promise<boolean> | undefined;
   for (let index = 2; index <= 10; index += 1) {
     const text = `golden ${index} `.padEnd(index === 8 ? 1200 : 700, '.');
@@ -115,7 +115,7 @@ describe('the format', () => {
     };
     const content = { bytes: 0, sha256: new Uint8Array(32) };
     const mark = { index: 1, term: 3, ...content, confState, isInstalled: true } as const;
-    // Behind length and digest, which the files above show.
+    // Skip the snapshot's length and digest, which the golden files already cover.
     expect(payloadOf({ kind: 'snapshotMark', mark }).slice(80)).toBe(
       '030100bc9a785634120000010002000000000000000100030000000000000001000400000000000000',
     );

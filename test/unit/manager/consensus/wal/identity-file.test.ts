@@ -1,4 +1,5 @@
-// Shows that a member's identity is there whole or not at all, is durable once written, and refuses any other.
+// Shows that a member's identity file is written atomically and durably, and that a different
+// identity is refused.
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
@@ -39,7 +40,7 @@ describe('the identity of a member', () => {
         const found = disk.crash(seed % 2 === 0 ? 'cut' : 'kept');
         const exists = await identityExists('/raft', own, found);
         expect(exists || !isWritten).toBe(true);
-        // What is left of a try does not stand in the way of the next.
+        // The leftovers of an interrupted write must not block the next attempt.
         await writeIdentity('/raft', own, found);
         expect(await identityExists('/raft', own, found)).toBe(true);
       }

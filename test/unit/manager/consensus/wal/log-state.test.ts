@@ -26,14 +26,14 @@ function marked(mark: SnapshotMark): LogRecord {
   return { kind: 'snapshotMark', mark };
 }
 
-/** A log that took all of these. */
+/** Returns the log state after applying `records`. */
 function after(...records: readonly LogRecord[]): LogState {
   const state = new LogState(1);
   for (const record of [identity, ...records]) expect(state.apply(record)).toBeUndefined();
   return state;
 }
 
-/** Everything that can be asked of it. */
+/** Returns everything observable about a log state, for comparison. */
 function all(state: LogState): unknown {
   const { hardState: hard, mark, lastIndex, lastTerm, commit } = state;
   return { hard, mark, lastIndex, lastTerm, commit };

@@ -163,7 +163,7 @@ describe('WriteAheadLog', () => {
     disk.setCapacity(2 * 64 * 512);
     const log = await openLog(disk);
     let index = 1;
-    // The second segment begins; no third can be made.
+    // Append until the second segment begins. The disk has no space for a third.
     while (log.segmentNames.length < 2) {
       await log.append([{ kind: 'entries', entries: [entryAt(index)] }]);
       index += 1;
@@ -187,7 +187,7 @@ describe('WriteAheadLog', () => {
       expect(log.lastIndex).toBe(opening);
       await log.close();
     }
-    // The rest of the segment and the spare one.
+    // The log can still fill the rest of its current segment and the spare one.
     disk = disk.crash('kept');
     const log = await openLog(disk, { entropySeed: 9 });
     let index = log.lastIndex;
@@ -228,7 +228,7 @@ describe('WriteAheadLog', () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const disk = freshDisk(seed);
       const log = await openLog(disk);
-      // Header, first group and 61 entries: one sector is left.
+      // After the header, the first write group and 61 entries, the segment has one sector left.
       for (const entry of entriesFrom(1, 61))
         await log.append([{ kind: 'entries', entries: [entry] }]);
       expect(log.segmentNames).toHaveLength(1);

@@ -85,7 +85,10 @@ const frames: fc.Arbitrary<PlainFrame> = fc.record({
   payload: fc.uint8Array({ maxLength: 120 }),
 });
 
-/** Takes these bytes for a record, and if they are one, it is written and read again as the same. */
+/**
+ * Asserts that a frame is either refused, or decodes to a log record that survives another round
+ * trip.
+ */
 function expectRecordOrNone(frame: PlainFrame): void {
   const record = decodeRecord(frame);
   if (record === undefined) return;

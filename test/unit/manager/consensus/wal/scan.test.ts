@@ -1,4 +1,5 @@
-// Shows that groups are read only in the chain in which they were written, whatever opens under the key.
+// Shows that the log's write groups are accepted only in the sequence in which they were written,
+// even if others decrypt with the key.
 import { describe, expect, it } from 'vitest';
 import { NonceSource } from '../../../../../manager/consensus/wal/cipher.ts';
 import {

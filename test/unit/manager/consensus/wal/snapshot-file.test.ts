@@ -1,4 +1,5 @@
-// Shows that a snapshot is read as it was written or refused: every byte flipped, every length, and the files of others.
+// Shows that a snapshot file is read back exactly or refused: with any byte flipped, at any
+// truncation, and when it belongs to another snapshot.
 import { describe, expect, it } from 'vitest';
 import { crc32 } from '../../../../../common/pure/crc.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
@@ -38,7 +39,10 @@ async function write(files: SnapshotFiles, text: string, index = 7): Promise<Sna
   return await writer.finish();
 }
 
-/** The whole content, or why it is refused; what came before a refusal is never called the last. */
+/**
+ * Reads a snapshot, and returns its content or the error. No chunk before an error may be marked as
+ * the last.
+ */
 async function reading(files: SnapshotFiles, mark: SnapshotMark): Promise<string> {
   let text = '';
   let isLast = false;
@@ -54,7 +58,7 @@ async function reading(files: SnapshotFiles, mark: SnapshotMark): Promise<string
   }
 }
 
-/** Notes how many bytes were asked for at a time. */
+/** A disk that records the size of each read. */
 class AskedDisk extends MemoryDisk {
   readonly asked: number[] = [];
 
@@ -135,7 +139,7 @@ describe('a snapshot file', () => {
     const disk = new AskedDisk({ random: seededRandom(1) });
     await disk.makeDirectory('/snap');
     const mark = await write(filesOn(disk), content);
-    // The highest byte of the first chunk's length.
+    // Corrupt the most significant byte of the first chunk's length.
     disk.corrupt(path, 512 + 3, 0x7f);
     expect(await reading(filesOn(disk), mark)).toBe('corrupt');
     expect(Math.max(...disk.asked)).toBeLessThan(2 * 1024 * 1024);
@@ -161,7 +165,7 @@ describe('a snapshot file', () => {
     const mark = await write(filesOn(disk), content);
     const own = await disk.readFile(path);
     await disk.remove(path);
-    // The same, but for its second piece; then the second chunk of the first.
+    // Write a second snapshot of the same length, then splice in the first snapshot's second chunk.
     await write(filesOn(disk, 2), content.toUpperCase());
     await using file = await disk.open(path, 'write');
     const second = 512 + 32 + 9 + 16 + 7;

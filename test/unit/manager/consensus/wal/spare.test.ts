@@ -88,12 +88,15 @@ async function untilFull(disk: MemoryDisk, clock = new VirtualClock()): Promise<
   return log;
 }
 
-/** Lets all that is ready run. */
+/** Yields until all pending promise callbacks have run. */
 async function pause(): Promise<void> {
   await new VirtualClock().settle();
 }
 
-/** @returns 1 when the killed process had begun the second segment. */
+/**
+ * Kills the process during a segment rollover, and checks the log. @returns 1 if it had begun the
+ * second segment
+ */
 async function killWhileSegmentBegins(seed: number, calls: number): Promise<number> {
   const disk = new MemoryDisk({ random: seededRandom(seed) });
   const log = await openLog(disk);

@@ -1,4 +1,4 @@
-// Shows every text in which a service spec is refused, and that nothing else is.
+// Checks every error message of service spec validation, and that valid specs pass.
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
@@ -68,7 +68,7 @@ function withEndpoint(fields: Partial<EndpointSpec>): ServiceSpec {
   return service({ endpoint: newEndpointSpec(fields) });
 }
 
-/** `code field: message`, or `fine`. */
+/** Runs a validation, and returns its error as `code field: message`, or `fine`. */
 function verdict(check: () => void): string {
   try {
     check();

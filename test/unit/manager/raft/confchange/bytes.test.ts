@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { message } from '../../../../../manager/raft/message.ts';
 import { groupOf } from '../../../../lib/raft/network.ts';
 
-/** Often the bytes of a change, of members that are there or not. */
+/** Generates bytes that are often a valid configuration change, for existing or unknown members. */
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 30 }),
   fc

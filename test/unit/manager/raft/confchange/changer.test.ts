@@ -58,7 +58,7 @@ const change: fc.Arbitrary<ConfChange> = fc.record({
   changes: fc.array(single, { maxLength: 4 }),
 });
 
-/** Configurations as they come about: by changes from one voter on. */
+/** Generates reachable Raft configurations by applying random changes to a single voter. */
 const configs = fc.array(change, { maxLength: 8 }).map((changes) => {
   let base = baseOf(confState([1]));
   for (const one of changes) {
@@ -68,7 +68,10 @@ const configs = fc.array(change, { maxLength: 8 }).map((changes) => {
   return base;
 });
 
-/** What becomes of one member, each kind by itself: a plain list instead of sets that depend on one another. */
+/**
+ * The reference model for configuration changes: it tracks each member's role in a plain list
+ * instead of interdependent sets.
+ */
 function votersNaively(
   before: readonly number[],
   changes: readonly SingleChange[],

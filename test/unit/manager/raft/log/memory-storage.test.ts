@@ -3,7 +3,7 @@ import { RaftInvariantError } from '../../../../../manager/raft/invariant.ts';
 import { MemoryStorage } from '../../../../../manager/raft/log/memory-storage.ts';
 import { confState, entriesOf, snapshotOf } from '../../../../lib/raft/network.ts';
 
-/** Entries of the terms 3 4 5 at 4 to 6, behind a snapshot at 3. */
+/** Creates a storage with a snapshot at index 3, and entries 4 to 6 with the terms 3, 4 and 5. */
 function storageOf(): MemoryStorage {
   const storage = new MemoryStorage();
   storage.applySnapshot(snapshotOf(3, 3, confState([1])));

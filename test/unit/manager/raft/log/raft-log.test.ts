@@ -10,7 +10,10 @@ import { confState, entriesOf, entry, snapshotOf } from '../../../../lib/raft/ne
 const atOnce = { allowUnstable: true };
 const whenStable = { allowUnstable: false };
 
-/** A log of which `stable` is in storage, behind what was compacted, and `unstable` is not. */
+/**
+ * Builds a Raft log with the entries `stable` in storage, after the compacted prefix, and
+ * `unstable` only in memory.
+ */
 function logOf(
   stable: readonly number[],
   unstable: readonly number[] = [],

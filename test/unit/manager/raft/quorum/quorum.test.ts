@@ -18,7 +18,7 @@ const indexes = fc.dictionary(
   fc.integer({ min: 0, max: 9 }),
 );
 
-/** Tries every index, as one would by hand. */
+/** The reference model for the commit index: tries every index. */
 function committedNaively(
   voters: readonly number[],
   acked: Readonly<Record<string, number>>,

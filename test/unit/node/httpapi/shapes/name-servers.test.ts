@@ -1,4 +1,5 @@
-// Client 29 decodes name servers as addresses: one that is none breaks every list of services and tasks.
+// Docker client 29 parses name servers as IP addresses, so one invalid entry would break every
+// service and task list.
 import { expect, test } from 'vitest';
 import { readContainerSpec } from '../../../../../node/httpapi/shapes/container-spec-reader.ts';
 import { writeContainerSpec } from '../../../../../node/httpapi/shapes/container-spec-writer.ts';

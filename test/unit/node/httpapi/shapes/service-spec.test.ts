@@ -1,4 +1,5 @@
-// A spec that is shown and comes back must be the same spec, or scaling a service would change its tasks.
+// Shows that a service spec is unchanged when a client reads it and sends it back. Otherwise
+// scaling a service would replace its tasks.
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 

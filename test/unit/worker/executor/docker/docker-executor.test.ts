@@ -18,7 +18,8 @@ import {
 import { engineFailure } from '../../../../lib/fake-engine/failure.ts';
 import { fakeWebImage, webImage } from '../../../../lib/fake-engine/web-image.ts';
 
-// The executor over the fake engine: what each call costs, what it survives, and what it says.
+// Tests the executor over the fake engine: the engine calls of each operation, the failures that it
+// survives, and its error messages.
 
 describe('running a task', () => {
   it('goes from nothing to running, stopped and removed', async () => {
@@ -176,7 +177,7 @@ describe('a container that exited', () => {
     const view = await world.run(world.executor.inspect('t1', signal));
     if (view === undefined) throw new Error('there is no container');
     await world.clock.advance(1000);
-    // Another daemon asks, as after a reboot.
+    // Ask through a new executor, as a daemon does after a reboot.
     const endedWithEngine = (): Promise<boolean> =>
       world.run(world.makeExecutor().endedWithEngine(view, signal));
     return { ...world, endedWithEngine };

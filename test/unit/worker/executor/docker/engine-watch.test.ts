@@ -1,4 +1,5 @@
-// How often an engine is asked for its events that does not keep their stream: on a virtual clock, by the resyncs that each connection brings.
+// Shows how often the executor reconnects to an engine that keeps dropping its event stream, by
+// counting resyncs on a virtual clock.
 import { expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';

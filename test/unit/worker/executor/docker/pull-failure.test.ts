@@ -1,4 +1,4 @@
-// Texts that engine 20.10 and newer gave for pulls which failed, and what people read of them.
+// Maps the pull errors of engine 20.10 and newer to the messages that users see.
 import { expect, it } from 'vitest';
 import { pullFailure } from '../../../../../worker/executor/docker/pull-failure.ts';
 

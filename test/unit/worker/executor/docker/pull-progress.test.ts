@@ -1,4 +1,4 @@
-// What people read while an image is pulled, and how rarely it changes.
+// Checks the progress message of an image pull, and that it changes rarely.
 import { expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { PullProgressText } from '../../../../../worker/executor/docker/pull-progress.ts';

@@ -1,4 +1,5 @@
-// Where the rule goes in DOCKER-USER, for the chains that engines and operators leave.
+// Shows where Shoal's accept rule is inserted in DOCKER-USER, for the chains that engines and
+// operators create.
 import { expect, test } from 'vitest';
 import { acceptRuleCalls } from '../../../../../worker/routing/kernel/accept-rule.ts';
 

@@ -11,7 +11,10 @@ function detectorOf(memory = { answered: [], silent: [] }) {
   return detector;
 }
 
-/** `outcome` gets the number of a probe; a response takes `delayTicks` whole ticks. @returns the changes, and the number of probes */
+/**
+ * Runs the detector for `ticks` ticks. `outcome` decides each probe by its number, and a response
+ * takes `delayTicks`. @returns the state changes and the number of probes
+ */
 function run(detector, ticks, outcome, delayTicks = 0) {
   const result = { changes: [], probes: 0 };
   const arrivals = new Map();
