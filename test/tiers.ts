@@ -13,7 +13,7 @@ const longOnly = [
   'test/unit/{lib,soak}/**',
   'test/sim/{planted,shrink,determinism,raft-watch,resumed-watch,run-watch}.test.ts',
   'test/integration/testbed/**',
-  // Exhaustive search and fault matrices.
+  // Slow tests that search exhaustively or try every fault.
   'test/integration/consensus/kill.test.ts',
   'test/integration/node/managers.test.ts',
   'test/sim/raft/search.test.ts',

@@ -41,7 +41,7 @@ function stepsOf(path: string): readonly string[] {
   return path.split('.');
 }
 
-/** Other fields that a field needs in order to be valid. */
+/** Returns the other spec fields that must be set for the field at `path` to be valid. */
 function basisOf(path: string): JsonValue {
   if (path.includes('.Mounts.')) {
     const kind = /\.(Volume|Tmpfs|Bind)Options\./.exec(path)?.[1]?.toLowerCase();

@@ -55,7 +55,7 @@ async function captured(work) {
 beforeAll(async () => {
   bed = await Testbed.start({ hosts: 2, withDaemons: false });
   [manager, worker] = bed.hosts;
-  // Disable the program with a bind mount, which only the worker's mount namespace sees.
+  // Disable the `wg` program with a bind mount, which only the worker's mount namespace sees.
   await sh(worker, 'mount --bind /dev/null "$(command -v wg)"');
   for (const host of bed.hosts) {
     await sh(host, 'sysctl -w net.ipv4.conf.all.rp_filter=1; iptables -P FORWARD DROP');

@@ -440,7 +440,7 @@ test('a slow registry gives the new image of a tag that has moved', async () => 
   const created = await docker('service', 'create', '-d', '--name', 'web', image);
   expect(created.stderr).not.toContain(unpinned);
   await whichRun('new');
-  // A client whose digest lookup has failed sends only the tag.
+  // `--no-resolve-image` sends only the tag, as a client does whose digest lookup has failed.
   await push(`${open}/slow:latest`, 'newer');
   outputOf(await docker('service', 'update', '-d', '--no-resolve-image', '--image', image, 'web'));
   await whichRun('newer');

@@ -27,7 +27,7 @@ interface ShownTask {
   readonly desired: string;
 }
 
-/** A service that should be there, with all its replicas. */
+/** A service that the soak test expects to exist with all its replicas running. */
 export interface Expected {
   readonly name: string;
   readonly replicas: number;

@@ -54,7 +54,8 @@ test('writes with and without publishing', async () => {
     };
     const result = await measureWrites({ targets, connections: 64, durationMs, next });
     expect(result.failure).toBeUndefined();
-    // Publishing must not spill into the other cluster's turn.
+    // Wait until all events are in NATS, so that publishing does not slow the other cluster's
+    // round.
     await expect.poll(stored, { timeout: 60_000 }).toBeGreaterThan(published);
     return result;
   };

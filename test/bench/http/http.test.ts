@@ -27,8 +27,8 @@ const seconds = isFull ? 3 : 1;
 const idleConnections = isFull ? 10_000 : 1_000;
 const limitMs = 600_000;
 /**
- * Minimum ratio of the proxy's efficiency to its rival's. A short run, before the JIT has warmed
- * up, only catches gross regressions.
+ * Minimum ratio of HAProxy's CPU time per request to that of Shoal's proxy. A short run, before the
+ * JIT has warmed up, only catches gross regressions.
  */
 const ratioMin = isFull ? 0.6 : 0.15;
 const schemes = ['http', 'https'] as const;

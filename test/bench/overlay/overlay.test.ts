@@ -58,7 +58,7 @@ afterAll(async () => {
   await bed[Symbol.asyncDispose]();
 });
 
-/** A field of the running container of `service` on `host`. */
+/** Reads one `docker inspect` field of the running container of `service` on `host`. */
 async function inspect(host: Host, service: string, format: string): Promise<string> {
   const running = async () =>
     (await host.mustDocker('ps', '-q', '--filter', `name=${service}`)) || undefined;

@@ -12,7 +12,7 @@ import { connectTo, freePort, type BackendGroup } from '../../lib/sockets.ts';
 
 export const rival = 'haproxy';
 
-/** One running proxy. */
+/** A running proxy process that the benchmark measures. */
 export interface Subject extends AsyncDisposable {
   readonly name: string;
   readonly pid: number;

@@ -34,7 +34,7 @@ interface Size {
 
 interface Figures {
   readonly wallMs: number;
-  /** CPU time of the main thread. */
+  /** CPU time of the main thread during the placement, in milliseconds. */
   readonly cpuMs: number;
   /** The part of `wallMs` spent in the deciders. The rest is the loop and the store. */
   readonly decidingMs: number;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { DockerClient } from './clients.ts';
 import { eventually } from './shoal-node.ts';
 
-/** `docker service logs` in the background. */
+/** Runs `docker service logs` in the background and collects its output. */
 export class LogFollower implements AsyncDisposable {
   text = '';
   readonly #child: ChildProcess;

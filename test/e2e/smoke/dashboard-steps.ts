@@ -40,7 +40,7 @@ export function dashboardSteps(cluster: Cluster): void {
       .getByText(/^[1-9][\d.]* [KM]iB$/)
       .waitFor();
 
-    // The delay holds the rollout after its first task.
+    // The update delay holds the rollout after its first task.
     await host.mustDocker('service', 'update', '-d', '--env-add', 'SAY=2', 'kiosk');
     await page.getByText('1 of 2 up to date').waitFor();
     await page.getByRole('log').getByText('line 2').waitFor();

@@ -108,7 +108,7 @@ async function checkReports(cluster: Cluster): Promise<void> {
   const { stdout } = await entry.shoal('route', 'ls');
   expect(stdout).toMatch(/^shop +shop\.test +\/ +80 +off +2 *$/m);
   expect(stdout).toMatch(/^empty +empty\.test +\/ +80 +off +0 +no healthy task/m);
-  // The first step sent one request to each node.
+  // Read the route's request counters. The first step has sent one request to each node.
   const { Traffic: counted } = await inspectRoute(cluster, 'empty');
   expect(counted).toMatchObject({ Nodes: 4, Requests: 4, ServerErrors: 4 });
   const text = (await entry.shoal('route', 'inspect', '--pretty', 'empty')).stdout;

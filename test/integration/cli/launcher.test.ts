@@ -177,7 +177,7 @@ describe('the launcher', () => {
     expect(outcome.err).toContain('build/cli/shoal.cjs is missing. Install the package again');
   });
 
-  /** A search path whose first Node reports `version`. */
+  /** Builds a `PATH` whose first `node` program reports `version`. */
   async function pathWithNode(version: string): Promise<string> {
     const bin = join(folder, 'other');
     await mkdir(bin);

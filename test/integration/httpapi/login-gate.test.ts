@@ -1,4 +1,5 @@
-// What the API server reads of a connection before and after its caller is known.
+// Shows how much of a connection the API server reads before and after it has authenticated the
+// caller.
 import { once } from 'node:events';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { createServer as createHttpServer } from 'node:http';

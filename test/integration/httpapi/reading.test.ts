@@ -96,7 +96,7 @@ describe('a body', () => {
     clients.forEach((client, index) => {
       expect(bodyOf(client.received)).toBe(letters[index]?.repeat(64 * 32_768));
     });
-    // Each connection to the engine is free again.
+    // All pooled connections to the engine are idle again, so later requests can reuse them.
     const before = rig.engine.peers.length;
     expect(await rig.get('/e')).toContain('eee');
     expect(rig.engine.peers).toHaveLength(before);

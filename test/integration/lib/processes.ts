@@ -19,7 +19,7 @@ export async function endOf(child: ChildProcess, limitMs: number): Promise<void>
   clearTimeout(timer);
 }
 
-/** Kills the process; false when there is none. */
+/** Kills the process `pid`. Returns false if it does not exist. */
 export function killIfAlive(pid: number): boolean {
   if (!Number.isSafeInteger(pid) || pid <= 1) return false;
   try {

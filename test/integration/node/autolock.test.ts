@@ -43,7 +43,7 @@ async function isSealed(daemon: MemberDaemon): Promise<boolean> {
   return !(await keyFile(daemon)).includes('PRIVATE KEY');
 }
 
-/** Everything in the data root, and the daemon's log. */
+/** Returns the contents of every file in the daemon's data root, and of its log. */
 async function written(daemon: MemberDaemon): Promise<Buffer> {
   const entries = await readdir(daemon.dataRoot, { recursive: true, withFileTypes: true });
   const paths = entries.filter((file) => file.isFile()).map((at) => join(at.parentPath, at.name));

@@ -57,7 +57,7 @@ test.runIf(hasRelease)(
     await two.join([one.address], (await one.tokens()).Worker);
     await untilReady(2);
 
-    // A new worker renews at an old manager.
+    // A worker of this version renews its certificate at a manager of the first release.
     await restart(one, old);
     await restart(two, shoalProgram);
     await two.until('it renews', async () => remainingDays(two) === 90);

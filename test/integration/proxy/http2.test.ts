@@ -252,7 +252,7 @@ describe('an h2c task that ends a response abruptly', () => {
 describe('a client that breaks the rules of HTTP/2 (N47)', () => {
   const [headers, reset, settings, ping, continuation] = [1, 3, 4, 6, 9];
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-  /** GET / for web.test in HPACK. */
+  /** The HPACK-encoded headers of `GET /` for the host web.test. */
   const get = [0x82, 0x86, 0x84, 0x01, 8, ...Buffer.from('web.test')];
   /** Adds a 4,000-byte value to the header table, then refers to it 5,000 times. */
   const bomb = [

@@ -152,7 +152,7 @@ describe('published port', () => {
   it('resets clients while no task is there', async () => {
     await using served = await serve(1, sayName);
     await served.follow(2, []);
-    // The reset comes with the connection or just after it.
+    // The TCP reset may arrive while the client connects, or just afterwards.
     const ended = connectTo(served.port).then((socket) => once(socket, 'data'));
     await expect(ended).rejects.toMatchObject({ code: 'ECONNRESET' });
   });

@@ -51,7 +51,7 @@ export class Testbed implements AsyncDisposable {
     return bed;
   }
 
-  /** Host `number`, which counts from 1. */
+  /** Returns the testbed's host `number`, counting from 1. */
   host(number: number): Host {
     const host = this.hosts[number - 1];
     if (host === undefined) throw new Error(`there is no host ${String(number)}`);

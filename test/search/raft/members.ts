@@ -202,7 +202,7 @@ export class Members {
 
   #find(member: ScriptMember, event: Event, one: Message | undefined): Step {
     const group = new RaftGroup();
-    // This group contains only the one member.
+    // The temporary Raft group for this step contains only the one member.
     for (let id = 1; id <= member.id; id += 1) group.members.push(member);
     if (one !== undefined) group.messages.push(one);
     this.#watch.seen = [];

@@ -44,7 +44,7 @@ const sessionMethods = Object.values<AnyMethod>({
   listenCalls,
   answerCall,
 });
-/** SubjectPublicKeyInfo of a key on P-256, up to the point. */
+/** The DER prefix of a P-256 SubjectPublicKeyInfo, which precedes the key's curve point. */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';
 
 let group: ManagerGroup;

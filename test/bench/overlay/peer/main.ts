@@ -40,7 +40,7 @@ async function accepts(address: string): Promise<void> {
   socket.resetAndDestroy();
 }
 
-/** Polls every 5 ms until `attempt` succeeds, or until it fails. */
+/** Polls every 5 ms until `attempt` succeeds or, if `succeeds` is false, until it fails. */
 async function until(succeeds: boolean, attempt: () => Promise<unknown>): Promise<void> {
   const outcome = () =>
     attempt().then(

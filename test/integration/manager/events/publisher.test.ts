@@ -71,7 +71,7 @@ class TestManager {
     await this.group[Symbol.asyncDispose]();
   }
 
-  /** Drops the history, as a snapshot does. */
+  /** Drops the store's event history, as installing a snapshot does. */
   installSnapshot(): void {
     this.fixture.store.replace(this.fixture.store.state);
   }

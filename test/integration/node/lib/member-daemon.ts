@@ -179,7 +179,7 @@ export class MemberDaemon implements AsyncDisposable {
     return requests;
   }
 
-  /** Runs the client against this daemon. */
+  /** Runs a `shoal` command against this daemon. */
   async shoal(...args: readonly string[]): Promise<CommandResult> {
     return await runCommand([program, ...args], { SHOAL_HOST: `unix://${this.#socketPath}` });
   }
@@ -239,7 +239,7 @@ export class MemberDaemon implements AsyncDisposable {
     }
   }
 
-  /** The end of the daemon's log. */
+  /** Returns the last `lines` lines of the daemon's log. */
   async log(lines = 40): Promise<string> {
     return (await readFile(join(this.directory, 'log'), 'utf8'))
       .split('\n')

@@ -37,7 +37,7 @@ const digest = 'd'.repeat(50);
 const workerToken = `SWMTKN-1-${digest}-${'w'.repeat(25)}`;
 const managerToken = `SWMTKN-1-${digest}-${'m'.repeat(25)}`;
 const { signal } = new AbortController();
-/** SubjectPublicKeyInfo of a key on P-256, up to the point. */
+/** The DER prefix of a P-256 SubjectPublicKeyInfo, which precedes the key's curve point. */
 const keyHead = '3059301306072a8648ce3d020106082a8648ce3d03010703420004';
 
 function keyOf(fill: number): Uint8Array {

@@ -333,7 +333,7 @@ describe('a leader', () => {
         if (outcome === 'dropped') leader = await group.untilLeader();
       }
       expect(full).toHaveLength(fullMin);
-      // Short leaderless periods recur.
+      // The group repeatedly has short periods without a leader.
       const terms = group.probe(leader).all('leadership').length;
       for (let second = 0; second < 60; second += 1) {
         const request = group.probe(leader).propose('x'.repeat(200));

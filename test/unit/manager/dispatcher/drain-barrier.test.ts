@@ -327,7 +327,7 @@ describe('a manager that begins to serve', () => {
   });
 });
 
-/** One step of a random run. */
+/** Generates one random step of the drain barrier's property test. */
 const step = fc.oneof(
   fc.record({ kind: fc.constant('stop' as const), task: fc.nat(7), remove: fc.boolean() }),
   fc.record({ kind: fc.constant('follow' as const), node: fc.nat(2) }),

@@ -417,7 +417,7 @@ describe('between manager and node', () => {
   });
 });
 
-/** A link that loses the responses to batches. */
+/** Wraps an RPC channel so that it loses the responses to log batches. */
 function losingAnswers(channel: RpcChannel, isLost: () => boolean): RpcChannel {
   return {
     async unary(method, request, options) {

@@ -84,7 +84,7 @@ function perform(rig: DeciderRig, next: Step): void {
   }
 }
 
-/** The tasks of one run by slot. */
+/** Groups the tasks of one job run by slot. */
 function slotsOf(rig: DeciderRig, iteration: number) {
   const tasks = rig.tasks('job').filter((task) => task.jobIteration === iteration);
   return [...Map.groupBy(tasks, (task) => task.slot || task.nodeId).values()];

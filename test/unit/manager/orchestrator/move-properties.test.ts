@@ -24,7 +24,7 @@ import { MoveRules } from '../../../sim/checks/move-rules.ts';
 
 const lifecycle = newClusterLifecycle({ level: 2 });
 
-/** Runs the deciders and lets the nodes obey, `rounds` times. */
+/** Runs the deciders and moves each task to its desired state, `rounds` times. */
 function work(rig: DeciderRig, rounds: number): void {
   for (let round = 0; round < rounds; round += 1) {
     rig.converge(allDeciders());

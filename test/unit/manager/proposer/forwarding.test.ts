@@ -85,7 +85,7 @@ function followers(): { rig: ProposerRig; leader: HandLeader } {
   return { rig, leader };
 }
 
-/** The entry in which the leader proposed these sets. */
+/** Builds the log entry in which the leader proposes the change sets of a forwarded call. */
 function entryOf(call: Call | undefined): Uint8Array {
   const sets = call?.sets.map((bytes) => decodeChangeSet(bytes)) ?? [];
   return encodeBatch(newBatch({ sets }));

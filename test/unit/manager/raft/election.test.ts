@@ -324,7 +324,7 @@ describe('who does not stand', () => {
 
 describe('votes refused carry what is committed', () => {
   it('so a candidate commits what only a removed member knows to be committed', () => {
-    // Entry 2 is committed; only member 3 knows.
+    // Entry 2 is committed, but only member 3 knows that.
     const terms = [1, 1];
     const hardState = { term: 1, commit: 1 };
     const candidate = new TestMember(1, { voters, terms, hardState });

@@ -320,7 +320,7 @@ describe('flow control', () => {
 });
 
 describe('snapshots', () => {
-  /** Member 2 lacks what the leader has compacted. */
+  /** Sets up a leader that has compacted entries which member 2 still lacks. */
   function behind(): TestMember {
     const snapshot = snapshotOf(1, 11, confState(voters));
     const leader = new TestMember(1, { snapshot, hardState: { term: 1 } });

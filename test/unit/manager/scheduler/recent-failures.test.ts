@@ -86,7 +86,7 @@ test('a container that the engine cannot start counts as a rejection, for five m
   expect(failures.nodesOf(web, 301_001).size).toBe(0);
 });
 
-/** `count` tasks of `web` that failed on n1 at that time. */
+/** Creates `count` tasks of `web` that failed on node n1 at `atMs`. */
 function failedTasks(count: number, atMs: number, version = 1): readonly TaskRow[] {
   return Array.from({ length: count }, (_, index) => {
     const id = `${version}/${atMs}/${index}`;

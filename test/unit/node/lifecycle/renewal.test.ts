@@ -7,7 +7,7 @@ import { planRenewal, type RenewalState } from '../../../../node/lifecycle/renew
 const hourMs = 3_600_000;
 const nowMs = 1e9;
 const policy = { rootsPem: 'root', validityMs: 100 * hourMs };
-/** A certificate of 100 hours that was issued at wall time 0. */
+/** The renewal state of a certificate that is valid for 100 hours from wall time 0. */
 const fresh: RenewalState = {
   wallMs: 0,
   nowMs,

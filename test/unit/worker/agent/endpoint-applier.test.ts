@@ -30,7 +30,7 @@ class Rig {
   updates = [];
   published = [];
   acknowledged = [];
-  /** What the sink does with an update. */
+  /** The fake sink's handler for a network update, which tests replace. */
   work = async () => undefined;
   filter = (set) => set;
 

@@ -66,7 +66,7 @@ class Stage {
     return client;
   }
 
-  /** Lets up to `ms` pass until `work` is done. */
+  /** Advances virtual time by up to `ms`, until `work` settles. */
   async during<T>(work: Promise<T>, ms = 30_000): Promise<T> {
     let isDone = false;
     const watched = work.finally(() => {
@@ -429,7 +429,7 @@ async function outcomeOf(stage: Stage, ending: Ending): Promise<string | undefin
  */
 class OldProxy {
   readonly messages: string[] = [];
-  /** The task to which a connection is open. */
+  /** The task to which this fake proxy has an open connection, if any. */
   openTo: string | undefined;
   readonly #protocol: number;
 

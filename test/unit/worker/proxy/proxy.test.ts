@@ -59,7 +59,7 @@ class Stage implements AsyncDisposable {
     return client;
   }
 
-  /** The message with which a connect fails. */
+  /** Connects to a published port, and returns the error message of the failed attempt. */
   async connectRefused(port = 8080): Promise<string> {
     const failing = this.connect(port).then(
       () => 'connected',

@@ -175,7 +175,7 @@ describe('a damaged log', () => {
       { bytes: last.bytes, sequence: 2, previousCrc: crcIn(last.bytes) },
       testCipher(),
     );
-    // The last group takes three sectors.
+    // The log's last write group takes three disk sectors.
     const start = scanned.end - 3 * 512;
     const results = new Set<string>();
     for (let kept = 0; kept < 7; kept += 1) {

@@ -100,7 +100,7 @@ async function pause(): Promise<void> {
 async function killWhileSegmentBegins(seed: number, calls: number): Promise<number> {
   const disk = new MemoryDisk({ random: seededRandom(seed) });
   const log = await openLog(disk);
-  // Header, first group and 62 entries fill the segment.
+  // The header, the first write group and 62 entries fill the log segment.
   for (let index = 1; index <= 62; index += 1) {
     await log.append([{ kind: 'entries', entries: [entryAt(index)] }]);
   }

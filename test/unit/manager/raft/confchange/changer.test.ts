@@ -69,8 +69,7 @@ const configs = fc.array(change, { maxLength: 8 }).map((changes) => {
 });
 
 /**
- * The reference model for configuration changes: it tracks each member's role in a plain list
- * instead of interdependent sets.
+ * The reference model for configuration changes: applies them one by one to a plain list of voters.
  */
 function votersNaively(
   before: readonly number[],

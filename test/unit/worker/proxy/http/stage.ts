@@ -18,7 +18,7 @@ export function head(start = 'GET /', ...lines: string[]): string {
   return [`${start} HTTP/1.1`, 'Host: web.test', ...lines, '', ''].join('\r\n');
 }
 
-/** A route to tasks by their numbers. */
+/** Builds an HTTP route to the tasks with the given numbers. */
 export function route(
   tasks: readonly number[],
   fields: Partial<ProxyRoute> = {},
