@@ -50,7 +50,7 @@ export function Chart({ quantity, timesMs, values }: ChartProps): VNode {
         <span class="muted">{name}</span>{' '}
         <strong>{latest === null ? 'unknown' : format(latest)}</strong>{' '}
         {known.length > 0 && (
-          <span class="muted">
+          <span class="muted summary">
             average {format(average)}, peak {format(Math.max(...known))}
           </span>
         )}

@@ -43,8 +43,8 @@ export function ServicePage({
       {rollout && <RolloutCard service={service} details={details} health={rollout} />}
       <div class="columns">
         <div>
-          <TasksCard cluster={cluster} tasks={tasks} of="service" />
           <UsageCard key={ID} of="service" id={ID} />
+          <TasksCard cluster={cluster} tasks={tasks} of="service" />
           {details && (
             <LogsCard
               cluster={cluster}
