@@ -38,7 +38,7 @@ export class ApiClient implements DaemonApi, Disposable {
   }
 
   async stream(request: ApiRequest, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    const response = await this.#send(request, undefined, signal);
+    const response = await this.#send(request, encodeBody(request.body), signal);
     const status = response.statusCode ?? 0;
     if (status >= 400) {
       throw new DaemonError(status, refusalText(await this.#readText(response, signal), response));

@@ -9,6 +9,7 @@ import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
 import { addExecVerb } from './exec-verb.ts';
 import { addExplainVerbs } from './explain-verbs.ts';
+import { addImageVerbs } from './image-verbs.ts';
 import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
@@ -93,6 +94,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addNetworkVerbs(program, { run, lazy });
   addRouteVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
+  addImageVerbs(program, { run, lazy });
   addAccessVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
   const describe = (): CommandInfo => {

@@ -19,6 +19,7 @@ import { Table } from '../proto/gen/objects.ts';
 import { NodeRole } from '../proto/gen/specs.ts';
 import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
+import { imageDirectoryHandlers } from '../proto/rpc/images.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { Allocator } from './allocator/allocator.ts';
 import { StreamBroker } from './calls/stream-broker.ts';
@@ -203,6 +204,10 @@ export class Manager implements AsyncDisposable {
     this.handlers = [
       ...(this.#certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
+      ...imageDirectoryHandlers({
+        findImage: (request, call) => api.images.findImage(request, call),
+        reportImage: (request, call) => api.images.reportImage(request, call),
+      }),
       ...dispatcherHandlers(this.#dispatcher),
       ...logBrokerHandlers(this.#logs),
       ...this.#attachmentHandlers(newSetId),
@@ -217,7 +222,7 @@ export class Manager implements AsyncDisposable {
       }),
     ];
     this.#unlockKey = this.#newUnlockKeySync();
-    this.api = new ControlApi({
+    const api: ControlApi = new ControlApi({
       unlockKey: this.#unlockKey,
       certificates: this.#certificates,
       proposer: this.#proposer,
@@ -238,6 +243,7 @@ export class Manager implements AsyncDisposable {
       newServiceId: () => newId(this.#ids),
       ...(parts.refusal === undefined ? {} : { refusal: parts.refusal }),
     });
+    this.api = api;
   }
 
   /**

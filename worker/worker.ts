@@ -2,6 +2,7 @@ import type { Clock } from '../common/ports/clock.ts';
 import type { Commands } from '../common/ports/commands.ts';
 import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
+import type { EngineImages } from '../common/ports/engine-images.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
 import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
@@ -26,6 +27,7 @@ import { TaskSecrets } from './agent/task-secrets.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor } from './executor/docker/docker-executor.ts';
+import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { auditDataPlane } from './network/audit.ts';
@@ -49,12 +51,15 @@ const capabilities = [
   Capability.probeReports,
   Capability.streams,
   Capability.usage,
+  Capability.images,
 ];
 
 export interface WorkerParts {
   readonly nodeId: NodeId;
   readonly hostname: string;
   readonly engine: EngineApi;
+  /** Absent only where no image is ever pushed, as in the simulator. */
+  readonly engineImages?: EngineImages | undefined;
   readonly commands: Commands;
   /**
    * Sockets for peer probing. Without them the node neither probes other nodes nor exchanges
@@ -107,10 +112,11 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const streams = new StreamServer({ handlers: parts.streamHandlers ?? [], clock, log });
+  const { streams, pushed } = newStreams(parts);
   const executor = new DockerExecutor({
     engine,
     files: parts.files,
+    pushedImages: pushed?.images,
     networks,
     clock,
     log,
@@ -146,7 +152,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, ports, streams),
+    ...newSessionServers(parts, ports, streams, pushed),
     connect: parts.connect,
     describe: (description) => {
       const described = parts.describe(description);
@@ -160,10 +166,24 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
+function newStreams(parts: WorkerParts): {
+  readonly streams: StreamServer;
+  readonly pushed: ImageServer | undefined;
+} {
+  const { engineImages: engine, random, clock, log } = parts;
+  const cluster = (): StreamServer => streams;
+  const pushed =
+    engine && imageServer({ engine, cluster, clock, log, random: random.fork('images') });
+  const handlers = [...(parts.streamHandlers ?? []), ...(pushed?.streams ?? [])];
+  const streams = new StreamServer({ handlers, clock, log });
+  return { streams, pushed };
+}
+
 function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
   streams: StreamServer,
+  pushed: ImageServer | undefined,
 ): { readonly calls?: CallServer; readonly certificates?: CertificateFollower | undefined } {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
   if (callHandlers === undefined) return {};
@@ -171,6 +191,7 @@ function newSessionServers(
   const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
   const handlers = [
     ...callHandlers,
+    ...(pushed?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),

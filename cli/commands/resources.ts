@@ -62,6 +62,8 @@ export type ListPath =
   | '/networks'
   | '/secrets'
   | '/configs'
+  | '/shoal/images'
+  | '/shoal/registries'
   | '/shoal/tokens';
 
 /** Fetches a list of objects as raw JSON. Services include their task counts. */

@@ -26,6 +26,7 @@ import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
 import type { StreamOpener } from './streams.ts';
 import type { TaskContainerApi } from './task-container-api.ts';
+import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { UsageApi } from './usage-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
@@ -217,6 +218,8 @@ export interface ClusterApi {
   readonly files: SecretApis;
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
+  readonly logins: LoginApi;
+  readonly images: ImageApi;
   readonly moves: MoveApi;
   readonly containers: TaskContainerApi;
   readonly routes: RouteApi;

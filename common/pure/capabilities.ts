@@ -35,6 +35,8 @@ export const Capability = {
   streams: 'streams',
   /** The node measures the CPU and memory of its tasks (`proto/usage.proto`). */
   usage: 'usage',
+  /** The node fetches and serves pushed images, and may receive the cluster's registry logins. */
+  images: 'images',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

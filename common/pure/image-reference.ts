@@ -39,6 +39,17 @@ export function isFromRegistry(reference: string, sources: readonly string[]): b
   return sources.some((source) => repositoryOf(source) === repository);
 }
 
+/** Returns `name:tag` without the digest and without Docker Hub's default prefixes, so that all spellings of a tag are equal. */
+export function canonicalTag(reference: string): string {
+  const [named = ''] = reference.split('@');
+  return `${repositoryOf(named)}:${splitImageReference(named).tag}`;
+}
+
+/** The digest after the `@` of a reference; empty if it has none. */
+export function digestOf(reference: string): string {
+  return reference.split('@')[1] ?? '';
+}
+
 function repositoryOf(reference: string): string {
   return splitImageReference(reference).name.replace(
     /^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/,

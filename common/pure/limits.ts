@@ -473,6 +473,27 @@ export const limits = {
   rpcServerKeepAliveMs: 10_000,
   rpcServerKeepAliveAnswerMs: 5000,
 
+  // ---- Pushed images and registry logins ----
+
+  /** Registry logins of a cluster. */
+  registryLogins: 100,
+  /** Characters of a registry's user name and password together. */
+  registryLoginLength: 16_384,
+  /** Pushed tags of a cluster. */
+  pushedTags: 1000,
+  /** Versions of a pushed tag that are kept besides those that a service uses. */
+  pushedVersions: 3,
+  /** Nodes that one push copies to at the same time. */
+  pushFanOut: 4,
+  /** Holders that a node tries for one image. */
+  imageSources: 8,
+  /** Shortest time between two progress messages of an image transfer. */
+  imageProgressMs: 1000,
+  /** Time for the engine to save or load one image. */
+  imageTransferMs: 3_600_000,
+  /** Size of the manifest or the index in an image archive. */
+  imageManifestBytes: 1_048_576,
+
   // ---- Remote API ----
 
   /** API tokens in a cluster. */

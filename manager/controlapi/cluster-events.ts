@@ -77,6 +77,8 @@ function describe(
     case Table.authorities:
     case Table.attachments:
     case Table.apiTokens:
+    case Table.registryLogins:
+    case Table.pushedImages:
     case Table.certificates:
       return undefined;
   }

@@ -85,6 +85,8 @@ import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
 import { newJobWarnings, runJobChange } from './job.ts';
 import { checkCron } from './validate/cron.ts';
+import { ImageControl } from './image-control.ts';
+import { LoginControl } from './login-control.ts';
 
 export interface ControlApiParts extends ManagersSeen {
   readonly proposer: ProposerPort;
@@ -121,6 +123,8 @@ export interface ControlApiParts extends ManagersSeen {
 export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
+  readonly logins: LoginControl;
+  readonly images: ImageControl;
   readonly moves: MoveControl;
   readonly containers: TaskContainers;
   readonly routes: RouteControl;
@@ -141,6 +145,8 @@ export class ControlApi implements ClusterApi {
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.tokens = new TokenControl(parts, parts.newServiceId);
+    this.logins = new LoginControl(parts, parts.newServiceId);
+    this.images = new ImageControl(parts, this);
   }
 
   getCluster(context: RequestContext): Promise<ClusterView> {

@@ -24,6 +24,7 @@ import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
 import { putJob, readJob } from '../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
+import { isPushed, withPushedImage } from './service-image.ts';
 
 /** A service update request: a new spec, or a rollback to the previous one. */
 export type ServiceUpdate =
@@ -75,7 +76,11 @@ export function updateServiceChange(
       ...route.ops,
     ],
     result: [...serviceLabelWarnings(wanted), ...dormantLabelWarnings(wanted)],
-    needsFreshView: publishesPorts(wanted) || wanted.route !== undefined || hasDependencies(wanted),
+    needsFreshView:
+      isPushed(wanted) ||
+      publishesPorts(wanted) ||
+      wanted.route !== undefined ||
+      hasDependencies(wanted),
   };
 }
 
@@ -106,7 +111,8 @@ function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSp
   checkMoveLabels(spec, { level: view.level, current: row.current.spec });
   checkServiceUpdate(row.current.spec, spec);
   checkRunnable(view, spec, row.current.spec);
-  return withRoute(view, withHostOptions(spec, row.current.spec), row.current.spec);
+  const pinned = withPushedImage(view, spec);
+  return withRoute(view, withHostOptions(pinned, row.current.spec), row.current.spec);
 }
 
 function lifecycleOf(row: ServiceRow): {

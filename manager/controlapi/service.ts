@@ -22,6 +22,7 @@ import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
 import { checkMoveLabels } from './validate/move-labels.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
+import { isPushed, withPushedImage } from './service-image.ts';
 
 /** Claim space for service names, which are unique ignoring case. */
 const nameSpace = 'service-name';
@@ -64,7 +65,7 @@ export function createServiceChange(
   checkMoveLabels(given, { level: view.level });
   const { spec, reads: networkReads } = resolveNetworks(
     view,
-    withRoute(view, withHostOptions(given)),
+    withRoute(view, withHostOptions(withPushedImage(view, given))),
   );
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {
@@ -88,7 +89,8 @@ export function createServiceChange(
       ...route.ops,
     ],
     result: id,
-    needsFreshView: publishesPorts(spec) || spec.route !== undefined || hasDependencies(spec),
+    needsFreshView:
+      isPushed(spec) || publishesPorts(spec) || spec.route !== undefined || hasDependencies(spec),
   };
 }
 

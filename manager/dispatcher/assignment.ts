@@ -8,6 +8,7 @@ import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { shownSlot } from '../store/job.ts';
+import { withLogin } from './task-login.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -20,7 +21,9 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     serviceName: spec.name,
     slot: shownSlot(task),
     desiredState: task.desiredState,
-    spec: spec.task && withLogDriver(spec.task, view.cluster()?.spec.taskLogDriver),
+    spec:
+      spec.task &&
+      withLogDriver(withLogin(view, task, spec.task), view.cluster()?.spec.taskLogDriver),
     serviceLabels: spec.labels,
     addresses: task.addresses,
     genericResources: task.genericResources,

@@ -211,8 +211,8 @@ export class Dispatcher implements DispatcherServer {
   ): AsyncIterable<AssignmentsMessage> {
     const session = this.#sessions.current(request.sessionId, call);
     const { nodeId } = session;
-    const feed = taskFeed(nodeId);
     const view = (): StoreView => this.#view;
+    const feed = taskFeed(nodeId, view);
     const isHeld = (taskId: TaskId): boolean => this.#drains?.isHeld(taskId) === true;
     session.taskFeeds.add(feed);
     try {

@@ -5,6 +5,8 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
+import type { StoreView } from '../store/view.ts';
+import { registryNeededBy } from './task-login.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -49,8 +51,13 @@ export class Feed<Key> {
 /**
  * Creates a feed of a node's changed tasks. It ignores the statuses that the node itself reported.
  */
-export function taskFeed(nodeId: NodeId): Feed<TaskId> {
-  return new Feed((event) => {
+export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
+  const feed: Feed<TaskId> = new Feed((event) => {
+    if (event.table === Table.registryLogins) {
+      const registry = (event.after ?? event.before)?.spec.registry;
+      for (const task of view().tasksOfNode(nodeId))
+        if (registryNeededBy(task) === registry) feed.add(task.id);
+    }
     if (event.table !== Table.tasks) return undefined;
     const before = event.before;
     const after = event.after;
@@ -58,6 +65,7 @@ export function taskFeed(nodeId: NodeId): Feed<TaskId> {
     const isNews = before === undefined || after === undefined || concernsNode(before, after);
     return isNews ? (after ?? before)?.id : undefined;
   });
+  return feed;
 }
 
 /**

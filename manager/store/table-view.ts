@@ -17,7 +17,13 @@ import type { SecretRow } from './tables/secrets.ts';
 /** The type of the rows of `TableKey`. */
 export type RowIn<TableKey extends Table> = TableKey extends StoredTable ? RowOf[TableKey] : never;
 
-type NamedTable = (typeof Table)['services' | 'networks' | 'secrets' | 'configs' | 'apiTokens'];
+type NamedTable = (typeof Table)[
+  | 'services'
+  | 'networks'
+  | 'secrets'
+  | 'configs'
+  | 'apiTokens'
+  | 'registryLogins'];
 
 /**
  * Typed access to the rows of every table. A view implements the abstract methods; the others are shorthands, which a new table does not

@@ -8,6 +8,8 @@ import { certificates } from './tables/certificates.ts';
 import { clusters } from './tables/clusters.ts';
 import { networks } from './tables/networks.ts';
 import { nodes } from './tables/nodes.ts';
+import { pushedImages } from './tables/pushed-images.ts';
+import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
 import { services } from './tables/services.ts';
 import { tasks } from './tables/tasks.ts';
@@ -24,6 +26,8 @@ interface Registry {
   readonly configs: typeof configs;
   readonly attachments: typeof attachments;
   readonly apiTokens: typeof apiTokens;
+  readonly registryLogins: typeof registryLogins;
+  readonly pushedImages: typeof pushedImages;
   readonly certificates: typeof certificates;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
@@ -39,6 +43,8 @@ const registry: Registry = {
   configs,
   attachments,
   apiTokens,
+  registryLogins,
+  pushedImages,
   certificates,
   services,
   tasks,

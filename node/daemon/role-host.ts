@@ -4,6 +4,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { EngineImages } from '../../common/ports/engine-images.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
@@ -47,7 +48,7 @@ export interface RoleHostParts {
   readonly paths: DataRootPaths;
   readonly disk: Disk;
   readonly room: DiskWatch;
-  readonly engine: EngineApi;
+  readonly engine: EngineApi & { readonly images?: EngineImages };
   readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
@@ -97,6 +98,7 @@ export async function startHostWorker(
     nodeId,
     hostname: parts.hostname,
     engine,
+    engineImages: engine.images,
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,

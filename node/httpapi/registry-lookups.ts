@@ -11,6 +11,7 @@ import { isJsonObject } from '../../proto/http/json.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
+import type { ClusterLookups } from './cluster-lookups.ts';
 
 /** Text that no image name has, and that would turn the request's path into that of another image or route. */
 const changesPath = /[%?#\\]|(^|\/)\.\.?(\/|$)/;
@@ -51,21 +52,26 @@ interface Registry {
 export class RegistryLookups {
   readonly #engine: EngineCalls;
   readonly #clock: Clock;
+  readonly #cluster: ClusterLookups | undefined;
   readonly #registries = new Map<string, Registry>();
 
-  constructor(engine: EngineCalls, clock: Clock) {
+  constructor(engine: EngineCalls, clock: Clock, cluster?: ClusterLookups) {
+    this.#cluster = cluster;
     this.#engine = engine;
     this.#clock = clock;
   }
 
   /**
-   * Returns the engine's response to a `GET /distribution/{image}/json`.
+   * Returns the engine's response to a `GET /distribution/{image}/json`. The cluster itself responds for a pushed image.
    * @throws ShoalError `unavailable` if the registry times out, `tooBusy` if too many lookups are
    *   queued, `invalidArgument` for a malformed name, or as `EngineCalls.ask`
    */
-  async ask(call: Call, image: string): Promise<EngineAnswer> {
+  async ask(given: Call, image: string): Promise<EngineAnswer> {
     if (changesPath.test(image))
       throw new ShoalError('invalidArgument', 'invalid reference format');
+    const pushed = await this.#cluster?.pushed(given, image);
+    if (pushed !== undefined) return pushed;
+    const call = this.#cluster?.withLogin(given, image) ?? given;
     const origin = await this.#originOf(call, image);
     const registry = this.#registryOf(registryOf(image));
     const isExpected = origin === 'registry' || (origin === 'unknown' && registry.isSlow);

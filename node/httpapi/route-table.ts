@@ -1,4 +1,5 @@
 import type { Route } from './call.ts';
+import { ClusterLookups } from './cluster-lookups.ts';
 import type { EngineCalls } from './engine-calls.ts';
 import type { EngineProbe } from './engine-probe.ts';
 import type { ApiParts } from './parts.ts';
@@ -13,12 +14,14 @@ import { doctorRoutes } from './routes/doctor.ts';
 import { eventRoutes } from './routes/events.ts';
 import { explainRoutes } from './routes/explain.ts';
 import { httpRouteRoutes } from './routes/http-routes.ts';
+import { imageRoutes } from './routes/images.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
+import { registryRoutes } from './routes/registries.ts';
 import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
 import { summaryRoutes } from './routes/summary.ts';
@@ -35,7 +38,7 @@ export function allRoutes(
   engine: EngineCalls,
   probe: EngineProbe,
 ): readonly Route[] {
-  const registries = new RegistryLookups(engine, parts.clock);
+  const registries = new RegistryLookups(engine, parts.clock, new ClusterLookups(parts));
   const lists = new ListReplies(parts.clock);
   return [
     ...pingRoutes(parts, probe),
@@ -63,5 +66,7 @@ export function allRoutes(
     ...httpRouteRoutes(parts),
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
+    ...registryRoutes(parts),
+    ...imageRoutes(parts),
   ];
 }

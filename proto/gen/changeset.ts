@@ -15,6 +15,8 @@ import {
   type NodeLifecycle,
   type NodeStatus,
   type NodeTunnel,
+  type PushedImage,
+  type PushedImageSpec,
   readApiToken,
   readAttachment,
   readAuthority,
@@ -29,6 +31,10 @@ import {
   readNodeLifecycle,
   readNodeStatus,
   readNodeTunnel,
+  readPushedImage,
+  readPushedImageSpec,
+  readRegistryLogin,
+  readRegistryLoginSpec,
   readSecret,
   readService,
   readServiceEndpoint,
@@ -42,6 +48,8 @@ import {
   readTaskNetwork,
   readTaskPlacement,
   readTaskStatus,
+  type RegistryLogin,
+  type RegistryLoginSpec,
   type Secret,
   type Service,
   type ServiceEndpoint,
@@ -70,6 +78,10 @@ import {
   writeNodeLifecycle,
   writeNodeStatus,
   writeNodeTunnel,
+  writePushedImage,
+  writePushedImageSpec,
+  writeRegistryLogin,
+  writeRegistryLoginSpec,
   writeSecret,
   writeService,
   writeServiceEndpoint,
@@ -509,7 +521,9 @@ export type CreateObject =
   | { readonly kind: 'config'; readonly value: Secret }
   | { readonly kind: 'attachment'; readonly value: Attachment }
   | { readonly kind: 'apiToken'; readonly value: ApiToken }
-  | { readonly kind: 'certificate'; readonly value: Certificate };
+  | { readonly kind: 'certificate'; readonly value: Certificate }
+  | { readonly kind: 'registryLogin'; readonly value: RegistryLogin }
+  | { readonly kind: 'pushedImage'; readonly value: PushedImage };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -605,13 +619,25 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'registryLogin': {
+      const mark = writer.begin(130);
+      writeRegistryLogin(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'pushedImage': {
+      const mark = writer.begin(138);
+      writePushedImage(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -684,6 +710,18 @@ export function readCreate(reader: Reader): Create {
       case 98: {
         const outerEnd = reader.enter('certificate');
         value.object = { kind: 'certificate', value: readCertificate(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 130: {
+        const outerEnd = reader.enter('registryLogin');
+        value.object = { kind: 'registryLogin', value: readRegistryLogin(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 138: {
+        const outerEnd = reader.enter('pushedImage');
+        value.object = { kind: 'pushedImage', value: readPushedImage(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -778,7 +816,9 @@ export type PutValue =
   | { readonly kind: 'attachmentAddress'; readonly value: TaskAddress }
   | { readonly kind: 'serviceJob'; readonly value: ServiceJob }
   | { readonly kind: 'serviceRebalance'; readonly value: ServiceRebalance }
-  | { readonly kind: 'certificateState'; readonly value: CertificateState };
+  | { readonly kind: 'certificateState'; readonly value: CertificateState }
+  | { readonly kind: 'registryLoginSpec'; readonly value: RegistryLoginSpec }
+  | { readonly kind: 'pushedImageSpec'; readonly value: PushedImageSpec };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -962,13 +1002,25 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'registryLoginSpec': {
+      const mark = writer.begin(362);
+      writeRegistryLoginSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'pushedImageSpec': {
+      const mark = writer.begin(370);
+      writePushedImageSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1131,6 +1183,18 @@ export function readPut(reader: Reader): Put {
       case 322: {
         const outerEnd = reader.enter('certificateState');
         value.value = { kind: 'certificateState', value: readCertificateState(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 362: {
+        const outerEnd = reader.enter('registryLoginSpec');
+        value.value = { kind: 'registryLoginSpec', value: readRegistryLoginSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 370: {
+        const outerEnd = reader.enter('pushedImageSpec');
+        value.value = { kind: 'pushedImageSpec', value: readPushedImageSpec(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -48,6 +48,8 @@ export const Table = {
   attachments: 9,
   apiTokens: 10,
   certificates: 12,
+  registryLogins: 16,
+  pushedImages: 17,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -78,6 +80,10 @@ export function tableName(table: number): string {
       return 'apiTokens';
     case 12:
       return 'certificates';
+    case 16:
+      return 'registryLogins';
+    case 17:
+      return 'pushedImages';
     default:
       return String(table);
   }
@@ -2408,6 +2414,379 @@ export function readCertificateFailure(reader: Reader): CertificateFailure {
         break;
       default:
         unknown = reader.skip(tag, certificateFailureFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The cluster's credentials for one registry. */
+export interface RegistryLogin {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: RegistryLoginSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RegistryLogin of `fields`, with defaults for the rest. */
+export function newRegistryLogin(fields: Partial<RegistryLogin> = {}): RegistryLogin {
+  const value: RegistryLogin = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRegistryLogin(value: RegistryLogin): Uint8Array {
+  const writer = new Writer();
+  writeRegistryLogin(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRegistryLogin(bytes: Uint8Array): RegistryLogin {
+  return readRegistryLogin(new Reader(bytes, 'RegistryLogin'));
+}
+
+export function writeRegistryLogin(writer: Writer, value: RegistryLogin): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'RegistryLogin.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeRegistryLoginSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const registryLoginFields: readonly number[] = [1, 2, 3];
+
+export function readRegistryLogin(reader: Reader): RegistryLogin {
+  const value: Draft<RegistryLogin> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readRegistryLoginSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, registryLoginFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RegistryLoginSpec {
+  /** Host name in lower case, with the port if it has one. */
+  readonly registry: string;
+  readonly username: string;
+  /** The value of `X-Registry-Auth`. Never returned by the API. */
+  readonly auth: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RegistryLoginSpec of `fields`, with defaults for the rest. */
+export function newRegistryLoginSpec(fields: Partial<RegistryLoginSpec> = {}): RegistryLoginSpec {
+  const value: RegistryLoginSpec = {
+    registry: fields.registry ?? '',
+    username: fields.username ?? '',
+    auth: fields.auth ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRegistryLoginSpec(value: RegistryLoginSpec): Uint8Array {
+  const writer = new Writer();
+  writeRegistryLoginSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRegistryLoginSpec(bytes: Uint8Array): RegistryLoginSpec {
+  return readRegistryLoginSpec(new Reader(bytes, 'RegistryLoginSpec'));
+}
+
+export function writeRegistryLoginSpec(writer: Writer, value: RegistryLoginSpec): void {
+  if (value.registry !== '') writer.string(10, value.registry);
+  if (value.username !== '') writer.string(18, value.username);
+  if (value.auth !== '') writer.string(26, value.auth);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const registryLoginSpecFields: readonly number[] = [1, 2, 3];
+
+export function readRegistryLoginSpec(reader: Reader): RegistryLoginSpec {
+  const value: Draft<RegistryLoginSpec> = {
+    registry: '',
+    username: '',
+    auth: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.registry = reader.string('registry');
+        break;
+      case 18:
+        value.username = reader.string('username');
+        break;
+      case 26:
+        value.auth = reader.string('auth');
+        break;
+      default:
+        unknown = reader.skip(tag, registryLoginSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A tag that was pushed to the cluster. */
+export interface PushedImage {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: PushedImageSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PushedImage of `fields`, with defaults for the rest. */
+export function newPushedImage(fields: Partial<PushedImage> = {}): PushedImage {
+  const value: PushedImage = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePushedImage(value: PushedImage): Uint8Array {
+  const writer = new Writer();
+  writePushedImage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePushedImage(bytes: Uint8Array): PushedImage {
+  return readPushedImage(new Reader(bytes, 'PushedImage'));
+}
+
+export function writePushedImage(writer: Writer, value: PushedImage): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'PushedImage.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writePushedImageSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pushedImageFields: readonly number[] = [1, 2, 3];
+
+export function readPushedImage(reader: Reader): PushedImage {
+  const value: Draft<PushedImage> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readPushedImageSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pushedImageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PushedImageSpec {
+  /** `name:tag`, without Docker Hub's default prefixes. */
+  readonly tag: string;
+  /** Newest first. The tag means the first one; services may still run the others or roll back to them. */
+  readonly versions: readonly ImageVersion[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PushedImageSpec of `fields`, with defaults for the rest. */
+export function newPushedImageSpec(fields: Partial<PushedImageSpec> = {}): PushedImageSpec {
+  const value: PushedImageSpec = {
+    tag: fields.tag ?? '',
+    versions: fields.versions ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePushedImageSpec(value: PushedImageSpec): Uint8Array {
+  const writer = new Writer();
+  writePushedImageSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePushedImageSpec(bytes: Uint8Array): PushedImageSpec {
+  return readPushedImageSpec(new Reader(bytes, 'PushedImageSpec'));
+}
+
+export function writePushedImageSpec(writer: Writer, value: PushedImageSpec): void {
+  if (value.tag !== '') writer.string(10, value.tag);
+  for (const item of value.versions) {
+    const mark = writer.begin(18);
+    writeImageVersion(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pushedImageSpecFields: readonly number[] = [1, 2];
+
+export function readPushedImageSpec(reader: Reader): PushedImageSpec {
+  const value: Draft<PushedImageSpec> = {
+    tag: '',
+    versions: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.tag = reader.string('tag');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('versions');
+        value.versions = reader.added('versions', value.versions, readImageVersion(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pushedImageSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImageVersion {
+  /** The engine's id, `sha256:...`. */
+  readonly imageId: string;
+  readonly platform: Platform | undefined;
+  readonly sizeBytes: number;
+  readonly pushedAtMs: number;
+  /** Ids of the nodes that reported a copy. */
+  readonly holders: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageVersion of `fields`, with defaults for the rest. */
+export function newImageVersion(fields: Partial<ImageVersion> = {}): ImageVersion {
+  const value: ImageVersion = {
+    imageId: fields.imageId ?? '',
+    platform: fields.platform,
+    sizeBytes: fields.sizeBytes ?? 0,
+    pushedAtMs: fields.pushedAtMs ?? 0,
+    holders: fields.holders ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageVersion(value: ImageVersion): Uint8Array {
+  const writer = new Writer();
+  writeImageVersion(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageVersion(bytes: Uint8Array): ImageVersion {
+  return readImageVersion(new Reader(bytes, 'ImageVersion'));
+}
+
+export function writeImageVersion(writer: Writer, value: ImageVersion): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.platform !== undefined) {
+    const mark = writer.begin(18);
+    writePlatform(writer, value.platform);
+    writer.finish(mark);
+  }
+  if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'ImageVersion.sizeBytes');
+  if (value.pushedAtMs !== 0) writer.uint64(32, value.pushedAtMs, 'ImageVersion.pushedAtMs');
+  for (const item of value.holders) writer.string(42, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageVersionFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readImageVersion(reader: Reader): ImageVersion {
+  const value: Draft<ImageVersion> = {
+    imageId: '',
+    platform: undefined,
+    sizeBytes: 0,
+    pushedAtMs: 0,
+    holders: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('platform');
+        value.platform = readPlatform(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 32:
+        value.pushedAtMs = reader.uint64('pushedAtMs');
+        break;
+      case 42:
+        value.holders = reader.added('holders', value.holders, reader.string('holders'));
+        break;
+      default:
+        unknown = reader.skip(tag, imageVersionFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -2648,6 +2648,8 @@ export interface ContainerSpec {
   readonly privileges: Privileges | undefined;
   /** The `shoal.container.*` labels that are in effect. The manager derives them when it accepts the spec; workers never read the labels. */
   readonly hostOptions: ReadonlyMap<string, string>;
+  /** The digest in `image` is the id of a pushed image, which nodes fetch from each other. Only the control API sets it. */
+  readonly pushedImage: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2685,6 +2687,7 @@ export function newContainerSpec(fields: Partial<ContainerSpec> = {}): Container
     configs: fields.configs ?? noItems,
     privileges: fields.privileges,
     hostOptions: fields.hostOptions ?? noEntries,
+    pushedImage: fields.pushedImage ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2760,10 +2763,11 @@ export function writeContainerSpec(writer: Writer, value: ContainerSpec): void {
     writer.finish(mark);
   }
   writer.stringMap(242, value.hostOptions);
+  if (value.pushedImage) writer.bool(248, value.pushedImage);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30];
+const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31];
 
 export function readContainerSpec(reader: Reader): ContainerSpec {
   const value: Draft<ContainerSpec> = {
@@ -2797,6 +2801,7 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
     configs: noItems,
     privileges: undefined,
     hostOptions: noEntries,
+    pushedImage: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2912,6 +2917,9 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
       }
       case 242:
         value.hostOptions = reader.stringEntry('hostOptions', value.hostOptions);
+        break;
+      case 248:
+        value.pushedImage = reader.bool('pushedImage');
         break;
       default:
         unknown = reader.skip(tag, containerSpecFields, unknown);

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { limits } from '../../common/pure/limits.ts';
+import { runShoal } from '../integration/cli/lib/run.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { Registry, registryLogin } from '../integration/lib/registry.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
@@ -283,6 +284,42 @@ describe.each(findDockerClients())('docker $version', (client) => {
     await forgetImages();
   }, 60_000);
 });
+
+test("the cluster's login serves waiting tasks and digest lookups, and is never shown", async () => {
+  const [client] = findDockerClients();
+  if (client === undefined) throw new Error('there is no client');
+  const docker = dockerOf(client);
+  const { username, password } = registryLogin;
+  const create = ['service', 'create', '-d', '--restart-delay', '500ms', '--name', 'web'];
+  outputOf(await docker(...create, `${closed}/own:1`));
+  await taskWhere(({ state }) => state === 'rejected');
+  const login = ['registry', 'login', closed, '-u', username, '--password-stdin'];
+  const stored = await runShoal(`unix://${node.socketPath}`, login, `\uFEFF${password}\r\n`);
+  expect(stored).toMatchObject({ code: 0, out: `Stored the login for ${closed}.\n` });
+  await whichRun('own');
+  await removeWeb();
+  await forgetImages();
+
+  // A client that is not logged in sends an empty login with this flag.
+  const created = await docker(...create, '--with-registry-auth', `${closed}/own:1`);
+  expect(created.stderr).not.toContain(unpinned);
+  await whichRun('own');
+  const auth = Buffer.from(JSON.stringify({ username, password })).toString('base64').slice(0, -8);
+  const shown = [
+    outputOf(await node.shoal('registry', 'ls', '--json')),
+    outputOf(await node.shoal('timeline')),
+    outputOf(await docker('service', 'inspect', 'web')),
+    outputOf(await docker('inspect', outputOf(await docker('service', 'ps', '-q', 'web')))),
+    await readFile(node.logPath, 'utf8'),
+  ].join();
+  expect(shown).toContain(`registry login ${closed}`);
+  for (const secret of [password, auth]) expect(shown).not.toContain(secret);
+  const search = ['grep', '-rlF', '-e', password, '-e', auth, node.dataRoot];
+  expect((await runCommand(search, {})).stdout).toBe('');
+  outputOf(await node.shoal('registry', 'logout', closed));
+  await removeWeb();
+  await forgetImages();
+}, 60_000);
 
 describe('an image that cannot be had', () => {
   const [client] = findDockerClients();

@@ -10,6 +10,7 @@ import { sharedCluster } from './smoke/cluster.ts';
 import { dashboardSteps } from './smoke/dashboard-steps.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
 import { explainSteps } from './smoke/explain-steps.ts';
+import { imageSteps } from './smoke/image-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
 import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
@@ -35,6 +36,9 @@ describe('a worker that leaves', () => {
 });
 describe('a stack', () => {
   stackSteps(cluster);
+});
+describe('a pushed image', () => {
+  imageSteps(cluster);
 });
 describe('jobs', () => {
   jobSteps(cluster);

@@ -17,6 +17,7 @@ import * as routes from '../../proto/gen/routes.ts';
 import * as usage from '../../proto/gen/usage.ts';
 import * as specs from '../../proto/gen/specs.ts';
 import * as streams from '../../proto/gen/streams.ts';
+import * as images from '../../proto/gen/images.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
 import type {
@@ -49,6 +50,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...calls,
   ...containers,
   ...streams,
+  ...images,
   ...certificates,
   ...changeset,
   ...diagnosis,

@@ -68,6 +68,8 @@ export class FakeCluster implements ClusterApi {
   readonly moves: ClusterApi['moves'] = new ControlRig().api.moves;
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
+  readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
+  readonly images: ClusterApi['images'] = new ControlRig().api.images;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];

@@ -48,10 +48,15 @@ export class StreamServer implements StreamOpener {
     });
   }
 
-  async openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream> {
+  /** Returns the channel to the session's manager. @throws ShoalError `unavailable` */
+  manager(): RpcChannel {
     if (this.#session === undefined || this.#session.group.signal.aborted)
       throw new ShoalError('unavailable', 'this node has no session with a manager');
-    const connection = await connectWithHello(this.#session.channel, target, signal);
+    return this.#session.channel;
+  }
+
+  async openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream> {
+    const connection = await connectWithHello(this.manager(), target, signal);
     return await acceptedStream(connection, this.#parts.clock, signal);
   }
 

@@ -66,6 +66,7 @@ export class TaskRunner {
   #action: Action | undefined;
   readonly #kicked = new Wakeup();
   #isRemoved = false;
+  #isPulling = false;
   /**
    * Launch permit, held from before the container is created until it has started or has to wait
    * for something else.
@@ -106,6 +107,8 @@ export class TaskRunner {
     const wasWanted = before <= TaskState.running;
     const isForward = wasWanted || assignment.desiredState >= before;
     const desiredState = isForward ? assignment.desiredState : before;
+    if (this.#isPulling && loginOf(assignment) !== loginOf(this.#assignment))
+      this.#endAction('the registry login has changed');
     this.#assignment = { ...assignment, desiredState };
     if (wasWanted && assignment.desiredState > TaskState.running) {
       this.#endAction('the task is to stop');
@@ -304,7 +307,12 @@ export class TaskRunner {
     const onProgress = (message: string): void => {
       this.#progress(message);
     };
-    await executor.pull(this.#assignment, onProgress, signal);
+    this.#isPulling = true;
+    try {
+      await executor.pull(this.#assignment, onProgress, signal);
+    } finally {
+      this.#isPulling = false;
+    }
     this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     this.#launch = await launches.take(signal);
@@ -448,6 +456,10 @@ function isRefusal(error: unknown): error is ShoalError {
       error.code === 'invalidArgument' ||
       error.code === 'timeout')
   );
+}
+
+function loginOf({ spec }: Assignment): string {
+  return spec?.container?.registryAuth ?? '';
 }
 
 function stopGraceMs(assignment: Assignment): number {

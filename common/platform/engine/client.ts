@@ -47,18 +47,21 @@ import { containerLogLines } from './log-lines.ts';
 import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
 import { readContainerStats } from './stats.ts';
 import { EngineTransport, engineError, type EngineCall } from './transport.ts';
+import { EngineImageClient } from './image-client.ts';
 
 /**
  * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
  * connection, because the engine may have been upgraded.
  */
 export class EngineClient implements EngineApi, AsyncDisposable {
+  readonly images: EngineImageClient;
   readonly #transport: EngineTransport;
   #apiVersion: string | undefined;
 
   /** @param socketPath path of the socket, without `unix://`. Connects when first used. */
   constructor(socketPath: string) {
     this.#transport = new EngineTransport(socketPath);
+    this.images = new EngineImageClient(this.#transport);
   }
 
   async ping(signal: AbortSignal): Promise<EnginePing> {

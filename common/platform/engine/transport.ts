@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { Pool, type Dispatcher } from 'undici';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
@@ -15,6 +16,8 @@ export interface EngineCall {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly body?: unknown;
+  /** A streamed body, instead of `body`. */
+  readonly upload?: AsyncIterable<Uint8Array>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly pool: 'call' | 'wait' | 'stream' | 'log' | 'stats';
   /** Timeout for the whole response, or for the headers of a streamed one. */
@@ -112,11 +115,13 @@ export class EngineTransport implements AsyncDisposable {
 
   async #send(call: EngineCall, signal: AbortSignal, silenceMs: number): Promise<Response> {
     const hasBody = call.body !== undefined;
+    const upload =
+      call.upload === undefined ? null : Readable.from(call.upload, { objectMode: false });
     return await this.#pools[call.pool].request({
       method: call.method,
       path: call.path,
       headers: { ...call.headers, ...(hasBody ? { 'content-type': 'application/json' } : {}) },
-      body: hasBody ? JSON.stringify(call.body) : null,
+      body: hasBody ? JSON.stringify(call.body) : upload,
       signal,
       bodyTimeout: silenceMs,
       // Do not reuse the connection: an engine that is shutting down still responds on open

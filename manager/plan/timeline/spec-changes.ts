@@ -119,7 +119,7 @@ function restOf(spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const { task, mode, update, rollback, endpoint } = spec;
   const covered = ['image', 'env', 'labels', 'secrets', 'configs', 'mounts', 'registryAuth'];
   const container = Object.entries(task?.container ?? {})
-    .filter(([field]) => !covered.includes(field))
+    .filter(([field]) => !covered.includes(field) && field !== 'pushedImage')
     .map(([field, value]): [string, unknown] => [field.replace(/Ns$/, ''), value]);
   return {
     ...Object.fromEntries(container),

@@ -21,6 +21,7 @@ const features: Readonly<Record<Capability, string>> = {
   'probe-reports': 'probe reports',
   streams: 'streams between nodes',
   usage: 'usage reports',
+  images: 'pushed images',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
@@ -34,6 +35,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (rows.some((row) => isOverlay(row.spec))) needed.push(Capability.overlay);
   if (rows.some((row) => isOverlay(row.spec) && isEncrypted(row.spec)))
     needed.push(Capability.encryption);
+  if (container?.pushedImage === true) needed.push(Capability.images);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.

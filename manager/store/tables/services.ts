@@ -155,7 +155,7 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
 /** Managers of level 1 refuse networks and ingress ports other than TCP, and would ignore secrets and configs. */
 function specLevel(spec: ServiceSpec): number {
   if (isJobSpec(spec) || hasWideInteger(spec) || hasContainerOptions(spec.task)) return 2;
-  if (spec.route !== undefined) return 2;
+  if (spec.route !== undefined || spec.task?.container?.pushedImage === true) return 2;
   const hasNewPort = spec.endpoint?.ports.some(
     ({ publishMode, protocol }) =>
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,

@@ -108,6 +108,7 @@ const containerRules: Rules<ContainerSpec> = {
   ulimits: true,
   oomScoreAdj: (score) => when(score < 0, 'a negative OOM score adjustment'),
   registryAuth: true,
+  pushedImage: true,
   isolation: true,
   secrets: fileModes,
   configs: fileModes,

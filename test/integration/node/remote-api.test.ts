@@ -108,7 +108,8 @@ describe('every route of the route table', () => {
   });
 
   test('lets a read-only token read the cluster and change nothing', async () => {
-    const hidden = /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|tokens))/;
+    const hidden =
+      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|registries|tokens))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens['read-only'] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path);
@@ -118,7 +119,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|tokens)|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens)|networks\/.*(prune|connect))/;
     const refused = [...routes.filter(({ path }) => adminOnly.test(path)), ...engineRoutes];
     for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
       const status = await statusOf(method, target, { token: tokens.operator, body });

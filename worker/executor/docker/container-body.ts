@@ -24,6 +24,7 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
 import type { Attachment } from './task-attachments.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
+import { digestOf } from '../../../common/pure/image-reference.ts';
 
 /**
  * Builds the container create request for `assignment`, as swarm mode would. It includes only the
@@ -46,7 +47,7 @@ export function containerBody(
   const command = processOf(container, templates);
   const first = attachments[0];
   return {
-    Image: container.image,
+    Image: container.pushedImage ? digestOf(container.image) : container.image,
     ...command,
     Env: [...(command.Env ?? []), ...resourceEnv(assignment.genericResources)],
     Labels: labelsOf(assignment, container, node.nodeId),

@@ -34,12 +34,14 @@ import { Images } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
+import type { PushedImages } from '../pushed/pushed-images.ts';
 
 /** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
 export interface DockerExecutorParts {
   readonly engine: EngineApi;
+  readonly pushedImages?: Pick<PushedImages, 'ensure'> | undefined;
   readonly networks: TaskNetworks;
   readonly files: Pick<TaskFiles, 'pathOf'>;
   readonly clock: Clock;
@@ -242,7 +244,11 @@ export class DockerExecutor implements Executor {
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    const { image = '', registryAuth: login = '' } = assignment.spec?.container ?? {};
+    const { image = '', registryAuth: login = '', pushedImage } = assignment.spec?.container ?? {};
+    if (pushedImage === true) {
+      await this.#parts.pushedImages?.ensure(image, progress, signal);
+      return;
+    }
     const registryAuth = assignment.incomplete ? undefined : login;
     if (image !== '') await this.#images.ensure({ image, registryAuth, refresh }, progress, signal);
   }

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
+import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { newAssignment, newNodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import type { Assignment } from '../../../../proto/gen/dispatcher.ts';
@@ -187,6 +188,19 @@ describe('a task', () => {
     );
     expect(rig.executor.calls).toEqual(['prepare a', 'start a', 'stop a 10000']);
     expect(rig.executor.containers.get('a')?.state).toBe('exited');
+  });
+
+  test('pulls again when its registry login changes during the pull', async () => {
+    const logins = [];
+    rig.executor.pull = async ({ spec }, _, signal) => {
+      logins.push(spec.container.registryAuth);
+      if (logins.length === 1) await awaitSignal(new Promise(() => {}), signal);
+    };
+    for (const registryAuth of ['old', 'old', 'new']) {
+      const spec = newTaskSpec({ container: newContainerSpec({ registryAuth }) });
+      await rig.assign('a', TaskState.running, { spec });
+    }
+    expect([logins, rig.state('a')]).toEqual([['old', 'new'], TaskState.running]);
   });
 
   test('tells of a pull while it lasts, and not after', async () => {

@@ -1,0 +1,47 @@
+import { limits } from '../../common/pure/limits.ts';
+import { listAt, textAt } from '../render/json-fields.ts';
+import { renderTable } from '../render/table.ts';
+import type { CommandContext } from './context.ts';
+import { printJson } from './resources.ts';
+
+const path = '/shoal/registries';
+
+export interface LoginFlags {
+  readonly username: string;
+  readonly passwordStdin?: boolean;
+}
+
+/** `registry login` */
+export async function runRegistryLogin(
+  context: CommandContext,
+  { registry, flags }: { readonly registry: string; readonly flags: LoginFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  // A password may have several lines, such as a cloud's JSON key. `trim` also removes a byte order mark.
+  const password =
+    flags.passwordStdin === true
+      ? new TextDecoder().decode(await context.readFile('-', limits.registryLoginLength, signal))
+      : await context.readSecret('Password: ', signal);
+  const body = { Registry: registry, Username: flags.username, Password: password.trim() };
+  const stored = await context.api.call({ method: 'POST', path, body }, signal);
+  context.out(`Stored the login for ${textAt(stored, 'Registry')}.\n`);
+}
+
+/** `registry ls` */
+export async function runRegistryLs(
+  context: CommandContext,
+  flags: { readonly json?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const logins = listAt(await context.api.call({ method: 'GET', path }, signal));
+  if (flags.json === true) {
+    printJson(context, logins);
+    return;
+  }
+  const rows = logins.map((login) => [
+    textAt(login, 'Registry'),
+    textAt(login, 'Username'),
+    textAt(login, 'UpdatedAt').replace(/\.\d+/, ''),
+  ]);
+  context.out(renderTable(['REGISTRY', 'USERNAME', 'UPDATED'], rows));
+}

@@ -1,0 +1,75 @@
+import type { EngineImages, LocalImage } from '../../ports/engine-images.ts';
+import { splitImageReference } from '../../pure/image-reference.ts';
+import { limits } from '../../pure/limits.ts';
+import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
+import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
+
+/** Saves, loads and tags images. The calls carry no API version, because they mean the same in all of them. */
+export class EngineImageClient implements EngineImages {
+  readonly #transport: EngineTransport;
+
+  constructor(transport: EngineTransport) {
+    this.#transport = transport;
+  }
+
+  async find(reference: string, signal: AbortSignal): Promise<LocalImage | undefined> {
+    const call = { ...imageCall('GET', reference, '/json'), accept: [404] };
+    const { statusCode, text } = await this.#transport.request(call, signal);
+    if (statusCode === 404) return undefined;
+    const image = parseEngineJson(text);
+    return {
+      id: textOf(image, 'Id'),
+      os: textOf(image, 'Os'),
+      architecture: textOf(image, 'Architecture'),
+      sizeBytes: numberOf(image, 'Size'),
+      tags: textsOf(image, 'RepoTags'),
+    };
+  }
+
+  async save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    const call = { ...imageCall('GET', reference, '/get'), ...slow };
+    return await this.#transport.stream(call, limits.enginePullSilenceMs, signal);
+  }
+
+  async load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<readonly string[]> {
+    const failed = new AbortController();
+    async function* upload(): AsyncGenerator<Uint8Array> {
+      try {
+        yield* archive;
+      } catch (error) {
+        // The transport then reports this error instead of a broken connection.
+        failed.abort(error);
+        throw error;
+      }
+    }
+    const headers = { 'content-type': 'application/x-tar' };
+    const { text } = await this.#transport.request(
+      { method: 'POST', path: '/images/load?quiet=1', headers, upload: upload(), ...slow },
+      AbortSignal.any([signal, failed.signal]),
+    );
+    const lines = text.split('\n').filter((line) => line.startsWith('{'));
+    for (const line of lines.map((each) => parseEngineJson(each))) {
+      const failure = textOf(member(line, 'errorDetail'), 'message') || textOf(line, 'error');
+      if (failure !== '') throw engineError(500, failure);
+    }
+    return text.match(/(?<=Loaded image ID: )sha256:[0-9a-f]{64}/g) ?? [];
+  }
+
+  async tag(imageId: string, reference: string, signal: AbortSignal): Promise<void> {
+    const { name, tag } = splitImageReference(reference);
+    const query = new URLSearchParams({ repo: name, tag }).toString();
+    await this.#transport.request(imageCall('POST', imageId, `/tag?${query}`), signal);
+  }
+
+  async remove(reference: string, signal: AbortSignal): Promise<void> {
+    const call = { ...imageCall('DELETE', reference, '?force=1'), accept: [404] };
+    await this.#transport.request(call, signal);
+  }
+}
+
+const slow = { pool: 'wait', limitMs: limits.imageTransferMs } as const;
+
+function imageCall(method: EngineCall['method'], reference: string, rest: string): EngineCall {
+  const name = reference.split('/').map(encodeURIComponent).join('/');
+  return { method, path: `/images/${name}${rest}`, pool: 'call', limitMs: limits.engineWorkMs };
+}

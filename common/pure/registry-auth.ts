@@ -1,0 +1,36 @@
+import { decodeBase64, encodeBase64 } from './base64.ts';
+import { registryOf } from './image-reference.ts';
+import { encodeUtf8, readUtf8 } from './utf8.ts';
+
+const hubNames: ReadonlySet<string> = new Set(['index.docker.io', 'registry-1.docker.io']);
+
+/** Returns the name under which a registry's login is stored. It accepts a URL, as `docker login` does. */
+export function canonicalRegistry(text: string): string {
+  const host = text
+    .trim()
+    .toLowerCase()
+    .replace(/^https?:\/\//, '')
+    .replace(/\/(?:v[12]\/?)?$/, '');
+  return hubNames.has(host) ? 'docker.io' : host;
+}
+
+/** The registry whose login a pull of `image` needs. */
+export function loginRegistryOf(image: string): string {
+  return canonicalRegistry(registryOf(image));
+}
+
+/** Builds a value of `X-Registry-Auth`. */
+export function encodeRegistryAuth(registry: string, username: string, password: string): string {
+  const serveraddress = registry === 'docker.io' ? 'https://index.docker.io/v1/' : registry;
+  const json = JSON.stringify({ username, password, serveraddress });
+  return encodeBase64(encodeUtf8(json)).replaceAll('+', '-').replaceAll('/', '_');
+}
+
+/** False for an empty `X-Registry-Auth`, and for the one without credentials that a client sends when it is not logged in. */
+export function hasCredentials(auth: string): boolean {
+  const standard = auth.replaceAll('-', '+').replaceAll('_', '/');
+  const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
+  const json = bytes && readUtf8(bytes, 0, bytes.length);
+  if (json === undefined) return true;
+  return /"(?:username|password|auth|identitytoken|registrytoken)"\s*:\s*"[^"]/i.test(json);
+}

@@ -1,0 +1,508 @@
+// Generated from proto/images.proto by `npm run generate`: change that, not this.
+import {
+  type Platform,
+  readPlatform,
+  writePlatform,
+} from './specs.ts';
+import { type Draft, noItems, Reader, Writer } from './wire.ts';
+
+export interface FindImageRequest {
+  readonly imageId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindImageRequest of `fields`, with defaults for the rest. */
+export function newFindImageRequest(fields: Partial<FindImageRequest> = {}): FindImageRequest {
+  const value: FindImageRequest = {
+    imageId: fields.imageId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindImageRequest(value: FindImageRequest): Uint8Array {
+  const writer = new Writer();
+  writeFindImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindImageRequest(bytes: Uint8Array): FindImageRequest {
+  return readFindImageRequest(new Reader(bytes, 'FindImageRequest'));
+}
+
+export function writeFindImageRequest(writer: Writer, value: FindImageRequest): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findImageRequestFields: readonly number[] = [1];
+
+export function readFindImageRequest(reader: Reader): FindImageRequest {
+  const value: Draft<FindImageRequest> = {
+    imageId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      default:
+        unknown = reader.skip(tag, findImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FindImageResponse {
+  readonly sizeBytes: number;
+  /** Without the calling node. */
+  readonly holders: readonly ImageHolder[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindImageResponse of `fields`, with defaults for the rest. */
+export function newFindImageResponse(fields: Partial<FindImageResponse> = {}): FindImageResponse {
+  const value: FindImageResponse = {
+    sizeBytes: fields.sizeBytes ?? 0,
+    holders: fields.holders ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindImageResponse(value: FindImageResponse): Uint8Array {
+  const writer = new Writer();
+  writeFindImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindImageResponse(bytes: Uint8Array): FindImageResponse {
+  return readFindImageResponse(new Reader(bytes, 'FindImageResponse'));
+}
+
+export function writeFindImageResponse(writer: Writer, value: FindImageResponse): void {
+  if (value.sizeBytes !== 0) writer.uint64(8, value.sizeBytes, 'FindImageResponse.sizeBytes');
+  for (const item of value.holders) {
+    const mark = writer.begin(18);
+    writeImageHolder(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findImageResponseFields: readonly number[] = [1, 2];
+
+export function readFindImageResponse(reader: Reader): FindImageResponse {
+  const value: Draft<FindImageResponse> = {
+    sizeBytes: 0,
+    holders: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('holders');
+        value.holders = reader.added('holders', value.holders, readImageHolder(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, findImageResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImageHolder {
+  readonly nodeId: string;
+  readonly hostname: string;
+  readonly down: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageHolder of `fields`, with defaults for the rest. */
+export function newImageHolder(fields: Partial<ImageHolder> = {}): ImageHolder {
+  const value: ImageHolder = {
+    nodeId: fields.nodeId ?? '',
+    hostname: fields.hostname ?? '',
+    down: fields.down ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageHolder(value: ImageHolder): Uint8Array {
+  const writer = new Writer();
+  writeImageHolder(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageHolder(bytes: Uint8Array): ImageHolder {
+  return readImageHolder(new Reader(bytes, 'ImageHolder'));
+}
+
+export function writeImageHolder(writer: Writer, value: ImageHolder): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.hostname !== '') writer.string(18, value.hostname);
+  if (value.down) writer.bool(24, value.down);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageHolderFields: readonly number[] = [1, 2, 3];
+
+export function readImageHolder(reader: Reader): ImageHolder {
+  const value: Draft<ImageHolder> = {
+    nodeId: '',
+    hostname: '',
+    down: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 18:
+        value.hostname = reader.string('hostname');
+        break;
+      case 24:
+        value.down = reader.bool('down');
+        break;
+      default:
+        unknown = reader.skip(tag, imageHolderFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportImageRequest {
+  readonly imageId: string;
+  readonly held: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportImageRequest of `fields`, with defaults for the rest. */
+export function newReportImageRequest(fields: Partial<ReportImageRequest> = {}): ReportImageRequest {
+  const value: ReportImageRequest = {
+    imageId: fields.imageId ?? '',
+    held: fields.held ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportImageRequest(value: ReportImageRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportImageRequest(bytes: Uint8Array): ReportImageRequest {
+  return readReportImageRequest(new Reader(bytes, 'ReportImageRequest'));
+}
+
+export function writeReportImageRequest(writer: Writer, value: ReportImageRequest): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.held) writer.bool(16, value.held);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportImageRequestFields: readonly number[] = [1, 2];
+
+export function readReportImageRequest(reader: Reader): ReportImageRequest {
+  const value: Draft<ReportImageRequest> = {
+    imageId: '',
+    held: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      case 16:
+        value.held = reader.bool('held');
+        break;
+      default:
+        unknown = reader.skip(tag, reportImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportImageResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportImageResponse of `fields`, with defaults for the rest. */
+export function newReportImageResponse(fields: Partial<ReportImageResponse> = {}): ReportImageResponse {
+  const value: ReportImageResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportImageResponse(value: ReportImageResponse): Uint8Array {
+  const writer = new Writer();
+  writeReportImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportImageResponse(bytes: Uint8Array): ReportImageResponse {
+  return readReportImageResponse(new Reader(bytes, 'ReportImageResponse'));
+}
+
+export function writeReportImageResponse(writer: Writer, value: ReportImageResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportImageResponseFields: readonly number[] = [];
+
+export function readReportImageResponse(reader: Reader): ReportImageResponse {
+  const value: Draft<ReportImageResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, reportImageResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DescribeImageRequest {
+  readonly reference: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DescribeImageRequest of `fields`, with defaults for the rest. */
+export function newDescribeImageRequest(fields: Partial<DescribeImageRequest> = {}): DescribeImageRequest {
+  const value: DescribeImageRequest = {
+    reference: fields.reference ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDescribeImageRequest(value: DescribeImageRequest): Uint8Array {
+  const writer = new Writer();
+  writeDescribeImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDescribeImageRequest(bytes: Uint8Array): DescribeImageRequest {
+  return readDescribeImageRequest(new Reader(bytes, 'DescribeImageRequest'));
+}
+
+export function writeDescribeImageRequest(writer: Writer, value: DescribeImageRequest): void {
+  if (value.reference !== '') writer.string(10, value.reference);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const describeImageRequestFields: readonly number[] = [1];
+
+export function readDescribeImageRequest(reader: Reader): DescribeImageRequest {
+  const value: Draft<DescribeImageRequest> = {
+    reference: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.reference = reader.string('reference');
+        break;
+      default:
+        unknown = reader.skip(tag, describeImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DescribeImageResponse {
+  readonly imageId: string;
+  readonly platform: Platform | undefined;
+  readonly sizeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DescribeImageResponse of `fields`, with defaults for the rest. */
+export function newDescribeImageResponse(fields: Partial<DescribeImageResponse> = {}): DescribeImageResponse {
+  const value: DescribeImageResponse = {
+    imageId: fields.imageId ?? '',
+    platform: fields.platform,
+    sizeBytes: fields.sizeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDescribeImageResponse(value: DescribeImageResponse): Uint8Array {
+  const writer = new Writer();
+  writeDescribeImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDescribeImageResponse(bytes: Uint8Array): DescribeImageResponse {
+  return readDescribeImageResponse(new Reader(bytes, 'DescribeImageResponse'));
+}
+
+export function writeDescribeImageResponse(writer: Writer, value: DescribeImageResponse): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.platform !== undefined) {
+    const mark = writer.begin(18);
+    writePlatform(writer, value.platform);
+    writer.finish(mark);
+  }
+  if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'DescribeImageResponse.sizeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const describeImageResponseFields: readonly number[] = [1, 2, 3];
+
+export function readDescribeImageResponse(reader: Reader): DescribeImageResponse {
+  const value: Draft<DescribeImageResponse> = {
+    imageId: '',
+    platform: undefined,
+    sizeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('platform');
+        value.platform = readPlatform(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, describeImageResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DropImageRequest {
+  readonly imageId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DropImageRequest of `fields`, with defaults for the rest. */
+export function newDropImageRequest(fields: Partial<DropImageRequest> = {}): DropImageRequest {
+  const value: DropImageRequest = {
+    imageId: fields.imageId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDropImageRequest(value: DropImageRequest): Uint8Array {
+  const writer = new Writer();
+  writeDropImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDropImageRequest(bytes: Uint8Array): DropImageRequest {
+  return readDropImageRequest(new Reader(bytes, 'DropImageRequest'));
+}
+
+export function writeDropImageRequest(writer: Writer, value: DropImageRequest): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dropImageRequestFields: readonly number[] = [1];
+
+export function readDropImageRequest(reader: Reader): DropImageRequest {
+  const value: Draft<DropImageRequest> = {
+    imageId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      default:
+        unknown = reader.skip(tag, dropImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DropImageResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DropImageResponse of `fields`, with defaults for the rest. */
+export function newDropImageResponse(fields: Partial<DropImageResponse> = {}): DropImageResponse {
+  const value: DropImageResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDropImageResponse(value: DropImageResponse): Uint8Array {
+  const writer = new Writer();
+  writeDropImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDropImageResponse(bytes: Uint8Array): DropImageResponse {
+  return readDropImageResponse(new Reader(bytes, 'DropImageResponse'));
+}
+
+export function writeDropImageResponse(writer: Writer, value: DropImageResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dropImageResponseFields: readonly number[] = [];
+
+export function readDropImageResponse(reader: Reader): DropImageResponse {
+  const value: Draft<DropImageResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, dropImageResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

@@ -1,0 +1,188 @@
+// Generated from proto/images.proto by `npm run generate`: change that, not this.
+import type {
+  CallOptions,
+  RpcChannel,
+  RpcHandler,
+  RpcMethod,
+  ServerCall,
+} from '../../common/ports/rpc.ts';
+import {
+  decodeDescribeImageRequest,
+  decodeDescribeImageResponse,
+  decodeDropImageRequest,
+  decodeDropImageResponse,
+  decodeFindImageRequest,
+  decodeFindImageResponse,
+  decodeReportImageRequest,
+  decodeReportImageResponse,
+  type DescribeImageRequest,
+  type DescribeImageResponse,
+  type DropImageRequest,
+  type DropImageResponse,
+  encodeDescribeImageRequest,
+  encodeDescribeImageResponse,
+  encodeDropImageRequest,
+  encodeDropImageResponse,
+  encodeFindImageRequest,
+  encodeFindImageResponse,
+  encodeReportImageRequest,
+  encodeReportImageResponse,
+  type FindImageRequest,
+  type FindImageResponse,
+  type ReportImageRequest,
+  type ReportImageResponse,
+} from '../gen/images.ts';
+
+/** The methods of ImageDirectory: names, roles and codecs. */
+export const imageDirectoryMethods: {
+  readonly findImage: RpcMethod<FindImageRequest, FindImageResponse>;
+  readonly reportImage: RpcMethod<ReportImageRequest, ReportImageResponse>;
+} = {
+  findImage: {
+    name: 'ImageDirectory/findImage',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeFindImageRequest,
+    decodeRequest: decodeFindImageRequest,
+    encodeResponse: encodeFindImageResponse,
+    decodeResponse: decodeFindImageResponse,
+  },
+  reportImage: {
+    name: 'ImageDirectory/reportImage',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeReportImageRequest,
+    decodeRequest: decodeReportImageRequest,
+    encodeResponse: encodeReportImageResponse,
+    decodeResponse: decodeReportImageResponse,
+  },
+};
+
+/** Served by every manager. */
+export interface ImageDirectoryServer {
+  /** The nodes that hold an image. Fails with `notFound` if it is not a pushed image. */
+  findImage(request: FindImageRequest, call: ServerCall): Promise<FindImageResponse>;
+  /** Records that the calling node has a copy of an image, or has lost it. */
+  reportImage(request: ReportImageRequest, call: ServerCall): Promise<ReportImageResponse>;
+}
+
+/** Served by every manager. */
+export interface ImageDirectoryClient {
+  /** The nodes that hold an image. Fails with `notFound` if it is not a pushed image. */
+  findImage(
+    request: FindImageRequest,
+    options: CallOptions,
+  ): Promise<FindImageResponse>;
+  /** Records that the calling node has a copy of an image, or has lost it. */
+  reportImage(
+    request: ReportImageRequest,
+    options: CallOptions,
+  ): Promise<ReportImageResponse>;
+}
+
+/** Calls ImageDirectory over `channel`. */
+export function imageDirectoryClient(channel: RpcChannel): ImageDirectoryClient {
+  return {
+    findImage: (request, options) =>
+      channel.unary(imageDirectoryMethods.findImage, request, options),
+    reportImage: (request, options) =>
+      channel.unary(imageDirectoryMethods.reportImage, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve ImageDirectory with `server`. */
+export function imageDirectoryHandlers(
+  server: ImageDirectoryServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: imageDirectoryMethods.findImage,
+      handle: (request, call) =>
+        server.findImage(request as FindImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageDirectoryMethods.reportImage,
+      handle: (request, call) =>
+        server.reportImage(request as ReportImageRequest, call),
+    },
+  ];
+}
+
+/** The methods of NodeImages: names, roles and codecs. */
+export const nodeImagesMethods: {
+  readonly describeImage: RpcMethod<DescribeImageRequest, DescribeImageResponse>;
+  readonly dropImage: RpcMethod<DropImageRequest, DropImageResponse>;
+} = {
+  describeImage: {
+    name: 'NodeImages/describeImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeDescribeImageRequest,
+    decodeRequest: decodeDescribeImageRequest,
+    encodeResponse: encodeDescribeImageResponse,
+    decodeResponse: decodeDescribeImageResponse,
+  },
+  dropImage: {
+    name: 'NodeImages/dropImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeDropImageRequest,
+    decodeRequest: decodeDropImageRequest,
+    encodeResponse: encodeDropImageResponse,
+    decodeResponse: decodeDropImageResponse,
+  },
+};
+
+/** Served by every node with the capability `images`, through `NodeCalls`. */
+export interface NodeImagesServer {
+  /** Describes an image of the node's engine. Fails with `notFound`. */
+  describeImage(request: DescribeImageRequest, call: ServerCall): Promise<DescribeImageResponse>;
+  /** Removes the node's copy of an image that is no longer pushed, unless another tag names it. */
+  dropImage(request: DropImageRequest, call: ServerCall): Promise<DropImageResponse>;
+}
+
+/** Served by every node with the capability `images`, through `NodeCalls`. */
+export interface NodeImagesClient {
+  /** Describes an image of the node's engine. Fails with `notFound`. */
+  describeImage(
+    request: DescribeImageRequest,
+    options: CallOptions,
+  ): Promise<DescribeImageResponse>;
+  /** Removes the node's copy of an image that is no longer pushed, unless another tag names it. */
+  dropImage(
+    request: DropImageRequest,
+    options: CallOptions,
+  ): Promise<DropImageResponse>;
+}
+
+/** Calls NodeImages over `channel`. */
+export function nodeImagesClient(channel: RpcChannel): NodeImagesClient {
+  return {
+    describeImage: (request, options) =>
+      channel.unary(nodeImagesMethods.describeImage, request, options),
+    dropImage: (request, options) =>
+      channel.unary(nodeImagesMethods.dropImage, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve NodeImages with `server`. */
+export function nodeImagesHandlers(
+  server: NodeImagesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: nodeImagesMethods.describeImage,
+      handle: (request, call) =>
+        server.describeImage(request as DescribeImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeImagesMethods.dropImage,
+      handle: (request, call) =>
+        server.dropImage(request as DropImageRequest, call),
+    },
+  ];
+}

@@ -1,0 +1,186 @@
+import { describe, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { ImageControl } from '../../../../manager/controlapi/image-control.ts';
+import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
+import {
+  newNodeDescription,
+  newNodeStatus,
+  newTaskDesired,
+  newTaskPlacement,
+  NodeState,
+  Table,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
+import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
+import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
+
+const idOf = (digit: number) => `sha256:${String(digit).repeat(64)}`;
+const running = (image, registryAuth = '', name = 'web') =>
+  spec(name, { task: newTaskSpec({ container: newContainerSpec({ image, registryAuth }) }) });
+
+function cluster() {
+  const rig = new ControlRig();
+  rig.ids = Array.from({ length: 30 }, (_, index) => `id${index}`);
+  const add = (
+    hostname,
+    { state = NodeState.nodeReady, architecture = 'x86_64', ...more } = {},
+  ) => {
+    const platform = newPlatform({ os: 'linux', architecture });
+    const capabilities = ['images'];
+    const description = newNodeDescription({ hostname, platform, capabilities, ...more });
+    rig.proposer.fixture.node(hostname, { status: newNodeStatus({ state, description }) });
+  };
+  add('n1');
+  add('old', { capabilities: [] });
+  return { rig, add };
+}
+
+describe('pushed images', () => {
+  function pushing() {
+    const { rig, add } = cluster();
+    const local = { imageId: '', sizeBytes: 1, platform: undefined };
+    const dropped = [];
+    const unary = async (_, request) =>
+      'reference' in request ? local : dropped.push(request.imageId);
+    const openStream = async ({ nodeId }) => {
+      if (nodeId === 'dying') throw new ShoalError('timeout', 'the node does not respond');
+      return { read: async () => undefined, [Symbol.dispose]: () => undefined };
+    };
+    const { proposer } = rig;
+    const parts = {
+      proposer,
+      newSetId: proposer.newSetId,
+      newServiceId: () => 'i',
+      wallMs: () => 1,
+    };
+    const images = new ImageControl(parts, { channelTo: () => ({ unary }), openStream });
+    const push = async (digit, architecture = 'amd64', image = 'docker.io/library/app') => {
+      Object.assign(local, {
+        imageId: idOf(digit),
+        platform: newPlatform({ os: 'linux', architecture }),
+      });
+      const { progress } = await images.push(context, { image, from: 'n1', copies: 0 });
+      return (await Array.fromAsync(progress)).map((line) => Object.values(line).join(' '));
+    };
+    return { rig, add, images, push, dropped };
+  }
+
+  test('a push reports each node that gets no copy', async () => {
+    const { add, push } = pushing();
+    add('arm', { architecture: 'aarch64' });
+    add('down', { state: NodeState.nodeDown });
+    add('dying');
+    expect((await push(1)).toSorted()).toEqual([
+      'arm skipped the node is linux/arm64',
+      'down skipped the node is down',
+      'dying failed the node does not respond',
+      'n1 done has the image',
+      'old skipped the node runs an older release of Shoal',
+    ]);
+  });
+
+  test('an image that no node can run, or a digest, is refused', async () => {
+    const { images, push } = pushing();
+    await expect(push(1, 's390x')).rejects.toThrow('built for linux/s390x, and no node has that');
+    await expect(push(1, 'amd64', `app@${idOf(1)}`)).rejects.toThrow('NAME or NAME:TAG');
+    expect(await images.list(context)).toEqual([]);
+  });
+
+  test('a service keeps its id until an update names the tag again', async () => {
+    const { rig, push } = pushing();
+    const update = async (change, options?) => {
+      const { meta, spec: stored } = await rig.api.getService(context, 'web');
+      await rig.api.updateService(context, 'web', meta.version, change(stored), options);
+      const { container } = rig.proposer.view.services()[0].current.spec.task;
+      return `${container.image} ${container.pushedImage}`;
+    };
+    await push(1);
+    await rig.create(running('app'));
+    await push(2);
+    expect(await update((same) => same)).toBe(`app:latest@${idOf(1)} true`);
+    expect(await update(() => running('app:latest'))).toBe(`app:latest@${idOf(2)} true`);
+    expect(await update((same) => same, { rollback: true })).toBe(`app:latest@${idOf(1)} true`);
+    expect(await update(() => running(`app@${idOf(9)}`))).toBe(`app@${idOf(9)} false`);
+  });
+
+  test('old versions are dropped unless a service needs them', async () => {
+    const { rig, images, push, dropped } = pushing();
+    await push(1);
+    await rig.create(running('app'));
+    for (const digit of [2, 3, 4, 5]) await push(digit);
+    const kept = (await images.list(context)).map(({ imageId }) => imageId);
+    expect([kept, dropped]).toEqual([[5, 4, 3, 1].map(idOf), [idOf(2)]]);
+  });
+
+  test('the holders follow the reports of the nodes', async () => {
+    const { add, images, push } = pushing();
+    const as = (nodeId) => ({ peer: { nodeId }, signal: context.signal });
+    const imageId = idOf(1);
+    await push(1);
+    add('late');
+    await images.reportImage({ imageId, held: true }, as('late'));
+    await images.reportImage({ imageId, held: false }, as('n1'));
+    const { holders } = await images.findImage({ imageId }, as('old'));
+    expect(holders).toMatchObject([{ hostname: 'late' }]);
+    await expect(images.findImage({ imageId }, as('removed'))).rejects.toThrow('not a node');
+  });
+});
+
+describe('registry logins', () => {
+  const login = { registry: ' https://Index.Docker.io/v1/ ', username: 'ann', password: 'one' };
+  const encoded = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
+
+  async function withTask(image, { auth = '', nodeId = 'n1', state = TaskState.running } = {}) {
+    const { rig } = cluster();
+    await rig.api.logins.put(context, login);
+    const serviceId = await rig.create(running(image, auth));
+    const [desired, placement] = [newTaskDesired({ state }), newTaskPlacement({ nodeId })];
+    rig.proposer.fixture.task('t', { serviceId, desired, placement });
+    const password = () => {
+      const { view } = rig.proposer;
+      const { registryAuth } = assignmentOf(view, view.task('t')).spec.container;
+      return JSON.parse(Buffer.from(registryAuth, 'base64url').toString() || '{}').password;
+    };
+    return { rig, password };
+  }
+
+  test.each([
+    ['nginx', {}, 'one'],
+    ['docker.io/ann/web:1', { auth: encoded({ serveraddress: 'docker.io' }) }, 'one'],
+    ['nginx', { auth: encoded({ username: 'bob', password: 'own' }) }, 'own'],
+    ['ghcr.io/ann/web', {}, undefined],
+    ['nginx', { state: TaskState.shutdown }, undefined],
+    ['nginx', { nodeId: 'old' }, undefined],
+  ])('a task of %s with %j gets the password %s', async (image, options, expected) => {
+    expect((await withTask(image, options)).password()).toBe(expected);
+  });
+
+  test('a change is sent to the nodes whose tasks use the registry', async () => {
+    const { rig, password } = await withTask('nginx');
+    const feed = taskFeed('n1', () => rig.proposer.view);
+    const changed = (registry) => {
+      feed.note({ table: Table.registryLogins, after: { spec: { registry } } });
+      return feed.take();
+    };
+    expect([changed('ghcr.io'), changed('docker.io')]).toEqual([[], ['t']]);
+    await rig.api.logins.put(context, { ...login, password: 'two' });
+    expect(password()).toBe('two');
+    expect(await rig.api.logins.list(context)).toEqual([
+      { registry: 'docker.io', username: 'ann', updatedAtMs: expect.any(Number) },
+    ]);
+    await rig.api.logins.remove(context, 'docker.io');
+    expect(password()).toBeUndefined();
+  });
+
+  test.each([
+    [{ registry: 'ghcr.io/ann' }, 'host name without a path'],
+    [{ registry: 'registry' }, 'host name without a path'],
+    [{ password: '' }, 'must not be empty'],
+    [{ username: 'a:b' }, 'has a colon'],
+  ])('%j is refused', async (fields, message) => {
+    const { logins } = cluster().rig.api;
+    await expect(logins.put(context, { ...login, ...fields })).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,164 @@
+// Transfers between in-memory engines. GNU tar writes and reads the archives.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+
+import { NodeClock } from '../../../../../common/platform/clock.ts';
+import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { seededRandom } from '../../../../../common/pure/random.ts';
+import { imageServer } from '../../../../../worker/executor/pushed/image-server.ts';
+import { keeperTag } from '../../../../../worker/executor/pushed/pushed-images.ts';
+import { TarReader } from '../../../../../worker/executor/pushed/tar.ts';
+import { untaggedArchive } from '../../../../../worker/executor/pushed/untagged-archive.ts';
+import { KeptLog } from '../../../../lib/kept-log.ts';
+
+const { signal } = new AbortController();
+const [hex, other] = ['a'.repeat(64), 'b'.repeat(64)];
+const id = `sha256:${hex}`;
+const layer = `${hex}/layer.tar`;
+const listed = (config = hex) => ({ Config: `${config}.json`, Layers: [layer] });
+const files = (config = hex) => ({
+  'manifest.json': JSON.stringify([{ ...listed(config), RepoTags: ['nginx:latest'] }]),
+  repositories: '{"nginx":{"latest":"x"}}',
+  [layer]: 'x'.repeat(3000),
+});
+
+function tar(entries, format = 'ustar'): Buffer {
+  const directory = mkdtempSync(join(tmpdir(), 'shoal-tar-'));
+  for (const [name, content] of Object.entries(entries)) {
+    const path = join(directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    if (typeof content === 'string') writeFileSync(path, content);
+    else symlinkSync(content.link, path);
+  }
+  const args = ['-c', `--format=${format}`, '-C', directory, ...Object.keys(entries)];
+  const archive = execFileSync('tar', args);
+  rmSync(directory, { recursive: true });
+  return archive;
+}
+
+const extract = (input, name) => execFileSync('tar', ['-xO', name], { input }).toString();
+const joined = async (chunks) => Buffer.concat(await Array.fromAsync(chunks));
+
+function pieces(bytes: Buffer, error?: Error) {
+  let at = 0;
+  return async () => {
+    if (at >= bytes.length && error !== undefined) throw error;
+    return at < bytes.length ? bytes.subarray(at, (at += 333)) : undefined;
+  };
+}
+
+describe('a received archive', () => {
+  const rewritten = (archive) => joined(untaggedArchive(new TarReader(pieces(archive))));
+
+  test.each(['ustar', 'pax'])(
+    'in %s format keeps its content and loses every tag',
+    async (format) => {
+      const manifest = { mediaType: 'm', digest: id, size: 7 };
+      const annotations = { 'io.containerd.image.name': 'nginx:latest' };
+      const index = JSON.stringify({ manifests: [{ ...manifest, annotations }] });
+      const link = { [`${other}/layer.tar`]: { link: `../${layer}` } };
+      const archive = await rewritten(tar({ ...files(), 'index.json': index, ...link }, format));
+      expect(archive.toString()).not.toContain('nginx');
+      expect(extract(archive, layer)).toBe(files()[layer]);
+      expect(JSON.parse(extract(archive, 'manifest.json'))).toEqual([listed()]);
+      expect(JSON.parse(extract(archive, 'index.json')).manifests).toEqual([manifest]);
+      expect(execFileSync('tar', ['-tv'], { input: archive }).toString()).toContain(
+        `-> ../${layer}`,
+      );
+    },
+  );
+
+  test.each([
+    [{ './manifest.json': '[]' }, 'unexpected entry'],
+    [{ ...files(), 'manifest.json': { link: layer } }, 'unexpected entry'],
+    [{ [layer]: { link: '../manifest.json' } }, 'unexpected entry'],
+    [{ [layer]: 'x' }, 'exactly one image'],
+    [{ 'manifest.json': JSON.stringify([listed(), listed(other)]) }, 'exactly one image'],
+    [{ 'manifest.json': '[{' }, 'exactly one image'],
+  ])('with the entries %j is refused', async (entries, message) => {
+    await expect(rewritten(tar(entries))).rejects.toThrow(message);
+  });
+});
+
+/** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. */
+function node(sources) {
+  const held = new Map<string, string[]>();
+  const [reports, opened] = [[], []];
+  const engine = {
+    find: async (reference) => {
+      const found = [...held].find(([key, tags]) => key === reference || tags.includes(reference));
+      return found && { id: found[0], tags: found[1] };
+    },
+    load: async (archive) => {
+      const [{ Config }] = JSON.parse(extract(await joined(archive), 'manifest.json'));
+      const loaded = `sha256:${Config.slice(0, 64)}`;
+      held.set(loaded, []);
+      return [loaded];
+    },
+    tag: async (key, tag) => held.get(key).push(tag),
+    remove: async (key) => held.delete(key),
+  };
+  const holders = Object.entries(sources).map(([name, read]) => ({
+    nodeId: name,
+    hostname: name,
+    down: read === undefined,
+  }));
+  const unary = async (_, request) =>
+    'held' in request ? reports.push(request.held) : { sizeBytes: 3000, holders };
+  const openStream = async ({ nodeId }) => {
+    opened.push(nodeId);
+    return { read: sources[nodeId], [Symbol.dispose]: () => undefined };
+  };
+  const cluster = () => ({ manager: () => ({ unary }), openStream });
+  const random = { ...seededRandom(1), u32: () => 0 };
+  const server = imageServer({
+    engine,
+    cluster,
+    clock: new NodeClock(),
+    random,
+    log: new KeptLog(),
+  });
+  const ensure = (progress = () => undefined) =>
+    server.images.ensure(`app:1@${id}`, progress, signal);
+  return { held, reports, opened, server, ensure };
+}
+
+describe('a node that needs a pushed image', () => {
+  const dying = () => pieces(tar(files()).subarray(0, 4000), new ShoalError('unavailable', 'gone'));
+
+  test('tries the next holder when one dies midway, once for all its tasks', async () => {
+    const rig = node({ down: undefined, n1: dying(), n2: pieces(tar(files())) });
+    const lines = [];
+    await Promise.all([rig.ensure((line) => lines.push(line)), rig.ensure()]);
+    await rig.ensure();
+    expect(rig.opened).toEqual(['n1', 'n2']);
+    expect(lines).toContain('fetching app:1 from n2: 0B of 2.93KiB');
+    expect([...rig.held]).toEqual([[id, [keeperTag(id)]]]);
+    expect(rig.reports.at(-1)).toBe(true);
+  });
+
+  test.each([
+    ['there is no holder', () => ({}), 'no node has a copy; push it again'],
+    ['the only holder is down', () => ({ n1: undefined }), '(n1: the node is down)'],
+    ['the only holder dies', () => ({ n1: dying() }), '(n1: gone)'],
+    ['it gets another image', () => ({ n1: pieces(tar(files(other))) }), 'has another id here'],
+  ])('keeps nothing and says why if %s', async (_, sources, reason) => {
+    const rig = node(sources());
+    await expect(rig.ensure()).rejects.toMatchObject({
+      code: 'notFound',
+      message: expect.stringContaining(reason),
+    });
+    expect([...rig.held]).toEqual([]);
+  });
+});
+
+test('a node sends no image without the keeper tag, and reports that it has no copy', async () => {
+  const rig = node({});
+  rig.held.set(id, ['private:1']);
+  const sending = rig.server.streams[0].serve({ signal }, Buffer.from(id));
+  await expect(sending).rejects.toThrow('the image was removed from its engine');
+  expect(rig.reports).toEqual([false]);
+});

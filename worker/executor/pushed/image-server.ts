@@ -1,0 +1,83 @@
+import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import type { RpcHandler } from '../../../common/ports/rpc.ts';
+import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { digestOf } from '../../../common/pure/image-reference.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { newDescribeImageResponse, newDropImageResponse } from '../../../proto/gen/images.ts';
+import { newPlatform } from '../../../proto/gen/specs.ts';
+import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
+import { keeperTag, PushedImages, type PushedImagesParts } from './pushed-images.ts';
+
+/** A node's pushed images, with the calls and streams through which other nodes reach them. */
+export interface ImageServer {
+  readonly images: PushedImages;
+  readonly calls: readonly RpcHandler[];
+  readonly streams: readonly StreamHandler[];
+}
+
+export function imageServer(parts: PushedImagesParts): ImageServer {
+  const { engine } = parts;
+  const images = new PushedImages(parts);
+  const calls = nodeImagesHandlers({
+    describeImage: async ({ reference }, { signal }) => {
+      const image = await engine.find(reference, signal);
+      if (image === undefined) throw new ShoalError('notFound', 'its engine has no such image');
+      const { id: imageId, os, architecture, sizeBytes } = image;
+      const platform = newPlatform({ os, architecture });
+      return newDescribeImageResponse({ imageId, platform, sizeBytes });
+    },
+    dropImage: async ({ imageId }, { signal }) => {
+      await engine.remove(keeperTag(imageId), signal);
+      return newDropImageResponse();
+    },
+  });
+  const streams: readonly StreamHandler[] = [
+    {
+      name: imageStreams.send,
+      roles: ['manager', 'worker'],
+      serve: (stream, request) => send({ engine, images }, decodeUtf8(request), stream),
+    },
+    {
+      name: imageStreams.fetch,
+      roles: ['manager'],
+      serve: (stream, request) => fetch(images, decodeUtf8(request), stream),
+    },
+  ];
+  return { images, calls, streams };
+}
+
+/** Sends only images that have the keeper tag, so that no node can read the engine's other images. */
+async function send(
+  { engine, images }: { readonly engine: EngineImages; readonly images: PushedImages },
+  imageId: string,
+  stream: ByteStream,
+): Promise<void> {
+  const { signal } = stream;
+  if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
+    throw new ShoalError('invalidArgument', 'the request names no image id');
+  try {
+    if ((await engine.find(keeperTag(imageId), signal))?.id !== imageId) {
+      await images.report(imageId, false, signal);
+      throw new ShoalError('notFound', 'the image was removed from its engine');
+    }
+    for await (const chunk of await engine.save(imageId, signal)) await stream.write(chunk);
+  } catch (cause) {
+    // The receiver must not take this for an error of its own engine.
+    throw isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;
+  }
+}
+
+/** Progress is dropped while the manager does not read it. */
+async function fetch(images: PushedImages, image: string, stream: ByteStream): Promise<void> {
+  let writing: Promise<void> | undefined;
+  const written = (): void => {
+    writing = undefined;
+  };
+  const progress = (text: string): void => {
+    writing ??= stream.write(encodeUtf8(`${text}\n`)).then(written, written);
+  };
+  await images.ensure(image, progress, stream.signal);
+  await images.report(digestOf(image), true, stream.signal);
+  await writing;
+}

@@ -1,0 +1,172 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import type { Random } from '../../../common/pure/random.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { SingleFlight } from '../../../common/run/single-flight.ts';
+import { newFindImageRequest, newReportImageRequest } from '../../../proto/gen/images.ts';
+import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
+import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
+import { TarReader } from './tar.ts';
+import { untaggedArchive } from './untagged-archive.ts';
+
+type Progress = (message: string) => void;
+
+export interface PushedImagesParts {
+  readonly engine: EngineImages;
+  /** `manager` throws while the node has no session. */
+  readonly cluster: () => StreamOpener & { manager(): RpcChannel };
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+/** The tag that marks a node's copy of a pushed image. It keeps `docker image prune` from removing the copy. */
+export function keeperTag(imageId: string): string {
+  return `shoal-pushed:${imageId.replace('sha256:', '')}`;
+}
+
+/** Gets this node its copies of pushed images from other nodes. Concurrent requests for one image share a transfer. */
+export class PushedImages {
+  readonly #parts: PushedImagesParts;
+  readonly #flights = new SingleFlight<void>();
+  readonly #listeners = new Set<{ readonly imageId: string; readonly progress: Progress }>();
+
+  constructor(parts: PushedImagesParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Ensures that the engine has the image `name:tag@id`.
+   * @throws ShoalError `notFound` with each holder's error if no node delivers it; `unavailable` while no manager responds
+   */
+  async ensure(image: string, progress: Progress, signal: AbortSignal): Promise<void> {
+    const listener = { imageId: digestOf(image), progress };
+    this.#listeners.add(listener);
+    try {
+      await this.#flights.run(listener.imageId, (shared) => this.#obtain(image, shared), signal);
+    } finally {
+      this.#listeners.delete(listener);
+    }
+  }
+
+  /** Tells the managers whether this node has a copy. A failure is only logged: the other holders remain. */
+  async report(imageId: string, held: boolean, signal: AbortSignal): Promise<void> {
+    try {
+      const directory = imageDirectoryClient(this.#parts.cluster().manager());
+      await directory.reportImage(newReportImageRequest({ imageId, held }), { signal });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isShoalError(error)) throw error;
+      this.#parts.log.at('warn', 'cannot report the copy of a pushed image', { imageId, error });
+    }
+  }
+
+  async #obtain(image: string, signal: AbortSignal): Promise<void> {
+    const { engine } = this.#parts;
+    const imageId = digestOf(image);
+    const local = await engine.find(imageId, signal);
+    if (local?.tags.includes(keeperTag(imageId)) === true) return;
+    if (local === undefined) await this.#fetch(image, signal);
+    await engine.tag(imageId, keeperTag(imageId), signal);
+    await this.report(imageId, true, signal);
+  }
+
+  async #fetch(image: string, signal: AbortSignal): Promise<void> {
+    const imageId = digestOf(image);
+    const { holders, sizeBytes } = await this.#lookUp(image, signal);
+    await this.report(imageId, false, signal);
+    const reasons: string[] = [];
+    // A random order spreads the load over the holders.
+    const sources = holders
+      .map((holder) => ({ holder, rank: holder.down ? 2 ** 32 : this.#parts.random.u32() }))
+      .toSorted((left, right) => left.rank - right.rank)
+      .slice(0, limits.imageSources);
+    for (const { holder } of sources) {
+      try {
+        if (holder.down) throw new ShoalError('unavailable', 'the node is down');
+        await this.#load({ image, sizeBytes, holder }, signal);
+        return;
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!isShoalError(error)) throw error;
+        if (isDiskFull(error))
+          throw unobtainable(image, `the disk of this node is full: ${error.message}`);
+        reasons.push(`${holder.hostname}: ${error.message}`);
+      }
+    }
+    if (reasons.length === 0) throw unobtainable(image, 'no node has a copy; push it again');
+    throw unobtainable(image, `no node can send it (${reasons.join('; ')})`);
+  }
+
+  async #lookUp(image: string, signal: AbortSignal): Promise<FindImageResponse> {
+    try {
+      const request = newFindImageRequest({ imageId: digestOf(image) });
+      return await imageDirectoryClient(this.#parts.cluster().manager()).findImage(request, {
+        signal,
+      });
+    } catch (cause) {
+      if (isShoalError(cause, 'notFound')) throw unobtainable(image, cause.message);
+      // A timeout would fail the task, although it is not the task's fault.
+      if (isShoalError(cause, 'timeout'))
+        throw new ShoalError('unavailable', 'the manager does not respond', { cause });
+      throw cause;
+    }
+  }
+
+  async #load({ image, sizeBytes, holder }: Transfer, signal: AbortSignal): Promise<void> {
+    const { engine, clock, cluster } = this.#parts;
+    const imageId = digestOf(image);
+    let [received, shownAtMs] = [0, 0];
+    const show = (): void => {
+      shownAtMs = clock.nowMs();
+      const amount = `${humanBytes(Math.min(received, sizeBytes))} of ${humanBytes(sizeBytes)}`;
+      const text = `fetching ${canonicalTag(image)} from ${holder.hostname}: ${amount}`;
+      for (const listener of this.#listeners)
+        if (listener.imageId === imageId) listener.progress(text);
+    };
+    show();
+    const target = {
+      nodeId: holder.nodeId,
+      handler: imageStreams.send,
+      request: encodeUtf8(imageId),
+    };
+    using stream = await cluster().openStream(target, signal);
+    const reader = new TarReader(async () => {
+      const bytes = await stream.read();
+      received += bytes?.length ?? 0;
+      if (clock.nowMs() - shownAtMs >= limits.imageProgressMs) show();
+      return bytes;
+    });
+    const loaded = await engine.load(untaggedArchive(reader), signal);
+    // The engine computes an id from the content, and checks the layers against it.
+    if ((await engine.find(imageId, signal)) !== undefined) return;
+    for (const id of loaded)
+      if ((await engine.find(id, signal))?.tags.length === 0) await engine.remove(id, signal);
+    throw new ShoalError(
+      'corrupt',
+      'the image that it sent has another id here; do both engines use the same kind of image store?',
+    );
+  }
+}
+
+interface Transfer {
+  readonly image: string;
+  readonly sizeBytes: number;
+  readonly holder: ImageHolder;
+}
+
+/** True if the local engine has no room, so that another holder would not help. A holder's errors arrive as `unavailable`. */
+function isDiskFull(error: ShoalError): boolean {
+  return error.code === 'engineRefused' && /no space left|quota exceeded/i.test(error.message);
+}
+
+function unobtainable(image: string, reason: string): ShoalError {
+  return new ShoalError('notFound', `No such image: ${canonicalTag(image)}: ${reason}`);
+}

@@ -1,0 +1,89 @@
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+
+export const blockBytes = 512;
+
+/** The fields of a tar header that an image archive needs. */
+export interface TarEntry {
+  readonly name: string;
+  /** `0` for a file, `2` for a symbolic link, `5` for a directory, `x` for the PAX header of the next entry. */
+  readonly type: string;
+  readonly size: number;
+  readonly link: string;
+}
+
+export function damaged(reason: string): ShoalError {
+  return new ShoalError('corrupt', `the image archive ${reason}`);
+}
+
+/** Reads a tar archive from chunks of any size. */
+export class TarReader {
+  readonly #next: () => Promise<Uint8Array | undefined>;
+  #rest: Uint8Array = new Uint8Array(0);
+
+  constructor(next: () => Promise<Uint8Array | undefined>) {
+    this.#next = next;
+  }
+
+  /** The next header, or undefined at the archive's end marker. */
+  async header(): Promise<TarEntry | undefined> {
+    const block = await this.whole(blockBytes);
+    if (block[0] === 0) return undefined;
+    const text = (start: number, length: number): string =>
+      String.fromCodePoint(...block.subarray(start, start + length)).split('\0')[0] ?? '';
+    const size = Number.parseInt(text(124, 12).trim() || '0', 8);
+    if (!(size >= 0)) throw damaged('has an invalid header');
+    return { name: text(0, 100), type: text(156, 1) || '0', size, link: text(157, 100) };
+  }
+
+  /** Yields the next `count` bytes as they arrive. */
+  async *chunks(count: number): AsyncGenerator<Uint8Array> {
+    for (let left = count; left > 0;) {
+      const bytes = this.#rest.length > 0 ? this.#rest : await this.#next();
+      if (bytes === undefined) throw damaged('is incomplete');
+      const chunk = bytes.subarray(0, left);
+      this.#rest = bytes.subarray(chunk.length);
+      left -= chunk.length;
+      yield chunk;
+    }
+  }
+
+  async whole(count: number): Promise<Uint8Array> {
+    const parts: Uint8Array[] = [];
+    for await (const chunk of this.chunks(count)) parts.push(chunk);
+    return concatBytes(parts);
+  }
+}
+
+/** The length of an entry's content, padded to whole blocks. */
+export function padded(size: number): number {
+  return Math.ceil(size / blockBytes) * blockBytes;
+}
+
+export function tarHeader({ name, type, size, link }: TarEntry): Uint8Array {
+  const block = new Uint8Array(blockBytes);
+  const put = (start: number, text: string): void => {
+    block.set(encodeUtf8(text), start);
+  };
+  put(0, name);
+  put(100, type === '5' ? '0000755' : '0000644');
+  if (size < 8 ** 11) put(124, size.toString(8).padStart(11, '0'));
+  else {
+    // GNU's binary form, for 8 GiB and more.
+    block[124] = 0x80;
+    new DataView(block.buffer).setBigUint64(128, BigInt(size));
+  }
+  put(148, `        ${type}${link}`);
+  put(257, 'ustar  ');
+  const checksum = block.reduce((sum, byte) => sum + byte, 0);
+  put(148, `${checksum.toString(8).padStart(6, '0')}\0`);
+  return block;
+}
+
+/** A whole file with its header and padding. */
+export function tarFile(name: string, content: Uint8Array): Uint8Array {
+  const size = content.length;
+  const header = tarHeader({ name, type: '0', size, link: '' });
+  return concatBytes([header, content, new Uint8Array(padded(size) - size)]);
+}

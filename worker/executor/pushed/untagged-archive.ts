@@ -1,0 +1,90 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { parseUntrustedJson } from '../../../proto/http/json.ts';
+import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
+import type { TarEntry, TarReader } from './tar.ts';
+
+const contentFile =
+  /^(?:[0-9a-f]{64}(?:\.json|\/VERSION|\/json|\/layer\.tar)|blobs\/sha256\/[0-9a-f]{64}|oci-layout)$/;
+const directory = /^(?:[0-9a-f]{64}|blobs|blobs\/sha256)\/?$/;
+const layerFile = /^[0-9a-f]{64}\/layer\.tar$/;
+/** The files in which an archive can name tags. */
+const listings: ReadonlySet<string> = new Set(['manifest.json', 'index.json', 'repositories']);
+
+/**
+ * Rewrites an archive of `docker save` so that it holds one image and no tags: an engine that loads an archive moves every tag in it.
+ *
+ * Only known entries pass, under new headers, so the engine cannot read the archive differently from this code. The manifest comes last, so
+ * an archive that breaks off loads nothing.
+ *
+ * @throws ShoalError `corrupt`
+ */
+export async function* untaggedArchive(reader: TarReader): AsyncGenerator<Uint8Array> {
+  const texts = new Map<string, string>();
+  for (let entry = await nextEntry(reader); entry; entry = await nextEntry(reader)) {
+    if (entry.type === '0' && listings.has(entry.name))
+      texts.set(entry.name, await readText(reader, entry));
+    else if (isContent(entry)) {
+      yield tarHeader(entry);
+      yield* reader.chunks(padded(entry.size));
+    } else throw damaged(`has the unexpected entry ${JSON.stringify(entry.name)}`);
+  }
+  const index = texts.get('index.json');
+  if (index !== undefined) {
+    const image = onlyImage(`{"index":${index}}`, (root) =>
+      root.child('index')?.children('manifests'),
+    );
+    const [mediaType, digest] = [image.text('mediaType'), image.text('digest')];
+    const manifests = [{ mediaType, digest, size: image.count('size') }];
+    yield jsonFile('index.json', { schemaVersion: 2, manifests });
+  }
+  const manifest = texts.get('manifest.json') ?? '[]';
+  const image = onlyImage(`{"images":${manifest}}`, (root) => root.children('images'));
+  yield jsonFile('manifest.json', [
+    { Config: image.text('Config'), Layers: image.texts('Layers') },
+  ]);
+  yield new Uint8Array(2 * blockBytes);
+}
+
+/** Of a PAX header only the size counts, which a layer of 8 GiB or more needs. */
+async function nextEntry(reader: TarReader): Promise<TarEntry | undefined> {
+  const first = await reader.header();
+  if (first?.type !== 'x') return first;
+  const size = /^\d+ size=(\d{1,15})$/m.exec(await readText(reader, first))?.[1];
+  const entry = await reader.header();
+  return entry === undefined || size === undefined ? entry : { ...entry, size: Number(size) };
+}
+
+function isContent({ name, type, size, link }: TarEntry): boolean {
+  if (type === '0') return contentFile.test(name) && link === '';
+  if (size !== 0) return false;
+  if (type === '5') return directory.test(name) && link === '';
+  // An image that has the same layer twice links to the first.
+  return (
+    type === '2' && layerFile.test(name) && link.startsWith('../') && layerFile.test(link.slice(3))
+  );
+}
+
+async function readText(reader: TarReader, { size }: TarEntry): Promise<string> {
+  if (size > limits.imageManifestBytes) throw damaged('has a manifest that is too large');
+  return decodeUtf8((await reader.whole(padded(size))).subarray(0, size));
+}
+
+function onlyImage(
+  json: string,
+  imagesOf: (root: JsonFields) => readonly JsonFields[] | undefined,
+): JsonFields {
+  try {
+    const [image, ...others] = imagesOf(new JsonFields(parseUntrustedJson(json))) ?? [];
+    if (image !== undefined && others.length === 0) return image;
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+  }
+  throw damaged('does not list exactly one image');
+}
+
+function jsonFile(name: string, value: object): Uint8Array {
+  return tarFile(name, encodeUtf8(JSON.stringify(value)));
+}
