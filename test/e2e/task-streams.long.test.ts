@@ -37,7 +37,9 @@ test.for([1, 2])('docker cp on n%i moves 100 MB in both directions', async (numb
 });
 
 test('a copy that the engine refuses early ends with its reason', async () => {
-  expect((await on(1, 'tar c big | docker cp - web.1:/proc')).code).toBe(1);
+  const upload =
+    'curl -s --unix-socket shoal.sock -T - http://x/containers/web.1/archive?path=/none';
+  expect((await on(1, `head -c 50000000 /dev/zero | ${upload}`)).stdout).toContain('/none');
   expect((await on(1, 'docker cp web.1:/none x')).stderr).toMatch(
     /No such container:path|Could not find the file/,
   );
