@@ -65,7 +65,7 @@ export class PathProber implements AsyncDisposable {
     if (this.#recordings.size >= limits.doctorRecordings || this.#recordings.has(token))
       throw new ShoalError('tooBusy', 'too many runs of shoal doctor are in progress');
     const stop = new AbortController();
-    // Never cancel the table's creation: its removal must run afterwards.
+    // Creating the nftables table is not cancellable, so that it cannot finish after the cleanup.
     const { signal: never } = new AbortController();
     const created = this.#tools.script('nft', recordingLines(this.#prefix + token, token), never);
     const ended = AbortSignal.any([this.#group.signal, stop.signal]);

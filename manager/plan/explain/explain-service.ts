@@ -14,7 +14,7 @@ import { counted, taskName } from '../names.ts';
 import { explainPlacement } from './placement.ts';
 import { crashLoopWait, endedWait, waitOf, type Wait, type WaitScope } from './waits.ts';
 
-/** A task that does not run. `wait` is undefined while it waits for a node. */
+/** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 interface Waiting {
   readonly task: TaskRow;
   readonly wait: Wait | undefined;
