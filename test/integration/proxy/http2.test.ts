@@ -143,6 +143,21 @@ describe('an h2c task', () => {
     expect(reply).toMatchObject({ status: 200, body: 'order', headers: { 'x-for': '127.0.0.1' } });
   });
 
+  it('sees a reset with CANCEL when its client leaves during an upload', async () => {
+    const served = Promise.withResolvers<ServerHttp2Stream>();
+    await using tasks = await startH2cTasks(1, (stream) => served.resolve(stream));
+    await stage.route([routeTo('web.test', tasks, { h2c: true })]);
+    const session = stage.http2();
+    session
+      .request(post)
+      .on('error', () => undefined)
+      .write('half');
+    const stream = await served.promise;
+    session.destroy();
+    await once(stream, 'close');
+    expect(stream.rstCode).toBe(constants.NGHTTP2_CANCEL);
+  });
+
   it('gets more streams than one connection holds, which the drain barrier waits for', async () => {
     const held: ServerHttp2Stream[] = [];
     await using tasks = await startH2cTasks(1, (stream) => held.push(stream));

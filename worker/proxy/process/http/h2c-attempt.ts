@@ -1,8 +1,11 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
+import { addAbortSignal } from 'node:stream';
 import { http2Headers, http2Response, http2Trailers } from '../../../routing/http/http2-fields.ts';
 import type { Forward } from '../../../routing/http/router.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from '../../http/sides.ts';
-import { cancelCode, endStreamFlag, refusedStreamCode } from './http2-options.ts';
+import { endStreamFlag, refusedStreamCode } from './http2-options.ts';
+
+const cancelled = AbortSignal.abort();
 
 /** One request to a task as a stream of an HTTP/2 connection. */
 export class H2cAttempt implements Attempt {
@@ -73,8 +76,8 @@ export class H2cAttempt implements Attempt {
 
   abort(): void {
     this.#owner = undefined;
-    this.#stream?.close(cancelCode);
-    this.#stream?.resume();
+    // This resets the stream with CANCEL. `close` may defer the reset, and Node loops forever if it destroys the stream without one.
+    if (this.#stream !== undefined) addAbortSignal(cancelled, this.#stream);
   }
 
   #listen(stream: ClientHttp2Stream, method: string): void {

@@ -37,7 +37,12 @@ export class Http2ClientStream implements ClientSide {
     const onGone = (): void => {
       this.destroy();
     };
-    stream.on('aborted', onGone);
+    stream.on('aborted', () => {
+      this.#exchange?.clientLeft();
+      this.#exchange = undefined;
+      // Node submits its reset after this event, and not for a destroyed stream. Without the reset, unsent data makes it loop forever.
+      process.nextTick(onGone);
+    });
     stream.on('close', onGone);
     stream.on('drain', () => this.#exchange?.clientDrained());
     if (request.bodyLength !== 0) this.#readBody(request.bodyLength);

@@ -20,8 +20,6 @@ export const http2Options: SessionOptions = {
 export const http2ConnectionWindowBytes: number =
   limits.http2Streams * limits.http2StreamWindowBytes;
 
-/** The error code that tells a peer that a stream is no longer needed. */
-export const cancelCode = 0x8;
 /** The error code with which a peer declares that it did not process a stream. */
 export const refusedStreamCode = 0x7;
 /** The flag of a frame that ends its stream. */
