@@ -351,6 +351,10 @@ export const limits = {
   nodeCallBytes: 524_288,
   /** Byte streams that one node serves, and that one manager relays for one node. */
   nodeStreams: 256,
+  /** A node refuses the streams of workers while it serves this many, which leaves room for managers. */
+  nodeWorkerStreams: 128,
+  /** Log and statistics streams that one node serves. A read-only token can open them, so they must leave room for exec and images. */
+  nodeReaderStreams: 112,
   /** Unread bytes in one direction of a byte stream. */
   streamWindowBytes: 2_097_152,
   /** Size of the request that opens a byte stream. */

@@ -2,6 +2,7 @@ import { canonicalTag, digestOf } from '../../common/pure/image-reference.ts';
 import { Table, type ImageVersion } from '../../proto/gen/objects.ts';
 import { newPlacement, newPlatform, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { imageIdKey, tagKey } from '../store/tables/pushed-images.ts';
+import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {
@@ -46,8 +47,11 @@ export function withPushedImage(view: StoreView, spec: ServiceSpec): ServiceSpec
 /** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */
 export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
-  for (const { current, previous } of view.services()) {
-    const images = [current, previous].flatMap((revision) => {
+  for (const { id, current, previous } of view.services()) {
+    // After two stalled updates, tasks still run a revision that is older than both.
+    const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
+    const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
+    const images = [...revisions].flatMap((revision) => {
       const container = revision?.spec.task?.container;
       return container?.pushedImage === true ? [container.image] : [];
     });

@@ -64,7 +64,7 @@ async function answer(
     }
     const { route, params } = match;
     requireRole(caller, route.role, `${route.method} ${route.path}`);
-    const held = hold.pending(route, request.signal);
+    const held = hold.pending(match, request.signal);
     if (held !== undefined) await held;
     return await withRouteDeadline(parts, request.signal, route, async (signal) => {
       const context = { actor: caller.actor, traceId: caller.traceId, signal };

@@ -2,11 +2,32 @@ import { limits } from '../../common/pure/limits.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import type { Route } from './call.ts';
+import type { Call, Route } from './call.ts';
+import { splitExecId } from './containers/exec-id.ts';
+import { containerOperations } from './containers/operations.ts';
 import type { ApiParts } from './parts.ts';
 
 /** Paths that are never held at startup: clients use them to check whether the daemon is up. */
 const promptPaths: ReadonlySet<string> = new Set(['/_ping', '/version']);
+
+/** The routes that reach a task on any node, except inspect, which also needs the cluster's networks. */
+const taskPaths: ReadonlySet<string> = new Set(
+  Object.values(containerOperations)
+    .map(({ path }) => path)
+    .filter((path) => path !== containerOperations.inspect.path),
+);
+
+interface Match {
+  readonly route: Route;
+  readonly params: Call['params'];
+}
+
+/** A request for a local container does not wait for the cluster. */
+function isPrompt({ route, params }: Match): boolean {
+  if (!taskPaths.has(route.path)) return promptPaths.has(route.path);
+  const id = params['id'] ?? '';
+  return !id.includes('.') && splitExecId(id) === undefined;
+}
 
 /**
  * Holds requests while a restarted node resumes its swarm. The hold ends `limits.apiStartupHoldMs` after the daemon's start at the latest,
@@ -22,13 +43,13 @@ export class StartupHold {
   }
 
   /**
-   * Returns a promise that a request for `route` must await, or undefined if it can proceed. The
+   * Returns a promise that a request must await, or undefined if it can proceed. The
    * promise rejects with the reason of `signal`.
    */
-  pending(route: Route, signal: AbortSignal): Promise<void> | undefined {
+  pending(match: Match, signal: AbortSignal): Promise<void> | undefined {
     const { clock, control, resumed } = this.#parts;
     const durationMs = this.#untilMs - clock.nowMs();
-    if (resumed === undefined || durationMs <= 0 || promptPaths.has(route.path)) return undefined;
+    if (resumed === undefined || durationMs <= 0 || isPrompt(match)) return undefined;
     if (control.facts().swarmState !== 'pending') return undefined;
     const wait = withDeadline({ clock, durationMs, signal }, (inner) =>
       awaitSignal(resumed, inner),

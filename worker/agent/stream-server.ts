@@ -70,7 +70,8 @@ export class StreamServer implements StreamOpener {
       throw new ShoalError('notImplemented', 'the node does not serve this kind of stream');
     if (!handler.roles.includes(caller?.isManager === true ? 'manager' : 'worker'))
       throw new ShoalError('permissionDenied', "the caller's role may not open this stream");
-    if (this.#openCount >= limits.nodeStreams)
+    const countMax = caller?.isManager === true ? limits.nodeStreams : limits.nodeWorkerStreams;
+    if (this.#openCount >= countMax)
       throw new ShoalError('tooBusy', 'too many streams to the node are open');
     const connection = await connectWithHello(channel, { streamId }, signal);
     group.spawn(name, async (inner) => {

@@ -26,10 +26,14 @@ export class FramedStream implements ByteStream {
   #receiveCredit: number = limits.streamWindowBytes;
   /** Credit for bytes that were read, not yet granted. */
   #owedCredit = 0;
+  /** Bytes that the connection has not taken yet. The other end can grant credit without reading them. */
+  #queuedBytes = 0;
   #silentMs = 0;
   #isAccepted = false;
   #hasSentEnd = false;
   #hasReceivedEnd = false;
+  /** True once received bytes were dropped. A reader must then not see a clean end. */
+  #hasDropped = false;
 
   /** @param signal closes the stream with its reason */
   constructor(connection: NodeConnection, clock: Clock, signal: AbortSignal) {
@@ -64,7 +68,7 @@ export class FramedStream implements ByteStream {
         if (this.#owedCredit >= limits.streamWindowBytes / 4) this.#grantCredit();
         return next.bytes;
       }
-      if (this.#hasReceivedEnd) return undefined;
+      if (this.#hasReceivedEnd && !this.#hasDropped) return undefined;
       await this.#nextChange();
     }
   }
@@ -72,7 +76,8 @@ export class FramedStream implements ByteStream {
   async write(bytes: Uint8Array): Promise<void> {
     for (let offset = 0; offset < bytes.length; offset += frameBytesMax) {
       const part = bytes.subarray(offset, offset + frameBytesMax);
-      while (this.#sendCredit < part.length + frameCost) await this.#nextChange();
+      while (this.#sendCredit < part.length + frameCost || this.#isBackedUp())
+        await this.#nextChange();
       this.signal.throwIfAborted();
       this.#sendCredit -= part.length + frameCost;
       if (part.length <= copiedBytesMax) this.#send(frameOf(FrameType.data, part));
@@ -89,6 +94,7 @@ export class FramedStream implements ByteStream {
   close(error?: unknown): void {
     this.#send(closeFrame(error));
     this.#stop(error ?? new ShoalError('cancelled', 'the stream is closed'));
+    this.#hasDropped ||= this.#received.length > 0;
     this.#received.length = 0;
   }
 
@@ -101,9 +107,21 @@ export class FramedStream implements ByteStream {
     await this.#changed.next();
   }
 
-  /** Does not wait for the connection: the window bounds what is queued there. */
+  #isBackedUp(): boolean {
+    return this.#queuedBytes > limits.streamWindowBytes;
+  }
+
+  /** Does not wait for the connection: `write` bounds what is queued there. */
   #send(...parts: readonly Uint8Array[]): void {
-    if (!this.signal.aborted) for (const part of parts) void this.#connection.write(part);
+    if (!this.signal.aborted) for (const part of parts) void this.#queue(part);
+  }
+
+  async #queue(bytes: Uint8Array): Promise<void> {
+    const { length } = bytes;
+    this.#queuedBytes += length;
+    await this.#connection.write(bytes);
+    if (this.#isBackedUp()) this.#changed.notify();
+    this.#queuedBytes -= length;
   }
 
   #grantCredit(): void {
@@ -150,7 +168,8 @@ export class FramedStream implements ByteStream {
       missing -= bytes.length;
       this.#silentMs = 0;
       const cost = bytes.length + (missing === 0 ? frameCost : 0);
-      if (!this.signal.aborted) this.#received.push({ bytes, cost });
+      if (this.signal.aborted) this.#hasDropped = true;
+      else this.#received.push({ bytes, cost });
       this.#changed.notify();
     }
   }

@@ -36,6 +36,7 @@ export interface TaskContainerHandlerParts {
 /** Serves the managers' requests for the containers of this node's tasks. See `proto/containers.proto`. */
 export function taskContainerHandler(parts: TaskContainerHandlerParts): StreamHandler {
   const { engine, clock } = parts;
+  let readerCount = 0;
   return {
     name: containerStreamName,
     roles: ['manager'],
@@ -49,11 +50,18 @@ export function taskContainerHandler(parts: TaskContainerHandlerParts): StreamHa
       const deadline = { clock, durationMs: limits.streamOpenMs, signal: stream.signal, error };
       const asked = { ...request, operation, nodeId: parts.node().facts().nodeId };
       await withDeadline(deadline, (signal) => requireOwnTask(engine, asked, signal));
+      const { role, isStreamed = false } = containerOperations[operation];
+      const isReader = isStreamed && role !== 'admin';
+      if (isReader && readerCount >= limits.nodeReaderStreams)
+        throw new ShoalError('tooBusy', 'too many log and statistics streams to the node are open');
+      if (isReader) readerCount += 1;
       try {
         await relay(engine, asked, stream);
       } catch (cause) {
         if (isShoalError(cause) || !(cause instanceof Error)) throw cause;
         throw new ShoalError('engineUnavailable', unreachable(cause), { cause });
+      } finally {
+        if (isReader) readerCount -= 1;
       }
     },
   };

@@ -1,5 +1,7 @@
 import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import { readWhole } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
@@ -35,7 +37,8 @@ export async function resolveTask(
   try {
     container = containers.find(ref);
   } catch (error) {
-    if (await isLocalContainer(parts, call, ref)) return undefined;
+    // No task has this name, so the request may wait for a slow engine.
+    if (await isLocalContainer(parts, call, ref).catch(() => true)) return undefined;
     throw error;
   }
   if (container === undefined) return undefined;
@@ -76,16 +79,27 @@ function resolveExec(containers: TaskContainerApi, ref: string): Resolved | unde
   return ids && container && { container, id: ids.engineId, isLocal: false };
 }
 
-/** A manager whose engine is down still reaches the tasks of other nodes. */
-async function isLocalContainer({ engine }: ApiParts, call: Call, ref: string): Promise<boolean> {
+/**
+ * A manager whose engine is down still reaches the tasks of other nodes. One whose engine hangs does
+ * not, because the name may belong to a running local container.
+ */
+async function isLocalContainer(
+  { engine, clock }: ApiParts,
+  call: Call,
+  ref: string,
+): Promise<boolean> {
   const path = `/containers/${encodeURIComponent(ref)}/json`;
+  const request = { method: 'GET', path, headers: new Map(), body: undefined };
+  const deadline = { clock, durationMs: limits.streamOpenMs, signal: call.request.signal };
   try {
-    const request = { method: 'GET', path, headers: new Map(), body: undefined };
-    const { signal } = call.request;
-    const { status } = await readWhole(await engine.request(request, signal), signal);
-    return status !== 404;
-  } catch (error) {
-    if (isShoalError(error, 'engineUnavailable')) return false;
-    throw error;
+    return await withDeadline(deadline, async (signal) => {
+      const { status } = await readWhole(await engine.request(request, signal), signal);
+      return status !== 404;
+    });
+  } catch (cause) {
+    if (isShoalError(cause, 'engineUnavailable')) return false;
+    if (!isShoalError(cause, 'timeout')) throw cause;
+    const message = 'the Docker Engine of this manager does not respond: use another manager';
+    throw new ShoalError('engineUnavailable', message, { cause });
   }
 }

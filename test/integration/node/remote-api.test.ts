@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import { limits } from '../../../common/pure/limits.ts';
 import { containerOperations } from '../../../node/httpapi/containers/operations.ts';
 import { allRoutes } from '../../../node/httpapi/route-table.ts';
 import { runCommand } from '../../e2e/lib/clients.ts';
@@ -404,6 +405,31 @@ test('a reader gets the logs and statistics of a task, and only an admin anythin
     { Actor: 'user:admin', Message: 'exec in talker.1: psql' },
   ]);
 });
+
+test("a reader's open logs leave room for an admin's requests to the node", async () => {
+  const follow = (index) =>
+    open('GET', '/containers/talker.1/logs?stdout=1&follow=1', {
+      token: tokens['read-only'],
+      localAddress: `127.0.0.${72 + (index % 2)}`,
+    });
+  const responses = [];
+  try {
+    while (responses.length < limits.nodeStreams) {
+      responses.push(await follow(responses.length));
+      if (responses.at(-1).statusCode !== 200) break;
+    }
+    expect(await admin('GET', '/containers/talker.1/json')).toMatchObject({ status: 200 });
+    expect(responses).toHaveLength(limits.nodeReaderStreams + 1);
+  } finally {
+    for (const response of responses) response.destroy();
+  }
+  const token = tokens['read-only'];
+  await expect
+    .poll(() => statusOf('GET', '/containers/talker.1/logs?stdout=1', { token }), {
+      timeout: 20_000,
+    })
+    .toBe(200);
+}, 120_000);
 
 test('a removed or expired token ends its open streams and is refused', async () => {
   const removed = (await local('token create -q --role read-only removed')).out.trim();

@@ -10,6 +10,7 @@ import type { ByteStream, StreamHandler, StreamOpener } from '../../../../common
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { FramedStream } from '../../../../common/run/streams/framed-stream.ts';
+import { frameHeader, frameOf, FrameType } from '../../../../common/run/streams/frames.ts';
 import { memoryConnection } from '../../../../common/run/streams/memory-connection.ts';
 import { CallBroker, type CallBrokerParts } from '../../../../manager/calls/call-broker.ts';
 import { StreamBroker } from '../../../../manager/calls/stream-broker.ts';
@@ -186,3 +187,35 @@ test('a stream fails when the other end is silent', async () => {
   using stream = new FramedStream(memoryConnection(signal)[0], fast, signal);
   await expect(stream.read()).rejects.toThrow('the other end stopped responding');
 });
+
+test('a writer stops for a peer that grants credit but does not read', async () => {
+  const [own, peer] = memoryConnection(signal);
+  using stream = new FramedStream(own, clock, signal);
+  await peer.write(frameHeader(FrameType.credit, 2 ** 30));
+  let written = 0;
+  const writing = (async () => {
+    for (; written < 2 ** 26; written += 65_536) await stream.write(new Uint8Array(65_536));
+  })();
+  await sleep(100);
+  expect(written).toBeLessThanOrEqual(2 * limits.streamWindowBytes);
+  peer.close();
+  await expect(writing).rejects.toThrow('the connection was lost');
+});
+
+test('closing a stream with unread bytes does not look like their end', async () => {
+  const [own, peer] = memoryConnection(signal);
+  const stream = new FramedStream(own, clock, signal);
+  await peer.write(frameOf(FrameType.data, Uint8Array.of(1)));
+  await peer.write(frameHeader(FrameType.end, 0));
+  await sleep(10);
+  stream.close(new ShoalError('unavailable', 'the session ended'));
+  await expect(stream.read()).rejects.toThrow('the session ended');
+  peer.close();
+});
+
+test("workers' streams leave room for those of managers", async () => {
+  const { far, v } = await rig(async (stream) => void (await stream.read()), ['manager', 'worker']);
+  for (let count = 0; count < limits.nodeWorkerStreams; count += 1) stack.use(await open(v));
+  await expect(open(v)).rejects.toMatchObject({ code: 'tooBusy' });
+  stack.use(await open(far));
+}, 60_000);

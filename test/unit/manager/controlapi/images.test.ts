@@ -114,6 +114,20 @@ describe('pushed images', () => {
     expect([kept, dropped]).toEqual([[5, 4, 3, 1].map(idOf), [idOf(2)]]);
   });
 
+  test('a version stays while a task runs it, also after two stalled updates', async () => {
+    const { rig, images, push, dropped } = pushing();
+    await push(1);
+    const serviceId = await rig.create(running('app'));
+    rig.proposer.fixture.task('t', { serviceId });
+    for (const image of ['nginx:1', 'nginx:2']) {
+      const { meta } = await rig.api.getService(context, 'web');
+      await rig.api.updateService(context, 'web', meta.version, running(image));
+    }
+    for (const digit of [2, 3, 4]) await push(digit);
+    expect(dropped).toEqual([]);
+    await expect(images.remove(context, 'app')).rejects.toThrow('roll back to it: web');
+  });
+
   test('the holders follow the reports of the nodes', async () => {
     const { add, images, push } = pushing();
     const as = (nodeId) => ({ peer: { nodeId }, signal: context.signal });

@@ -10,7 +10,8 @@ function restarted(swarmState: string) {
   const { promise, resolve } = Promise.withResolvers<void>();
   const control = { facts: () => ({ swarmState }) };
   const hold = new StartupHold({ clock, control, resumed: promise });
-  const ask = (path: string) => hold.pending({ path }, new AbortController().signal);
+  const ask = (path: string, id?: string) =>
+    hold.pending({ route: { path }, params: { id } }, new AbortController().signal);
   return { clock, ask, resume: resolve };
 }
 
@@ -40,4 +41,13 @@ test.each([
   ['inactive', '/swarm/init'],
 ])('a node that is %s answers %s at once', (state, path) => {
   expect(restarted(state).ask(path)).toBeUndefined();
+});
+
+test('a container route waits only if its id may name a task on another node', () => {
+  const { ask } = restarted('pending');
+  expect(ask('/containers/:id/kill', 'db')).toBeUndefined();
+  expect(ask('/exec/:id/resize', 'a'.repeat(64))).toBeUndefined();
+  expect(ask('/containers/:id/kill', 'web.1')).toBeDefined();
+  expect(ask('/exec/:id/resize', `${'a'.repeat(64)}61`)).toBeDefined();
+  expect(ask('/containers/:id/json', 'db')).toBeDefined();
 });

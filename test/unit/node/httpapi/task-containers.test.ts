@@ -1,13 +1,18 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
 import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { recordAccess } from '../../../../node/httpapi/containers/access-record.ts';
 import { withErrorInBand } from '../../../../node/httpapi/containers/output.ts';
 import { enginePath, requireOwnTask } from '../../../../node/httpapi/containers/own-task.ts';
+import { resolveTask } from '../../../../node/httpapi/containers/resolve.ts';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
+import { VirtualClock } from '../../../lib/virtual-clock.ts';
 
 const { signal } = new AbortController();
 const [own, plain, foreign, ownExec, plainExec, gone] = ['a', 'b', 'c', 'd', 'e', 'f'].map(
@@ -95,4 +100,18 @@ test.for([
     { operation: 'execCreate', container: { name: 'web.1' }, body },
   );
   expect(log.lines).toMatchObject([{ fields: { access: `exec in web.1: ${program as string}` } }]);
+});
+
+test("a request for another node's task fails if the manager's own engine hangs", async () => {
+  const clock = new VirtualClock();
+  const containers = { find: () => ({ nodeId: 'n2', fullName: 'web.1.t1', containerId: own }) };
+  const facts = () => ({ controlAvailable: true, nodeId: 'n1' });
+  const hanging = { request: (_, inner) => awaitSignal(new Promise(() => undefined), inner) };
+  const parts = { clock, engine: hanging, control: { facts, cluster: () => ({ containers }) } };
+  const call = { params: { id: 'web.1' }, request: { signal } };
+  const outcome = resolveTask(parts, call, 'kill').catch((error: unknown) => error);
+  await clock.advance(limits.streamOpenMs);
+  expect(await Promise.race([outcome, sleep(100, 'waits')])).toMatchObject({
+    code: 'engineUnavailable',
+  });
 });
