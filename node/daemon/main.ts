@@ -78,21 +78,19 @@ const version = packageVersion();
 function newProxyClient(
   directory: string,
   parts: Pick<ClientDependencies, 'net' | 'clock' | 'random' | 'log'>,
+  metrics: PrometheusMetrics,
 ): ProxyClient {
   const spawner = new ProxyProcess(directory, version);
-  return new ProxyClient({
+  const proxy = new ProxyClient({
     ...parts,
+    metrics,
     spawner,
     socketPath: spawner.files.socket,
     pid: process.pid,
     build: version,
   });
-}
-
-function newMetrics(proxy: ProxyClient, clock: NodeClock): PrometheusMetrics {
-  const metrics = new PrometheusMetrics();
-  metrics.collector(proxyConnections(proxy, clock));
-  return metrics;
+  metrics.collector(proxyConnections(proxy, parts.clock));
+  return proxy;
 }
 
 function traceIdSource(random: Random): () => string {
@@ -134,10 +132,11 @@ async function serve(
   const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
   const [net, disk] = [new NodeNet(), new NodeDisk()];
   await using root = await DataRoot.open(config.dataRoot);
-  const proxy = newProxyClient(root.paths.proxy, { net, clock, random: random.fork('proxy'), log });
+  const counted = new PrometheusMetrics();
+  const proxyParts = { net, clock, random: random.fork('proxy'), log };
+  const proxy = newProxyClient(root.paths.proxy, proxyParts, counted);
   await using engine = new EngineClient(config.engineSocket);
   const room = new DiskWatch({ disk, clock, log, path: root.path });
-  const counted = newMetrics(proxy, clock);
   const commands = new ProcessCommands(process.env['PATH']);
   const shared = { ...config, disk, engine, commands, publishedPorts: proxy, clock, random, log };
   await using doctor = wireDoctor({ ...shared, net, dataRoot: root.path, node: () => node });

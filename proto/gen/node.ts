@@ -412,7 +412,8 @@ export type ToProxyMessage =
   /** Requests one `drained` frame when a task has no open connections. Older proxies ignore it. */
   | { readonly kind: 'drain'; readonly value: ProxyDrain }
   | { readonly kind: 'names'; readonly value: ProxyNames }
-  | { readonly kind: 'certificates'; readonly value: ProxyCertificates };
+  | { readonly kind: 'certificates'; readonly value: ProxyCertificates }
+  | { readonly kind: 'ping'; readonly value: ProxyPing };
 
 /** Frames from the daemon to the proxy process. */
 export interface ToProxy {
@@ -485,13 +486,19 @@ export function writeToProxy(writer: Writer, value: ToProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'ping': {
+      const mark = writer.begin(66);
+      writeProxyPing(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readToProxy(reader: Reader): ToProxy {
   const value: Draft<ToProxy> = {
@@ -543,6 +550,12 @@ export function readToProxy(reader: Reader): ToProxy {
         reader.leave(outerEnd);
         break;
       }
+      case 66: {
+        const outerEnd = reader.enter('ping');
+        value.message = { kind: 'ping', value: readProxyPing(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, toProxyFields, unknown);
     }
@@ -557,7 +570,8 @@ export type FromProxyMessage =
   | { readonly kind: 'stats'; readonly value: ProxyStats }
   | { readonly kind: 'drained'; readonly value: ProxyDrain }
   | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied }
-  | { readonly kind: 'certificatesApplied'; readonly value: ProxyCertificatesApplied };
+  | { readonly kind: 'certificatesApplied'; readonly value: ProxyCertificatesApplied }
+  | { readonly kind: 'pong'; readonly value: ProxyPing };
 
 /** Frames from the proxy process to the daemon. */
 export interface FromProxy {
@@ -624,13 +638,19 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'pong': {
+      const mark = writer.begin(58);
+      writeProxyPing(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readFromProxy(reader: Reader): FromProxy {
   const value: Draft<FromProxy> = {
@@ -673,6 +693,12 @@ export function readFromProxy(reader: Reader): FromProxy {
       case 50: {
         const outerEnd = reader.enter('certificatesApplied');
         value.message = { kind: 'certificatesApplied', value: readProxyCertificatesApplied(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('pong');
+        value.message = { kind: 'pong', value: readProxyPing(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -762,6 +788,47 @@ export function readProxyHello(reader: Reader): ProxyHello {
       default:
         unknown = reader.skip(tag, proxyHelloFields, unknown);
     }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The daemon's check that the proxy still responds, and the proxy's answer. */
+export interface ProxyPing {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyPing of `fields`, with defaults for the rest. */
+export function newProxyPing(fields: Partial<ProxyPing> = {}): ProxyPing {
+  const value: ProxyPing = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyPing(value: ProxyPing): Uint8Array {
+  const writer = new Writer();
+  writeProxyPing(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyPing(bytes: Uint8Array): ProxyPing {
+  return readProxyPing(new Reader(bytes, 'ProxyPing'));
+}
+
+export function writeProxyPing(writer: Writer, value: ProxyPing): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyPingFields: readonly number[] = [];
+
+export function readProxyPing(reader: Reader): ProxyPing {
+  const value: Draft<ProxyPing> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, proxyPingFields, unknown);
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

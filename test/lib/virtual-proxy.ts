@@ -1,6 +1,6 @@
 import { seededRandom } from '../../common/pure/random.ts';
 import type { Disk } from '../../common/ports/disk.ts';
-import type { StreamListener } from '../../common/ports/net.ts';
+import type { ByteStream, StreamListener } from '../../common/ports/net.ts';
 import { newDnsStats } from '../../proto/gen/node.ts';
 import type { ProxySpawner } from '../../worker/proxy/client.ts';
 import { ProxyControl } from '../../worker/proxy/control.ts';
@@ -30,6 +30,8 @@ export class VirtualProxyProcess implements ProxySpawner {
   /** The DNS records of the running process. There is no DNS server: ask `names.zone`. */
   names: NameTable | undefined;
   #control: ProxyControl | undefined;
+  #controlStream: ByteStream | undefined;
+  #isFrozen = false;
 
   constructor(network: MemoryNetwork, host: string, disk: Disk) {
     this.#network = network;
@@ -39,6 +41,7 @@ export class VirtualProxyProcess implements ProxySpawner {
 
   async spawn(): Promise<void> {
     this.spawned += 1;
+    this.#isFrozen = false;
     const net = this.#network.host(this.#host);
     const random = seededRandom(this.spawned);
     const proxy = new Proxy({
@@ -69,8 +72,21 @@ export class VirtualProxyProcess implements ProxySpawner {
     // If the proxy was killed during startup, it must not open its control socket.
     if (this.#control !== control) return;
     this.#listener = await net.listen({ kind: 'unix', path: this.socketPath }, (stream) => {
+      if (this.#isFrozen) return;
+      this.#controlStream = stream;
       control.accept(stream);
     });
+  }
+
+  /** Stops responding on the control socket. New connections succeed, but never get a hello. */
+  freeze(): void {
+    this.#isFrozen = true;
+    this.#controlStream?.pause();
+  }
+
+  thaw(): void {
+    this.#isFrozen = false;
+    this.#controlStream?.resume();
   }
 
   /** Ends the process as by SIGKILL, and with it every stream of its host. */

@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { Metrics } from '../../common/ports/metrics.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
 import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
@@ -28,6 +29,7 @@ import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
 import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts';
+import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 
 /** Timeout for a new proxy process to accept a connection, long enough for a slow machine. */
 const startMs = 20_000;
@@ -53,7 +55,7 @@ const namesMs = 5_000;
 type Phase = 'unknown' | 'absent' | 'starting' | 'connected';
 
 /** Starts the proxy process. */
-export interface ProxySpawner {
+export interface ProxySpawner extends ProxyKiller {
   /**
    * Resolves once the process is spawned, which may be before it listens on its socket. @throws
    * ShoalError `unavailable`
@@ -69,6 +71,7 @@ export interface ClientDependencies {
   readonly random: Random;
   readonly log: Log;
   readonly spawner: ProxySpawner;
+  readonly metrics?: Metrics;
   /** Control socket of the proxy process. */
   readonly socketPath: string;
   /** The daemon's process id, which is sent to the proxy in the hello message. */
@@ -97,7 +100,7 @@ interface Wanted {
 
 /**
  * The agent's client for the proxy process. It adopts a running proxy, starts one when first
- * needed, and restarts it when it dies.
+ * needed, and restarts it when it dies or freezes.
  *
  * The other methods make progress only while `run` is running.
  */
@@ -107,6 +110,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   readonly #changed = new Wakeup();
   readonly #waiters = new Set<Waiter>();
   readonly #names = new NamesFeed();
+  readonly #watchdog: ProxyWatchdog;
   #phase: Phase = 'unknown';
   #session: ProxySession | undefined;
   /** The session of the proxy that was asked to stop. */
@@ -130,6 +134,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
 
   constructor(dependencies: ClientDependencies) {
     this.#dependencies = dependencies;
+    this.#watchdog = new ProxyWatchdog(dependencies);
   }
 
   /**
@@ -309,6 +314,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
 
   /** Waits until a proxy is needed, then starts one and connects. */
   async #start(signal: AbortSignal): Promise<ByteStream> {
+    this.#watchdog.reset();
     this.#enter('absent');
     while (!this.#hasPorts() && !this.#names.isNeeded) {
       this.#error = undefined;
@@ -358,15 +364,21 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     try {
       const deadline = { clock, durationMs: helloMs, signal };
       const hello = await withDeadline(deadline, (inner) => awaitSignal(session.hello, inner));
+      this.#watchdog.reset();
       if (hello.protocol !== proxyProtocol) {
         await this.#replace(session, hello, signal);
         return;
       }
       log.at('info', 'proxy process is connected', { pid: hello.pid, build: hello.build });
       this.#begin(session, hello.pid);
-      await awaitSignal(session.closed, signal);
+      const isKilled = await this.#watchdog.watch(session, hello.pid, signal);
       if (this.#ending === session) log.at('info', 'proxy process stopped', { pid: hello.pid });
+      else if (isKilled) this.#isReplacing = true;
       else log.at('warn', 'lost the connection to the proxy process', { pid: hello.pid });
+    } catch (error) {
+      const isSilent = !signal.aborted && isShoalError(error, 'timeout');
+      if (isSilent && (await this.#watchdog.helloMissed())) this.#isReplacing = true;
+      throw error;
     } finally {
       session.close();
       this.#end();

@@ -153,6 +153,9 @@ export class ProxyControl implements AsyncDisposable {
           this.#send({ kind: 'stats', value });
         });
         return;
+      case 'ping':
+        this.#send({ kind: 'pong', value: message.value });
+        return;
       case 'drain':
         this.#drain(message.value.taskId);
         return;

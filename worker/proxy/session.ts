@@ -6,6 +6,7 @@ import {
   encodeToProxy,
   newProxyDrain,
   newProxyHello,
+  newProxyPing,
   newProxyStatsRequest,
   newProxyStop,
   newToProxy,
@@ -41,6 +42,7 @@ export class ProxySession {
   readonly #stats: Waiter<ProxyStats>[] = [];
   readonly #drains = new Map<string, PromiseWithResolvers<boolean>>();
   #isClosed = false;
+  #receivedMessages = 0;
 
   constructor(
     stream: ByteStream,
@@ -51,6 +53,7 @@ export class ProxySession {
     this.#hello.promise.catch(() => undefined);
     this.#channel = new Channel(stream, {
       message: (payload) => {
+        this.#receivedMessages += 1;
         this.#receive(decodeFromProxy(payload).message);
       },
       closed: (error) => {
@@ -71,6 +74,15 @@ export class ProxySession {
   /** Resolves when the connection is closed, for whatever reason. */
   get closed(): Promise<void> {
     return this.#closed.promise;
+  }
+
+  /** The number of messages that the proxy has sent on this connection. */
+  get receivedMessages(): number {
+    return this.#receivedMessages;
+  }
+
+  sendPing(): void {
+    this.#send({ kind: 'ping', value: newProxyPing() });
   }
 
   /** @param message the result of `encodeEndpoints` or `encodeCertificates`. */
@@ -140,6 +152,8 @@ export class ProxySession {
         return;
       case 'stats':
         this.#stats.shift()?.resolve(message.value);
+        return;
+      case 'pong':
         return;
       case 'drained':
         this.#drains.get(message.value.taskId)?.resolve(true);

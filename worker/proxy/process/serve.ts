@@ -119,8 +119,8 @@ function leanNet(): Net {
 }
 
 /**
- * Writes the pid file, which is only informational. A failure is logged, because a full disk must
- * not keep ports closed.
+ * Writes the pid file, by which a new daemon finds a frozen proxy. A failure is only logged, because
+ * a full disk must not keep ports closed.
  */
 async function writePidFile(path: string, log: Log): Promise<void> {
   try {

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ProxySpawner } from '../client.ts';
 import { proxyFiles, type ProxyFiles } from './files.ts';
+import { killProxy } from './kill.ts';
 import { pinSocket, unpinSockets } from './socket-pins.ts';
 
 /**
@@ -62,6 +63,10 @@ export class ProxyProcess implements ProxySpawner {
     } catch {
       // `spawn` reports why no process can be started.
     }
+  }
+
+  killFrozen(pid: number | undefined): Promise<number | undefined> {
+    return killProxy(this.files, pid);
   }
 
   #start(options: SpawnOptions, ...flags: readonly string[]): ChildProcess {
