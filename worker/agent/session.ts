@@ -98,7 +98,7 @@ export interface SessionParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
-  /** Called when the manager has accepted the session. `signal` aborts when the session ends. */
+  /** Called when the manager has accepted the session. `signal` aborts when that session closes. */
   readonly opened: (signal: AbortSignal) => void;
 }
 

@@ -131,7 +131,7 @@ export class LogPublisher {
 
   /**
    * Calls `publishLogs` and retries while the manager is unavailable. `signal` ends the retries
-   * when the session ends.
+   * when the dispatcher session closes.
    */
   async #ask(request: PublishLogsRequest, signal: AbortSignal): Promise<LogVerdict> {
     const { client, clock } = this.#parts;
