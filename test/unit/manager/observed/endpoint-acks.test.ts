@@ -5,7 +5,7 @@ import { nodeId } from '../../../lib/store-proposer.ts';
 
 const one = nodeId('one');
 
-test('acknowledgements only grow, until the node begins anew', () => {
+test('acknowledgements only grow, until they are reset for the node', () => {
   const acks = new EndpointAcks();
   expect(acks.version(one)).toBe(0);
   acks.acknowledge(one, 7);
