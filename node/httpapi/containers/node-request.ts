@@ -11,6 +11,7 @@ import type { Call } from '../call.ts';
 import type { Headers } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { containerOperations, containerStreamName, type OperationName } from './operations.ts';
+import { relayedHeaders } from './response-headers.ts';
 
 export interface NodeRequest {
   readonly operation: OperationName;
@@ -58,7 +59,8 @@ export async function askNode(
     const length = new DataView((await reader.payload(4)).buffer).getUint32(0);
     const head = decodeContainerResponse(await reader.payload(length));
     return {
-      ...head,
+      status: head.status,
+      headers: relayedHeaders(head.headers),
       stream,
       body: download(reader, container, head.status === 101 ? undefined : stream),
     };

@@ -10,6 +10,7 @@ import { recordAccess } from '../../../../node/httpapi/containers/access-record.
 import { withErrorInBand } from '../../../../node/httpapi/containers/output.ts';
 import { enginePath, requireOwnTask } from '../../../../node/httpapi/containers/own-task.ts';
 import { resolveTask } from '../../../../node/httpapi/containers/resolve.ts';
+import { relayedHeaders } from '../../../../node/httpapi/containers/response-headers.ts';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { VirtualClock } from '../../../lib/virtual-clock.ts';
@@ -64,6 +65,21 @@ test("a node builds the engine's path itself, in a version that its engine has",
     '/containers/x/top',
     '/containers/x/top?a=b+c%0D%0A',
   ]);
+});
+
+test("a manager passes on only the headers of an engine from a node's response", () => {
+  const relayed = (headers) => Object.fromEntries(relayedHeaders(new Map(Object.entries(headers))));
+  const archive = { 'content-type': 'application/x-tar', 'x-docker-container-path-stat': 'e30=' };
+  const noSniffing = { 'x-content-type-options': 'nosniff' };
+  expect(relayed(archive)).toEqual({ ...archive, ...noSniffing });
+  expect(
+    relayed({
+      'content-type': 'text/plain; charset=utf-8, text/html',
+      'set-cookie': 'a=b',
+      location: '/swarm/unlockkey',
+      server: 'a\r\nb: c',
+    }),
+  ).toEqual({ 'content-type': 'application/octet-stream', ...noSniffing });
 });
 
 async function* cutOutput() {
