@@ -34,6 +34,60 @@ tests:
               summary: Service web has no running replica. Run shoal explain web.
       - { alertname: ShoalServiceDegraded, eval_time: 14m, exp_alerts: [] }
 
+  - name: an alert lasts through the gap between two leaders
+    interval: 15s
+    input_series:
+      - series: shoal_job_last_run_failed{host="m1", service="backup"}
+        values: 1x6 stale
+      - series: shoal_job_last_run_failed{host="m2", service="backup"}
+        values: _x9 1x4
+    alert_rule_test:
+      - alertname: ShoalJobFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: The last run of job backup failed.
+
+  - name: a crash loop alerts, and so does a global service without tasks
+    interval: 1m
+    input_series:
+      - series: shoal_service_replicas_running{host="m1", service="web", mode="replicated"}
+        values: 0 1 0 1 0 1 0 1 0 1 0 1 0 1
+      - series: shoal_service_replicas_desired{host="m1", service="web", mode="replicated"}
+        values: 1x13
+      - series: shoal_service_replicas_desired{host="m1", service="off", mode="replicated"}
+        values: 0x13
+      - series: shoal_service_replicas_desired{host="m1", service="agent", mode="global"}
+        values: 0x13
+    alert_rule_test:
+      - alertname: ShoalServiceDegraded
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web, mode: replicated }
+            exp_annotations:
+              summary: Service web lacks replicas. Run shoal explain web.
+      - alertname: ShoalGlobalServiceEmpty
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: agent, mode: global }
+            exp_annotations:
+              summary: Global service agent has no task on any node. Run shoal explain agent.
+
+  - name: a run that never ends
+    interval: 1m
+    input_series:
+      - series: shoal_job_active_since_timestamp_seconds{host="m1", service="backup"}
+        values: 0x370
+    alert_rule_test:
+      - { alertname: ShoalJobStuck, eval_time: 359m, exp_alerts: [] }
+      - alertname: ShoalJobStuck
+        eval_time: 361m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: A run of job backup has been active for over 6 hours. Run shoal job history backup.
+
   - name: missing replicas alert, and the extra one of a start-first update does not
     interval: 1m
     input_series:
@@ -123,7 +177,18 @@ tests:
         values: 0x10
       - series: shoal_proxy_failed_ports{host="w2"}
         values: 1x10
+      - series: shoal_proxy_error{host="m1"}
+        values: 0x10
+      - series: shoal_proxy_error{host="w2"}
+        values: 1x10
     alert_rule_test:
+      - { alertname: ShoalNoTargets, eval_time: 7m, exp_alerts: [] }
+      - alertname: ShoalProxyDown
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, host: w2 }
+            exp_annotations:
+              summary: The proxy process of w2 cannot start. Run shoal doctor.
       - alertname: ShoalDaemonUnreachable
         eval_time: 7m
         exp_alerts:
@@ -181,6 +246,8 @@ tests:
         values: 1x9 0x5
       - series: shoal_raft_leader{host="m2"}
         values: 0x15
+      - series: shoal_raft_has_leader{host="m2"}
+        values: 1x9 0x5
       - series: shoal_raft_voters{host="m1"}
         values: 3x15
       - series: shoal_raft_voters{host="m2"}
@@ -202,23 +269,29 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No manager is the leader, so the cluster accepts no changes.
+              summary: No manager reports a leader. Without one, the cluster accepts no changes.
 
-  - name: every manager is down
+  - name: every daemon is down, and then the discovery finds no node
     interval: 1m
     input_series:
-      - series: shoal_raft_leader{host="m1"}
+      - series: shoal_raft_has_leader{job="shoal", host="m1"}
         values: 1x3 stale
-      - series: shoal_node_manager{host="w1"}
-        values: 0x10
+      - series: up{job="shoal", host="m1"}
+        values: 1x3 0x3 stale
     alert_rule_test:
+      - alertname: ShoalNoTargets
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: Prometheus finds no Shoal node. Check the quorum, the token and shoal-ca.pem.
       - { alertname: ShoalNoLeader, eval_time: 3m, exp_alerts: [] }
       - alertname: ShoalNoLeader
         eval_time: 6m
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { severity: critical, job: shoal }
             exp_annotations:
-              summary: No manager is the leader, so the cluster accepts no changes.
+              summary: No manager reports a leader. Without one, the cluster accepts no changes.
 
   - name: an unstable and slow Raft group
     interval: 1m
@@ -270,9 +343,9 @@ tests:
         values: 1x70
       - series: shoal_http_certificate_problem{domain="new.test"}
         values: 1x5 0x65
-      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="new.test"}
-        values: 7776000x70
-      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="old.test"}
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="new.test", source="auto"}
+        values: 86400x70
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="old.test", source="secret"}
         values: 86400x70
     alert_rule_test:
       - alertname: ShoalRouteCertificate
@@ -281,6 +354,6 @@ tests:
           - exp_labels: { severity: warning, domain: failing.test }
             exp_annotations:
               summary: The certificate of failing.test has a problem or expires soon. Run shoal route ls.
-          - exp_labels: { severity: warning, domain: old.test }
+          - exp_labels: { severity: warning, domain: old.test, source: secret }
             exp_annotations:
               summary: The certificate of old.test has a problem or expires soon. Run shoal route ls.

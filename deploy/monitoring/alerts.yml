@@ -1,9 +1,17 @@
 # Alert rules for Shoal. `promtool test rules alerts.test.yml` checks them.
 # Only the leader exports the series of services and nodes. The rules drop its `instance` and `host`
-# labels, so that an alert stays the same alert when the leader changes.
+# labels, so that an alert stays the same alert when the leader changes. They look back three scrape
+# intervals, because the old leader's series may end before the new leader is scraped.
 groups:
   - name: shoal
     rules:
+      - alert: ShoalNoTargets
+        expr: absent(up{job=~"shoal.*"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus finds no Shoal node. Check the quorum, the token and shoal-ca.pem.
+
       - alert: ShoalDaemonUnreachable
         expr: up{job=~"shoal.*"} == 0
         for: 5m
@@ -12,8 +20,8 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.host }}. Check its daemon and --metrics-addr.
 
       - alert: ShoalNodeDown
-        expr: max without (instance, host) (shoal_cluster_node_info{state!="ready", availability!="drain"})
-        for: 2m
+        expr: max without (instance, host) (last_over_time(shoal_cluster_node_info{state!="ready", availability!="drain"}[45s]))
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.node }} is {{ $labels.state }}.
@@ -34,41 +42,58 @@ groups:
 
       - alert: ShoalServiceDown
         expr: >-
-          max without (instance, host) (shoal_service_replicas_running) == 0
-          and max without (instance, host) (shoal_service_replicas_desired) > 0
+          max without (instance, host) (last_over_time(shoal_service_replicas_running[45s])) == 0
+          and max without (instance, host) (last_over_time(shoal_service_replicas_desired[45s])) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: Service {{ $labels.service }} has no running replica. Run shoal explain {{ $labels.service }}.
 
       - alert: ShoalServiceDegraded
+        # The minimum over time also catches a crash loop, whose replicas run part of the time.
         expr: >-
-          max without (instance, host) (shoal_service_replicas_running) > 0
-          < max without (instance, host) (shoal_service_replicas_desired)
+          min without (instance, host) (min_over_time(shoal_service_replicas_running[2m]))
+          < min without (instance, host) (min_over_time(shoal_service_replicas_desired[2m]))
+          and max without (instance, host) (max_over_time(shoal_service_replicas_running[2m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: Service {{ $labels.service }} lacks replicas. Run shoal explain {{ $labels.service }}.
 
+      - alert: ShoalGlobalServiceEmpty
+        # A global service wants no task on a node that is down, or after its last restart attempt.
+        expr: max without (instance, host) (last_over_time(shoal_service_replicas_desired{mode="global"}[45s])) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Global service {{ $labels.service }} has no task on any node. Run shoal explain {{ $labels.service }}.
+
       - alert: ShoalRolloutPaused
-        expr: max without (instance, host) (shoal_service_update_state{state=~"paused|rollback_paused"})
+        expr: max without (instance, host) (last_over_time(shoal_service_update_state{state=~"paused|rollback_paused"}[45s]))
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: The rollout of {{ $labels.service }} is paused.
 
       - alert: ShoalRolloutSlow
-        expr: max without (instance, host) (shoal_service_update_state{state=~"updating|rollback_started"})
+        expr: max without (instance, host) (last_over_time(shoal_service_update_state{state=~"updating|rollback_started"}[45s]))
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: The rollout of {{ $labels.service }} has run for over an hour.
 
       - alert: ShoalJobFailed
-        expr: max without (instance, host) (shoal_job_last_run_failed) == 1
+        expr: max without (instance, host) (last_over_time(shoal_job_last_run_failed[45s])) == 1
         labels: { severity: warning }
         annotations:
           summary: The last run of job {{ $labels.service }} failed.
+
+      - alert: ShoalJobStuck
+        # By default a failing task is retried without limit, so its run never fails.
+        expr: time() - max without (instance, host) (last_over_time(shoal_job_active_since_timestamp_seconds[45s])) > 6 * 3600
+        labels: { severity: warning }
+        annotations:
+          summary: A run of job {{ $labels.service }} has been active for over 6 hours. Run shoal job history {{ $labels.service }}.
 
       - alert: ShoalCertificateNotRenewed
         expr: >-
@@ -86,12 +111,12 @@ groups:
           summary: The root CA expires within 90 days. Rotate it.
 
       - alert: ShoalNoLeader
-        # Workers export shoal_node_manager too, so this also fires when every manager is down.
-        expr: max without (instance, host) (shoal_raft_leader or 0 * shoal_node_manager) == 0
+        # Every target has `up`, so this also fires when every manager is down.
+        expr: max without (instance, host) (shoal_raft_has_leader or 0 * up{job=~"shoal.*"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No manager is the leader, so the cluster accepts no changes.
+          summary: No manager reports a leader. Without one, the cluster accepts no changes.
 
       - alert: ShoalManagerUnreachable
         expr: >-
@@ -129,10 +154,19 @@ groups:
         annotations:
           summary: A published port cannot be bound on {{ $labels.host }}. Run shoal doctor.
 
+      - alert: ShoalProxyDown
+        expr: shoal_proxy_error == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The proxy process of {{ $labels.host }} cannot start. Run shoal doctor.
+
       - alert: ShoalRouteCertificate
+        # Shoal renews the other certificates itself, and their whole lifetime may be under 7 days.
         expr: >-
-          max without (instance, host) (shoal_http_certificate_problem) > 0
-          or max without (instance, host) (shoal_http_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
+          max without (instance, host) (last_over_time(shoal_http_certificate_problem[45s])) > 0
+          or max without (instance, host) (last_over_time(shoal_http_certificate_expiry_timestamp_seconds{source="secret"}[45s]))
+          - time() < 7 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:

@@ -8,14 +8,15 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 const byService = { type: 'gauge', labels: ['service', 'stack'] } as const;
+const byMode = { type: 'gauge', labels: ['service', 'stack', 'mode'] } as const;
 
 const desired: CollectedSpec = {
-  ...byService,
+  ...byMode,
   name: 'shoal_service_replicas_desired',
   help: 'Tasks that the service should have.',
 };
 const running: CollectedSpec = {
-  ...byService,
+  ...byMode,
   name: 'shoal_service_replicas_running',
   help: 'Tasks of the service that run on nodes that are not down.',
 };
@@ -29,6 +30,11 @@ const activeRuns: CollectedSpec = {
   ...byService,
   name: 'shoal_job_active_runs',
   help: 'Runs of the job that have not ended.',
+};
+const activeSince: CollectedSpec = {
+  ...byService,
+  name: 'shoal_job_active_since_timestamp_seconds',
+  help: 'When the oldest active run of the job started, in seconds since 1970.',
 };
 const lastRunFailed: CollectedSpec = {
   ...byService,
@@ -86,8 +92,9 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
       continue;
     }
     const status = serviceStatus(row, { all: view.tasksOfService(row.id), liveNodes });
-    yield { spec: desired, labels, value: status.desiredTasks };
-    yield { spec: running, labels, value: status.runningTasks };
+    const mode = spec.mode?.mode?.kind === 'global' ? 'global' : 'replicated';
+    yield { spec: desired, labels: { ...labels, mode }, value: status.desiredTasks };
+    yield { spec: running, labels: { ...labels, mode }, value: status.runningTasks };
     const state = updateStates[row.lifecycle?.updateState ?? UpdateState.updateNone];
     if (state !== undefined) yield { spec: updateState, labels: { ...labels, state }, value: 1 };
   }
@@ -105,7 +112,10 @@ function nodeSample({ id, spec, status }: NodeRow): Sample {
 }
 
 function* jobSamples(job: ServiceJob, labels: Sample['labels']): Generator<Sample> {
-  yield { spec: activeRuns, labels, value: job.runs.filter(isActiveRun).length };
+  const active = job.runs.filter(isActiveRun);
+  yield { spec: activeRuns, labels, value: active.length };
+  const [oldest] = active;
+  if (oldest !== undefined) yield { spec: activeSince, labels, value: oldest.startedAtMs / 1000 };
   yield { spec: skippedRuns, labels, value: job.skippedRuns };
   const success = job.runs.findLast(({ state }) => state === JobRunState.runComplete);
   const result = job.runs.findLast((run) => run === success || run.state === JobRunState.runFailed);

@@ -6,18 +6,18 @@ const expiry: CollectedSpec = {
   name: 'shoal_http_certificate_expiry_timestamp_seconds',
   help: 'When the certificate of a host of the HTTP routes expires.',
   type: 'gauge',
-  labels: ['domain'],
+  labels: ['domain', 'source'],
 };
 const problem: CollectedSpec = {
   name: 'shoal_http_certificate_problem',
   help: '1 while the certificate of a host is missing or expired, or has an error; 0 otherwise.',
   type: 'gauge',
-  labels: ['domain'],
+  labels: ['domain', 'source'],
 };
 
 export function* certificateSamples(all: Iterable<RouteCertificate>): Iterable<Sample> {
-  for (const { Host, State, ExpiresAt, Error } of all) {
-    const labels = { domain: Host };
+  for (const { Host, Source, State, ExpiresAt, Error } of all) {
+    const labels = { domain: Host, source: Source.startsWith('secret:') ? 'secret' : Source };
     yield { spec: problem, labels, value: Number(State !== 'valid' || Error !== undefined) };
     const expiresMs = parseRfc3339(ExpiresAt ?? '');
     if (expiresMs !== undefined) yield { spec: expiry, labels, value: expiresMs / 1000 };

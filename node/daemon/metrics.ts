@@ -28,9 +28,17 @@ export function daemonMetrics(
       read: () => (proxy.status().running ? 1 : 0),
     },
     {
+      name: 'shoal_proxy_error',
+      help: '1 while this node needs a proxy process and cannot start one, 0 otherwise.',
+      read: () => {
+        const { running, error } = proxy.status();
+        return running || error === undefined ? 0 : 1;
+      },
+    },
+    {
       name: 'shoal_proxy_failed_ports',
       help: 'Published ports that could not be bound on this node.',
-      read: () => proxy.status().failures.length,
+      read: () => (node.agent?.portFailures ?? proxy.status().failures).length,
     },
     {
       name: 'shoal_node_disk_free_bytes',

@@ -30,7 +30,10 @@ export class MetricsListener implements AsyncDisposable {
     collectDefaultMetrics({ register: metrics.registry });
     for (const { name, help, read } of sources) metrics.gauge({ name, help }, read);
     this.#server = http.createServer((request, response) => {
-      void this.#answer(request, response);
+      // Prometheus shows the failed scrape. It must not end the daemon.
+      this.#answer(request, response).catch((error: unknown) => {
+        response.writeHead(500, { 'content-type': 'text/plain' }).end(`${String(error)}\n`);
+      });
     });
   }
 

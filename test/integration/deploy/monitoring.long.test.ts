@@ -84,6 +84,8 @@ beforeAll(async () => {
   await shoal(`${create} door --replicas 0 -p ${publishedPort}:80 web:1`);
   await shoal(`${create} good --mode replicated-job exit:0`);
   await shoal(`${create} bad --mode replicated-job --restart-condition none exit:1`);
+  await shoal(`${create} endless --mode replicated-job exit:1`);
+  await shoal(`${create} nowhere --mode global --constraint node.hostname==none web:1`);
   await shoal('service update -d --env-add A=1 shop_web');
 });
 
@@ -103,12 +105,14 @@ test('both configurations discover every node once', async () => {
 });
 
 test('services, jobs and nodes have one series each, although three managers are scraped', async () => {
-  await expectValues('shoal_service_replicas_desired', 'service', {
+  await expectValues('shoal_service_replicas_desired{mode="global"}', 'service', { nowhere: 0 });
+  await expectValues('shoal_service_replicas_desired{mode="replicated"}', 'service', {
     shop_web: 3,
     stuck: 2,
     door: 0,
   });
   await expectValues('shoal_service_replicas_running', 'service', {
+    nowhere: 0,
     shop_web: 3,
     stuck: 0,
     door: 0,
@@ -116,6 +120,8 @@ test('services, jobs and nodes have one series each, although three managers are
   await expectValues('shoal_service_update_state{stack="shop"}', 'state', { completed: 1 });
   await expectValues('shoal_job_last_run_failed', 'service', { good: 0, bad: 1 });
   await expectValues('ALERTS{alertname="ShoalJobFailed"}', 'service', { bad: 1 });
+  const activeFor = '(time() - shoal_job_active_since_timestamp_seconds)';
+  await expectValues(`${activeFor} < bool 300`, 'service', { endless: 1 });
   await shoal('node update --availability pause w1');
   const nodes = 'shoal_cluster_node_info{state="ready"}';
   await expectValues(`sum by (role) (${nodes})`, 'role', { manager: 3, worker: 1 });
@@ -129,6 +135,12 @@ test('the proxy counts connections', async () => {
     await once(connect(publishedPort, '127.0.0.1').resume(), 'close').catch(() => undefined);
   const series = `shoal_published_port_connections_total{path="proxy", protocol="tcp", port="${publishedPort}"}`;
   await expectValues(series, 'service', { door: 3 });
+});
+
+test("a published port that is one of the node's own counts as failed", async () => {
+  await shoal('service create -d --name clash --replicas 0 -p 24920:80 web:1');
+  await expectValues('shoal_proxy_failed_ports{host="m1"}', 'host', { m1: 1 });
+  await shoal('service rm clash');
 });
 
 test('every query of the dashboard has data', async () => {
@@ -156,14 +168,16 @@ test('every metric that an alert reads exists', async () => {
   await shoal(
     'service update -d --label-add shoal.http.host=door.test --label-add shoal.http.tls=internal door',
   );
-  await expectValues('shoal_http_certificate_problem', 'domain', { 'door.test': 0 });
+  await expectValues('shoal_http_certificate_problem{source="internal"}', 'domain', {
+    'door.test': 0,
+  });
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];
   expect(await remote.get('label/__name__/values')).toEqual(expect.arrayContaining(names));
 });
 
 test('the series of a removed service vanish', async () => {
-  await shoal('service rm door stuck good bad');
+  await shoal('service rm door stuck good bad endless nowhere');
   await expectValues('count by (service) ({__name__=~"shoal_.+", service!=""})', 'service', {
     shop_web: 3,
   });
@@ -181,4 +195,12 @@ test('the next leader takes over the series of the cluster', async () => {
   await expectValues(`shoal_raft_leader_changes_total > bool ${changes[0].value}`, 'host', each(1));
   await expectValues('shoal_service_replicas_desired', 'service', { shop_web: 3 });
   await expectValues('shoal_cluster_node_info{state!="ready"}', 'node', { [host]: 1 });
+});
+
+test('the last manager reports that it has no leader', async () => {
+  const [{ host: leader }] = await remote.query('shoal_raft_leader == 1');
+  const [{ host: follower }] = await remote.query('shoal_raft_leader == 0');
+  await daemons.find(({ name }) => name === leader).end('SIGKILL');
+  await expectValues('shoal_raft_has_leader', 'host', { [follower]: 0 });
+  await expectValues('ALERTS{alertname="ShoalNoLeader"}', 'job', { shoal: 1 });
 });
