@@ -215,5 +215,7 @@ async function commitWorkingTree(): Promise<string> {
 }
 
 async function run(program: string, args: readonly string[], cwd = directory): Promise<void> {
-  await promisify(execFile)(program, args, { cwd, maxBuffer: 64 << 20 });
+  // `npm run` exports this setting of the checkout's .npmrc. A user outside the checkout does not have it.
+  const { npm_config_strict_allow_scripts: _, ...env } = process.env;
+  await promisify(execFile)(program, args, { cwd, env, maxBuffer: 64 << 20 });
 }

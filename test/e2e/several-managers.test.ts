@@ -155,9 +155,9 @@ describe('every manager', () => {
     }
   });
 
-  test('tells of what was changed through any of them', async () => {
+  test('reports the events of changes made through any manager', async () => {
     const until = String(Math.ceil(Date.now() / 1000));
-    const which = ['--since', '1', '--until', until, '--filter', 'type=service'];
+    const which = ['--since', '1', '--until', until, '-f', 'type=service', '-f', 'service=web'];
     const format = ['--format', '{{.Action}} {{.Actor.Attributes.name}}'];
     for (const host of swarm.managers) {
       const events = await swarm.must(host, 'events', ...which, ...format);
