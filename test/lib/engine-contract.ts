@@ -221,7 +221,7 @@ function endsContainers(world: () => ContractWorld): void {
     expect(state).toMatchObject({ Status: 'exited', ExitCode: 137 });
     const failure = await refusal(world(), engine.killContainer(name, 'SIGKILL', signal));
     expect(failure.code).toBe('conflict');
-    expect(failure.message).toMatch(/Cannot kill container: .* is not running/);
+    expect(failure.message).toMatch(/[Cc]annot kill container: .* is not running/);
   });
 
   it('kills a container', async () => {
@@ -242,10 +242,15 @@ function endsContainers(world: () => ContractWorld): void {
     const gentle = { force: false, volumes: true };
     const failure = await refusal(world(), engine.removeContainer(name, gentle, signal));
     expect(failure.code).toBe('conflict');
-    expect(failure.message).toContain('You cannot remove a running container');
+    expect(failure.message).toMatch(/You cannot remove a running container|container is running/);
     await run(engine.removeContainer(name, { force: true, volumes: true }, signal));
     expect((await refusal(world(), engine.inspectContainer(name, signal))).code).toBe('notFound');
   });
+}
+
+/** Matches the message of a start that failed for this cause. Engine 28 adds a prefix. */
+export function networkingError(cause: string) {
+  return expect.toBeOneOf([cause, `failed to set up container networking: ${cause}`]);
 }
 
 function refusesStarts(world: () => ContractWorld): void {
@@ -254,7 +259,10 @@ function refusesStarts(world: () => ContractWorld): void {
     const name = uniqueName();
     await create(world(), name, { HostConfig: { NetworkMode: 'contract-none' } });
     const failure = await refusal(world(), engine.startContainer(name, signal));
-    expect(failure).toMatchObject({ code: 'notFound', message: 'network contract-none not found' });
+    expect(failure).toMatchObject({
+      code: 'notFound',
+      message: networkingError('network contract-none not found'),
+    });
     const { State: state } = await run(engine.inspectContainer(name, signal));
     expect(state).toMatchObject({ Status: 'created', ExitCode: 128, Error: failure.message });
   });
@@ -395,7 +403,7 @@ function makesNetworks(world: () => ContractWorld): void {
     const failure = await refusal(world(), engine.startContainer(second, signal));
     expect(failure).toMatchObject({
       code: 'engineRefused',
-      message: 'Address already in use',
+      message: networkingError('Address already in use'),
       fields: { statusCode: 403 },
     });
     const inUse = await refusal(world(), engine.removeNetwork(network, signal));
@@ -454,7 +462,7 @@ function joinsNetworks(world: () => ContractWorld): void {
     await run(engine.connectNetwork(network, name, {}, signal));
     expect(await refusal(world(), engine.startContainer(name, signal))).toMatchObject({
       code: 'notFound',
-      message: `network ${network} not found`,
+      message: networkingError(`network ${network} not found`),
     });
     await run(engine.removeContainer(name, { force: true, volumes: true }, signal));
   });

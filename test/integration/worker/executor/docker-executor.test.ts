@@ -24,6 +24,7 @@ import {
 import type { ContainerView, ExecutorEvent } from '../../../../worker/executor/contract.ts';
 import { DockerExecutor } from '../../../../worker/executor/docker/docker-executor.ts';
 import { Bridges } from '../../../../worker/network/bridges.ts';
+import { networkingError } from '../../../lib/engine-contract.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { plainNetworks } from '../../../lib/plain-networks.ts';
 import { startDockerd, type Dockerd } from '../../lib/dockerd.ts';
@@ -246,7 +247,10 @@ describe('refusals', () => {
   it('say that an address is taken', async () => {
     await launch(assignmentOf('first', {}, {}, onIngress('10.0.0.20')));
     const failure = await failureOf(launch(assignmentOf('second', {}, {}, onIngress('10.0.0.20'))));
-    expect(failure).toEqual({ code: 'engineRefused', message: 'Address already in use' });
+    expect(failure).toEqual({
+      code: 'engineRefused',
+      message: networkingError('Address already in use'),
+    });
     await executor.remove('first', signal);
     await executor.remove('second', signal);
   });
