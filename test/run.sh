@@ -125,18 +125,28 @@ prepare_current_client() {
   fi
 }
 
-# Runs the selected files that start engines again.
+# run_on_current_engine [FILTER...]: runs the selected files that start engines again, and the smoke test of the quick tier.
 run_on_current_engine() {
   again=$(printf '%s\n' "$files" | sed -nE 's/^\[(integration|e2e)\] //p' | xargs -r grep -lE 'startDockerd|[tT]estbed')
-  [ -n "$again" ] && prepare_current_engine || return 0
+  smoke=$(SHOAL_TEST_TIER=quick NO_COLOR=1 vitest list --filesOnly "$@" | grep -o 'test/e2e/smoke.test.ts')
+  [ -n "$again$smoke" ] && prepare_current_engine || return 0
   prepare_current_client
   for project in integration e2e; do
     case $again in *"test/$project/"*) ;; *) continue ;; esac
     # Word splitting is meant: one argument a file.
     # shellcheck disable=SC2086
-    run_part "$project:current-engine" env SHOAL_TEST_ENGINE="$current_engine" SHOAL_TEST_CLIENT="$current_client" \
-      vitest run --project "$project" --reporter=default --reporter=./test/reporter.ts $again
+    run_current "$project" long --project "$project" $again
   done
+  [ -z "$smoke" ] || run_current smoke quick --project e2e "$smoke"
+}
+
+# run_current NAME TIER ARGUMENT...: runs vitest on the current engine and client.
+run_current() {
+  name=$1
+  current_tier=$2
+  shift 2
+  run_part "$name:current-engine" env SHOAL_TEST_TIER="$current_tier" SHOAL_TEST_ENGINE="$current_engine" \
+    SHOAL_TEST_CLIENT="$current_client" vitest run --reporter=default --reporter=./test/reporter.ts "$@"
 }
 
 # run_part NAME COMMAND...: runs the command and records its exit code and time for summary.ts.
@@ -182,7 +192,7 @@ if [ -z "$lacking" ]; then
   case $files in *e2e/attachable-networks*) prepare_compose ;; esac
   case $files in *bench/http/*) prepare_traefik ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
-  [ "$tier" = quick ] || run_on_current_engine
+  [ "$tier" = quick ] || run_on_current_engine "$@"
 else
   left_out "$engine_projects. $lacking"
 fi

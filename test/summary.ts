@@ -24,7 +24,7 @@ const slowestFiles = 10;
 
 /** In these projects a skipped test counts as failed, unless it lacks only ../shared. */
 const strictProjects = new Set(
-  ['integration', 'e2e'].flatMap((name) => [name, `${name}:current-engine`]),
+  ['integration', 'e2e', 'smoke'].flatMap((name) => [name, `${name}:current-engine`]),
 );
 
 function sum<T>(items: readonly T[], pick: (item: T) => number): number {
