@@ -147,6 +147,18 @@ export const knownOfEngines: readonly KnownProblem[] = [
     text: notDefined,
     reason: 'engines up to 27 have it',
   },
+  {
+    route: /^GET \/info$/,
+    at: /^\/RegistryConfig\/Mirrors$/,
+    text: 'must be array',
+    reason: 'Engine 28 sends null when it has no mirrors',
+  },
+  {
+    route: /^GET \/networks/,
+    at: /^(?:\/\*)?\/IPAM\/Config$/,
+    text: 'must be array',
+    reason: 'Engine 28 sends null for the networks host and none',
+  },
 ];
 
 /** Returns the API schema mismatches that are not in the accepted list, as unique strings. */
