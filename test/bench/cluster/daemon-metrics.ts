@@ -1,8 +1,8 @@
 import type { Host } from '../../integration/testbed/host.ts';
 
 /**
- * The metrics of a host's daemon, keyed like `shoal_store_rows{table="tasks"}`. Each scrape resets
- * the maximum gauges.
+ * The metrics of a host's daemon, keyed like `shoal_store_rows{table="tasks"}`, without the series
+ * of services.
  */
 export async function metricsOf(host: Host): Promise<ReadonlyMap<string, number>> {
   const sockets = await host.engine.exec('ss', ['-Hltnp']);
@@ -12,7 +12,8 @@ export async function metricsOf(host: Host): Promise<ReadonlyMap<string, number>
   const port = /127\.0\.0\.1:(\d+)/.exec(own.join('\n'))?.[1];
   if (port === undefined) throw new Error(`${host.name} serves no metrics`);
   const url = `http://127.0.0.1:${port}/metrics`;
-  const { stdout } = await host.engine.exec('curl', ['-sS', '-m', '20', url]);
+  const scrape = `curl -sS -m 60 ${url} | grep -v ^shoal_service_`;
+  const { stdout } = await host.engine.exec('sh', ['-c', scrape]);
   const samples = stdout.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
     samples.map((sample) => {

@@ -18,14 +18,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
-import { mean, median } from '../cost.ts';
+import { mean, median, pssKb } from '../cost.ts';
 import { BusyWatch, describeBusy, type BusyDaemon } from './busy.ts';
 import { metricsOf, tasksIn } from './daemon-metrics.ts';
 import { measureFailover } from './failover.ts';
 import {
   fillTo,
   firstLedMs,
-  mainThreadOf,
+  scrapable,
   untilHolds,
   untilIdle,
   untilManages,
@@ -121,19 +121,18 @@ async function compareWrites(tasks: number): Promise<number> {
   // A manager that was killed has to compile its code again, and filling has warmed up only one of the clusters.
   for (const cluster of [swarm, control])
     await writeRate(cluster, `warm-${String(tasks)}`, writeMs);
-  await mainThreadOf(leader);
   const sinceMs = Date.now();
   const { large, small } = await inTurns(async (cluster, turn) => {
     const name = `with-${String(tasks)}-${String(turn)}`;
     return (await writeRate(cluster, name, writeMs)).perSecond;
   });
-  const main = await mainThreadOf(leader);
+  const megabytes = (await pssKb(leader.node.pid)) / 1000;
   // Use the mean: a median would hide the rounds in which a large heap is garbage collected.
   const ratio = mean(large) / mean(small);
   show(
     tasks,
     `${mean(large).toFixed(0)} writes/s (${listed(large)}), control ${mean(small).toFixed(0)} (${listed(small)}), ratio ${ratio.toFixed(2)}; ` +
-      `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most, ${main.residentMb.toFixed(0)} MB`,
+      `leader's memory ${megabytes.toFixed(0)} MB`,
   );
   for (const daemon of await busy.measure(swarm.managers, sinceMs))
     show(tasks, describeBusy(daemon));
@@ -151,7 +150,7 @@ async function compareFailovers(tasks: number): Promise<void> {
     tasks,
     `leader killed: median ${median(large).toFixed(0)} ms (${listed(large)}), control ${median(small).toFixed(0)} ms (${listed(small)}), ratio ${ratio.toFixed(2)}`,
   );
-  for (const host of swarm.managers) expect(await tasksIn(host)).toBe(tasks);
+  for (const host of await scrapable(swarm)) expect(await tasksIn(host)).toBe(tasks);
   if (isFull) expect.soft(ratio, 'failover against the control').toBeLessThan(flat.failoverMax);
 }
 
@@ -171,7 +170,6 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
   const [tasks = 0] = sizes.slice(-1);
   const host = bed.host(managers + 1);
   const leader = await swarm.agreedLeader();
-  await mainThreadOf(leader);
   const token = await swarm.must(leader, 'swarm', 'join-token', '-q', 'manager');
   const address = ['--advertise-addr', host.address];
   const startMs = performance.now();
@@ -206,11 +204,9 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     writeRate(swarm, 'joining', limitMs, caughtUp.signal),
     begin(),
   ]);
-  const main = await mainThreadOf(leader);
   show(
     tasks,
-    `another manager has caught up after ${(tookMs / 1000).toFixed(1)} s, beside ${perSecond.toFixed(0)} writes/s, p99 ${p99Ms.toFixed(0)} ms; ` +
-      `leader's main thread late by ${main.latestMs.toFixed(0)} ms at most`,
+    `another manager has caught up after ${(tookMs / 1000).toFixed(1)} s, beside ${perSecond.toFixed(0)} writes/s, p99 ${p99Ms.toFixed(0)} ms`,
   );
   const daemons = await Promise.all([
     busy.measure(swarm.managers, sinceMs),

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Host } from '../../integration/testbed/host.ts';
 import type { Swarm } from '../../integration/testbed/swarm.ts';
+import { cpuMicros } from '../cost.ts';
 import { metricsOf, tasksIn } from './daemon-metrics.ts';
 import { measureWrites, type LoadResult } from './writes.ts';
 
@@ -28,11 +29,21 @@ function pendingService(name: string, replicas: number): unknown {
 }
 
 /**
+ * The managers to scrape: the followers, or a single manager. The leader exports series for every
+ * service, so with the services of the write rounds a scrape would block it for seconds.
+ */
+export async function scrapable(swarm: Swarm): Promise<readonly Host[]> {
+  const leader = await swarm.agreedLeader();
+  return swarm.managers.length === 1 ? [leader] : swarm.managers.filter((host) => host !== leader);
+}
+
+/**
  * Adds tasks until every manager's store holds `tasks` and their statuses are written.
  * @returns the duration in milliseconds
  */
 export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
-  const [via] = swarm.managers;
+  const hosts = await scrapable(swarm);
+  const [via] = hosts;
   if (via === undefined) throw new Error('a swarm has managers');
   const startMs = performance.now();
   const missing = tasks - (await tasksIn(via));
@@ -42,7 +53,7 @@ export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
     const answer = await swarm.api(via, 'POST', '/services/create', spec);
     if (answer.status !== 201) throw new Error(`not filled: ${answer.text}`);
   }
-  for (const host of swarm.managers) await untilHolds(host, tasks);
+  for (const host of hosts) await untilHolds(host, tasks);
   const tookMs = performance.now() - startMs;
   for (const host of swarm.managers) await untilIdle(host);
   return tookMs;
@@ -53,8 +64,7 @@ export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
  * a start.
  */
 export async function untilIdle(host: Host): Promise<void> {
-  const cpuSeconds = async (): Promise<number> =>
-    (await metricsOf(host)).get('process_cpu_seconds_total') ?? Number.NaN;
+  const cpuSeconds = async (): Promise<number> => (await cpuMicros(host.node.pid)) / 1e6;
   for (let busy = 1; busy > idleShare;) {
     const [before, startMs] = [await cpuSeconds(), performance.now()];
     await sleep(1000);
@@ -120,26 +130,4 @@ export async function writeRate(
   });
   if (result.failure !== undefined) throw new Error(`${round}: ${result.failure}`);
   return result;
-}
-
-/** Load figures of a daemon's main thread since the last metrics scrape. */
-export interface MainThread {
-  /**
-   * The longest event-loop delay in milliseconds, including garbage collection and other load on
-   * the machine.
-   */
-  readonly latestMs: number;
-  /** Garbage collection pauses since the daemon started, in milliseconds. */
-  readonly pausesMs: number;
-  readonly residentMb: number;
-}
-
-export async function mainThreadOf(host: Host): Promise<MainThread> {
-  const metrics = await metricsOf(host);
-  const pauses = [...metrics].filter(([name]) => name.startsWith('nodejs_gc_duration_seconds_sum'));
-  return {
-    latestMs: (metrics.get('nodejs_eventloop_lag_max_seconds') ?? Number.NaN) * 1000,
-    pausesMs: pauses.reduce((sum, [, seconds]) => sum + seconds * 1000, 0),
-    residentMb: (metrics.get('process_resident_memory_bytes') ?? Number.NaN) / 1e6,
-  };
 }
