@@ -37,7 +37,7 @@ test('services are exported only while the manager leads, with their stack as te
   fixture.service('web', { spec: newServiceSpec({ name: 'web', labels }) });
   elect(1, 1);
   expect(await scrape('shoal_service_replicas_running')).toEqual([
-    String.raw`shoal_service_replicas_running{service="web",stack="a\"} 1\nb"} 0`,
+    String.raw`shoal_service_replicas_running{service="web",stack="a\"} 1\nb",mode="replicated"} 0`,
   ]);
   elect(2, 2);
   expect(await scrape('shoal_service')).toEqual([]);
@@ -65,6 +65,7 @@ test('a job stays failed while its next run is active', async () => {
   elect(1, 1);
   expect((await scrape('shoal_job')).map((line) => line.replace(/\{.*\}/, ''))).toEqual([
     'shoal_job_active_runs 1',
+    'shoal_job_active_since_timestamp_seconds 1767225600',
     'shoal_job_skipped_runs_total 4',
     'shoal_job_last_run_failed 1',
     'shoal_job_last_success_timestamp_seconds 5',
