@@ -220,7 +220,8 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
     const log = await readFile(node.logPath, 'utf8');
     expect(log.match(`${nodeId}.*node is down`)?.[0]).toBeUndefined();
   }
-  expect(await tasksIn(host)).toBe(await tasksIn(leader));
+  // The measurements are over, so the leader can be scraped too.
+  for (const manager of [...swarm.managers, host]) expect(await tasksIn(manager)).toBe(tasks);
   const snapshots = (await metricsOf(host)).get('shoal_store_snapshots_total');
   // With fewer tasks the new manager may catch up from the Raft log, without a snapshot.
   if (tasks >= 500_000) expect(snapshots, 'snapshots that were sent').toBeGreaterThan(0);
