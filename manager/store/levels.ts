@@ -22,7 +22,23 @@ const levels: readonly Level[] = [
     story:
       'Secrets, configs, attachments, tunnel addresses and networks other than ingress; a new task changes the buckets of what it uses.',
   },
+  {
+    level: 3,
+    story: "Volumes with their homes, operations and backups; a service's volume settings.",
+  },
 ];
+
+/** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
+export const featureLevel = {
+  volumes: 3,
+} as const;
+
+export type Feature = keyof typeof featureLevel;
+
+/** True when every manager of the cluster supports `feature`. */
+export function hasFeature({ level }: { readonly level: number }, feature: Feature): boolean {
+  return level >= featureLevel[feature];
+}
 
 /** The oldest level that this version can apply. */
 export const oldestLevel: number = Math.min(...levels.map(({ level }) => level));

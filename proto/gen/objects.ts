@@ -1093,6 +1093,8 @@ export interface NodeDescription {
   readonly certificate: NodeCertificate | undefined;
   /** What the engine advertises with `node-generic-resources`. */
   readonly genericResources: readonly GenericResource[];
+  /** The node's release of Shoal, such as `0.3.0`. Empty before 0.3.0. */
+  readonly shoalVersion: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1123,6 +1125,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     encryptionError: fields.encryptionError ?? '',
     certificate: fields.certificate,
     genericResources: fields.genericResources ?? noItems,
+    shoalVersion: fields.shoalVersion ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1183,10 +1186,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeGenericResource(writer, item);
     writer.finish(mark);
   }
+  if (value.shoalVersion !== '') writer.string(194, value.shoalVersion);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1213,6 +1217,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     encryptionError: '',
     certificate: undefined,
     genericResources: noItems,
+    shoalVersion: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1302,6 +1307,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 194:
+        value.shoalVersion = reader.string('shoalVersion');
+        break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
     }
