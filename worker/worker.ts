@@ -31,6 +31,7 @@ import { imageServer, type ImageServer } from './executor/pushed/image-server.ts
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { auditDataPlane } from './network/audit.ts';
+import { connectionActivity } from './network/connection-activity.ts';
 import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts';
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
@@ -134,6 +135,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     executor,
     secrets: new TaskSecrets(parts.files, log, () => executor.node),
     endpointServer: ports,
+    connectionActivity: (pid, signal) => connectionActivity(parts.commands, pid, signal),
     journal,
     clock,
     random: random.fork('agent'),

@@ -661,6 +661,8 @@ export const limits = {
   bridgeSpareMs: 3000,
   /** Interval at which the connections of a draining task are counted. */
   connectionPollMs: 250,
+  /** A connection whose last request was answered this long ago counts as idle. */
+  connectionQuietMs: 1000,
   /**
    * Interval at which a node repeats its report of dead containers. Below conntrack's 30 s UDP
    * timeout.

@@ -1,4 +1,5 @@
 import { Wakeup } from '../../common/run/wakeup.ts';
+import type { ConnectionActivity } from '../../worker/network/connection-activity.ts';
 
 /** Stands in for the proxy's knowledge of which tasks have open connections. */
 export class OpenConnections {
@@ -8,6 +9,8 @@ export class OpenConnections {
   waiting = 0;
   /** While set, waiting for a task's connections to drain fails with this error. */
   failure: Error | undefined;
+  /** What `inspect` returns or throws. */
+  activity: ConnectionActivity | Error = 'idle';
   readonly #open = new Set<string>();
   readonly #closed = new Wakeup();
 
@@ -18,6 +21,11 @@ export class OpenConnections {
   close(taskId: string): void {
     this.#open.delete(taskId);
     this.#closed.notify();
+  }
+
+  async inspect(): Promise<ConnectionActivity> {
+    if (this.activity instanceof Error) throw this.activity;
+    return this.activity;
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {

@@ -23,6 +23,7 @@ import type { Executor } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../routing/liveness/peer-detector.ts';
+import type { DrainProbes } from './connection-drain.ts';
 import { EndpointApplier } from './endpoint-applier.ts';
 import type { MemberKey } from './endpoint-applier.ts';
 import type { IngressPorts } from './ingress-ports.ts';
@@ -61,6 +62,7 @@ export interface AgentParts {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
   readonly endpointServer: EndpointServer;
+  readonly connectionActivity: DrainProbes['activity'];
   /** The kernel's data plane and the DNS server. */
   readonly networkSinks: readonly NetworkSink[];
   /** Reconciles the node's networks for as long as the agent runs. */
@@ -131,6 +133,12 @@ export class Agent implements AsyncDisposable {
       executor: parts.executor,
       secrets: parts.secrets,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
+      isServed: (serviceId) => {
+        const { endpoints = [], members = [] } =
+          parts.journal.content.endpoints.get(serviceId) ?? {};
+        return endpoints.length > 0 || members.some(({ serving }) => serving);
+      },
+      activity: parts.connectionActivity,
       routed: ({ serviceId, taskId }, signal) =>
         this.whenRouted({ setId: serviceId, memberId: taskId }, signal),
       clock: parts.clock,

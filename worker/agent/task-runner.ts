@@ -9,7 +9,7 @@ import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
-import { ConnectionDrain } from './connection-drain.ts';
+import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
 import { stepTask } from '../task/step.ts';
 import type { ActionFailure, StateChange } from '../task/step.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
@@ -24,14 +24,9 @@ const defaultStopGraceMs = 10_000;
  */
 const engineRetryMs = 1_000;
 
-export interface TaskRunnerParts {
+export interface TaskRunnerParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
-  /**
-   * Resolves when the task has no open inbound connections. @throws ShoalError when the connections
-   * cannot be counted
-   */
-  readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   /** Limits how many containers are being created and started at once. */
@@ -81,7 +76,7 @@ export class TaskRunner {
     this.#parts = parts;
     this.#assignment = assignment;
     this.#status = status ?? newTaskStatus({ state: TaskState.assigned });
-    this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked }, assignment.taskId);
+    this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
   }
 
@@ -222,8 +217,13 @@ export class TaskRunner {
    * task.
    */
   async #mayStop(signal: AbortSignal): Promise<boolean> {
+    const { taskId, serviceId } = this.#assignment;
     const isReady = this.#isServing()
-      ? await this.#drain.wait(stopGraceMs(this.#assignment), signal)
+      ? await this.#drain.wait(
+          { taskId, serviceId, pid: this.#status.pid },
+          stopGraceMs(this.#assignment),
+          signal,
+        )
       : true;
     if (isReady && (await this.#stopRetry.wait(this.#kicked, signal))) return true;
     this.kick();

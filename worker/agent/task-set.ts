@@ -7,6 +7,7 @@ import { Semaphore } from '../../common/run/semaphore.ts';
 import type { Assignment, TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
+import type { DrainProbes } from './connection-drain.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
@@ -16,14 +17,9 @@ import type { TaskSecrets } from './task-secrets.ts';
  */
 const orphanRetryMs = 2_000;
 
-export interface TaskSetParts {
+export interface TaskSetParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
-  /**
-   * Resolves when the task has no open inbound connections. @throws ShoalError when the connections
-   * cannot be counted
-   */
-  readonly drained: (taskId: string, signal: AbortSignal) => Promise<void>;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;

@@ -155,6 +155,7 @@ class Rig {
       executor: this.executor,
       secrets: new TaskSecrets(this.files, this.log, () => ({ nodeId: 'n1', hostname: 'host' })),
       endpointServer: this.endpoints,
+      connectionActivity: () => this.endpoints.connections.inspect(),
       journal,
       deadBackends,
       clock: this.clock,
@@ -443,6 +444,24 @@ describe('an agent that starts again', () => {
 });
 
 describe('a stop', () => {
+  beforeEach(() => {
+    rig.endpoints.connections.activity = 'inFlight';
+  });
+
+  test('waits for idle connections only while another replica serves', async () => {
+    await rig.startAgent();
+    await rig.task('a');
+    await rig.task('b', 2);
+    rig.endpoints.connections.activity = 'idle';
+    rig.endpoints.connections.open('a');
+    await rig.want('a', TaskState.shutdown);
+    await rig.clock.advance(5_000);
+    expect(rig.executor.containers.get('a')?.state).toBe('running');
+    await rig.want('b', TaskState.shutdown);
+    await rig.clock.advance(250);
+    expect(rig.taskState('a')).toBe(TaskState.shutdown);
+  });
+
   test('waits for the endpoints to be applied, then for open connections', async () => {
     await rig.startAgent();
     await rig.task('a');

@@ -29,6 +29,8 @@ class Rig {
         hostname: 'host',
       })),
       drained: async () => undefined,
+      isServed: () => true,
+      activity: async () => 'idle',
       clock: this.clock,
       log: new KeptLog(),
       group: this.group,

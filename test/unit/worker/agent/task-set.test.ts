@@ -28,12 +28,15 @@ class Rig {
   readonly forgotten: string[] = [];
   readonly connections = new OpenConnections();
   readonly tasks: TaskSet;
+  isServed = true;
 
   constructor() {
     this.tasks = new TaskSet({
       executor: this.executor,
       secrets: new TaskSecrets(this.files, this.log, () => ({ nodeId: 'n1', hostname: 'host' })),
       drained: (taskId, signal) => this.connections.drained(taskId, signal),
+      isServed: () => this.isServed,
+      activity: () => this.connections.inspect(),
       clock: this.clock,
       log: this.log,
       group: this.group,
@@ -508,6 +511,21 @@ describe('a task with open connections', () => {
     await rig.clock.advance(1);
     expect(rig.executor.calls.at(-1)).toBe('stop a 3000');
     expect(rig.connections.waiting).toBe(0);
+  });
+
+  test.each([
+    ['idle', 250],
+    ['exchanging', 1_250],
+    ['inFlight', 10_000],
+    [new ShoalError('notFound', 'nsenter is not installed'), 10_000],
+  ] as const)('that are %s stops after %d ms if no other replica serves', async (activity, ms) => {
+    rig.isServed = false;
+    rig.connections.activity = activity;
+    await rig.assign('a', TaskState.shutdown, served);
+    await rig.clock.advance(ms - 1);
+    expect(rig.executor.calls).toEqual(['prepare a', 'start a']);
+    await rig.clock.advance(1);
+    expect(rig.executor.calls.at(-1)).toBe('stop a 10000');
   });
 
   test('that ends by itself meanwhile says so at once', async () => {
