@@ -18,6 +18,7 @@ import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newNodeTunnel, Table } from '../../proto/gen/objects.ts';
 import { networksBucket, nodesBucket } from '../store/buckets.ts';
 import { noDecision, type Decision } from '../store/decider.ts';
+import { hasFeature } from '../store/levels.ts';
 import { putOp, readBucket, readOf, take, type FacetKey } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -25,8 +26,6 @@ import { hostRanges, tunnelPool, usedSubnets } from './obstacles.ts';
 import { addressPools } from './plan-subnet.ts';
 import { subnetSpace, tunnelSpace } from './spaces.ts';
 
-/** The cluster level from which nodes have a tunnel address. */
-const tunnelLevel = 2;
 /** Prefix length of the tunnel address pool: enough for 4,094 nodes. */
 const poolPrefix = 20;
 const poolSize = subnetSize({ address: 0, prefix: poolPrefix });
@@ -46,7 +45,7 @@ const fallbackSpans: readonly AddressSpan[] = [
 
 /** True when the node needs a tunnel address and has none. */
 export function lacksTunnel(view: StoreView, node: NodeRow): boolean {
-  return view.level >= tunnelLevel && node.tunnel === undefined;
+  return hasFeature(view, 'networks') && node.tunnel === undefined;
 }
 
 /** Gives a tunnel address to each node that has none, in order of id. The first decision also chooses the cluster's pool. */

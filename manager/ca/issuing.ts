@@ -2,12 +2,9 @@ import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { newTrust, type Trust } from '../../proto/gen/managers.ts';
 import type { ClusterSpec } from '../../proto/gen/specs.ts';
-import { canManage } from '../store/levels.ts';
+import { nodeHasFeature } from '../store/levels.ts';
 import type { AuthorityRow, ClusterRow } from '../store/rows.ts';
 import { defaultNodeCertificateMs } from './templates.ts';
-
-/** The level of the first version whose nodes renew their certificates and follow a root rotation. */
-const renewalLevel = 2;
 
 /** The rows that certificates are issued from. */
 export interface IssuingState {
@@ -27,7 +24,7 @@ export function trustOf({ cluster: { lifecycle }, authority: { keys } }: Issuing
 /** The lifetime of a new certificate. A node that cannot renew gets at least the 90 days that its version expects. */
 export function validityFor(spec: ClusterSpec, levelMax: number): number {
   const wantedMs = certificateValidityMs(spec);
-  return canManage(levelMax, renewalLevel)
+  return nodeHasFeature(levelMax, 'certificateRotation')
     ? wantedMs
     : Math.max(wantedMs, defaultNodeCertificateMs);
 }
@@ -39,7 +36,8 @@ export function validityFor(spec: ClusterSpec, levelMax: number): number {
  * @throws ShoalError `failedPrecondition`
  */
 export function requireCanFollow({ authority }: IssuingState, levelMax: number): void {
-  if (authority.keys.rotation === undefined || canManage(levelMax, renewalLevel)) return;
+  if (authority.keys.rotation === undefined || nodeHasFeature(levelMax, 'certificateRotation'))
+    return;
   throw new ShoalError(
     'failedPrecondition',
     'the root CA is being rotated, and this node runs an older version of Shoal: upgrade it, or join with a new token after the rotation',

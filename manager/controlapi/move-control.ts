@@ -4,6 +4,7 @@ import type { MoveApi } from '../../common/ports/move-api.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../proto/http/moves.ts';
 import { putPlan, readRebalance } from '../orchestrator/rebalance/rebalance-ops.ts';
 import { planRebalance } from '../plan/rebalance-plan.ts';
+import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
 import type { CaParts } from './ca-update.ts';
 import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
@@ -65,7 +66,7 @@ export function rebalanceChange(
   refs: readonly string[],
   wallMs: number,
 ): Change<RebalanceReport> {
-  if (view.level < 2)
+  if (!hasFeature(view, 'moves'))
     throw new ShoalError(
       'levelTooLow',
       'a rebalance needs a newer version of Shoal on every manager: upgrade all managers, then try again',

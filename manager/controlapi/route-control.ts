@@ -11,6 +11,7 @@ import type { RouteDetails, RouteSummary } from '../../proto/http/routes.ts';
 import { routeReportsClient } from '../../proto/rpc/routes.ts';
 import { internalCaId, stateOf } from '../https/records.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
+import { hasFeature } from '../store/levels.ts';
 import { putOp } from '../store/ops.ts';
 import { routeSettingsOf, withDefaultPorts } from '../store/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -115,7 +116,7 @@ export class RouteControl implements RouteApi {
 }
 
 function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Change<RouteSettings> {
-  if (view.level < 2)
+  if (!hasFeature(view, 'routes'))
     throw new ShoalError(
       'levelTooLow',
       'route settings need a newer version of Shoal on every manager: upgrade all managers, then try again',

@@ -7,6 +7,7 @@ import { Facet, Table } from '../../proto/gen/objects.ts';
 import { PortProtocol, type RouteSettings, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { ingressNetwork } from '../allocator/attachments.ts';
 import { portSpace } from '../allocator/spaces.ts';
+import { hasFeature } from '../store/levels.ts';
 import { giveBack, readOf, take } from '../store/ops.ts';
 import { RouteLabel, routeLabelError } from '../store/route-labels.ts';
 import { portsOfRoute, routeSettingsOf } from '../store/routes.ts';
@@ -28,7 +29,7 @@ const tcpSpace = portSpace(PortProtocol.tcp);
  */
 export function guardPublishedPorts(view: StoreView, { id, before, after }: SpecChange): Read[] {
   const added = tcpPorts(after).difference(tcpPorts(before));
-  if (added.size === 0 || view.level < 2) return [];
+  if (added.size === 0 || !hasFeature(view, 'routes')) return [];
   const settings = routeSettingsOf(view);
   const shared = [settings.httpPort, settings.httpsPort].filter((port) => added.has(port));
   for (const port of shared) {

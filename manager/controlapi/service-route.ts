@@ -2,6 +2,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
 import { isJobSpec } from '../store/job.ts';
+import { hasFeature } from '../store/levels.ts';
 import {
   hasSameRouteLabels,
   parseRouteLabels,
@@ -28,7 +29,7 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   const route = parseRouteLabels(spec.labels);
   if (route !== undefined && isJobSpec(spec))
     throw routeLabelError(`label ${RouteLabel.host} cannot be used with a job`);
-  if (route !== undefined && view.level < 2) {
+  if (route !== undefined && !hasFeature(view, 'routes')) {
     throw new ShoalError(
       'levelTooLow',
       `label ${RouteLabel.host} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,

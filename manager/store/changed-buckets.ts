@@ -1,6 +1,7 @@
 import { Table, tableName } from '../../proto/gen/objects.ts';
 import { nodeBucket, referencesOf, serviceBucket } from './buckets.ts';
 import type { RowChange } from './changes.ts';
+import { hasFeature } from './levels.ts';
 import type { TaskRow } from './rows.ts';
 import { describeTable, tables, type DescribedTable } from './tables.ts';
 
@@ -29,6 +30,7 @@ export function parseBucket(name: string): BucketName | undefined {
 
 /** Returns the names of the buckets whose version `changes` advance at cluster level `level`. */
 export function changedBuckets(changes: readonly RowChange[], level: number): ReadonlySet<string> {
+  const countsReferences = hasFeature({ level }, 'referenceBuckets');
   const names = new Set<string>();
   for (const change of changes) {
     if (change.table !== Table.tasks) {
@@ -39,7 +41,7 @@ export function changedBuckets(changes: readonly RowChange[], level: number): Re
     addTaskBuckets(names, before, after);
     // Deleting a task does not change these buckets, so removing a network does not conflict with
     // the deletion of its last tasks.
-    if (level < 2 || before !== undefined || after === undefined) continue;
+    if (!countsReferences || before !== undefined || after === undefined) continue;
     for (const name of referencesOf(after.revision.spec)) names.add(name);
   }
   return names;

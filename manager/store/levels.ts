@@ -30,6 +30,34 @@ const levels: readonly Level[] = [
 
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
 export const featureLevel = {
+  /** Everything that the first release stores. */
+  base: 1,
+  apiTokens: 2,
+  attachments: 2,
+  autolock: 2,
+  balancing: 2,
+  /** Nodes renew their certificates and follow a rotation of the root CA. */
+  certificateRotation: 2,
+  containerOptions: 2,
+  doctor: 2,
+  fullTemplates: 2,
+  jobs: 2,
+  /** Drains that start a replacement first, and rebalancing. */
+  moves: 2,
+  /** Networks other than ingress, tunnel addresses, and ingress ports other than TCP. */
+  networks: 2,
+  pushedImages: 2,
+  /** A new task changes the buckets of the secrets, configs and networks that it uses. */
+  referenceBuckets: 2,
+  registryLogins: 2,
+  routes: 2,
+  /** Secrets and configs. */
+  secrets: 2,
+  /** A task with a `shoal.*` label needs a node that knows such labels. */
+  shoalLabels: 2,
+  startOrder: 2,
+  /** Numbers above 2^53 - 1 in a service's spec. */
+  wideIntegers: 2,
   volumes: 3,
 } as const;
 
@@ -38,6 +66,17 @@ export type Feature = keyof typeof featureLevel;
 /** True when every manager of the cluster supports `feature`. */
 export function hasFeature({ level }: { readonly level: number }, feature: Feature): boolean {
   return level >= featureLevel[feature];
+}
+
+/** True when the version of a node that reports `levelMax` has `feature`. */
+export function nodeHasFeature(levelMax: number, feature: Feature): boolean {
+  return canManage(levelMax, featureLevel[feature]);
+}
+
+/** The level that a stored value needs, given which features it uses. */
+export function levelNeeded(uses: Partial<Record<Feature, boolean>>): number {
+  const used = (Object.keys(uses) as Feature[]).filter((feature) => uses[feature]);
+  return Math.max(featureLevel.base, ...used.map((feature) => featureLevel[feature]));
 }
 
 /** The oldest level that this version can apply. */

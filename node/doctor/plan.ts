@@ -5,6 +5,7 @@ import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
+import { nodeHasFeature } from '../../manager/store/levels.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { ManagerPort, NodeInfo, Scope } from './judge/observation.ts';
@@ -75,7 +76,7 @@ function planNode(node: NodeView, name: string, ports: readonly ManagerPort[]): 
     name,
     isReady: state === NodeState.nodeReady,
     isDrained: node.spec.availability === NodeAvailability.drain,
-    isOld: description !== undefined && description.levelMax < 2,
+    isOld: description !== undefined && !nodeHasFeature(description.levelMax, 'doctor'),
     isUnreachableManager: node.manager?.reachable === false,
     dataPathAddress: parseIpv4(address) === undefined ? '' : address,
     encryptionError: description?.encryptionError ?? '',

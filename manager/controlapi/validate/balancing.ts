@@ -1,6 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { balancingOf, balancingProblem, isSameBalancing } from '../../store/balancing-labels.ts';
+import { hasFeature } from '../../store/levels.ts';
 
 /**
  * Validates the `shoal.lb.*` labels of a service.
@@ -16,7 +17,11 @@ export function checkBalancing(
   const problem = balancingProblem(labels, stored);
   if (problem !== undefined)
     throw new ShoalError('invalidSpec', problem, { fields: { field: 'Labels' } });
-  if (context.level >= 2 || balancingOf(labels) === undefined || isSameBalancing(labels, stored))
+  if (
+    hasFeature(context, 'balancing') ||
+    balancingOf(labels) === undefined ||
+    isSameBalancing(labels, stored)
+  )
     return;
   throw new ShoalError(
     'levelTooLow',

@@ -2,6 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dependenciesOf, dependsOnLabel, parseDependencies } from '../../store/dependency-label.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /**
@@ -17,7 +18,7 @@ export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: 
   if (typeof parsed === 'string') throw refusal(parsed);
   const cycle = findCycle(view, spec);
   if (cycle !== undefined) throw refusal(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
-  if (view.level >= 2 || parsed.length === 0) return;
+  if (hasFeature(view, 'startOrder') || parsed.length === 0) return;
   throw new ShoalError(
     'levelTooLow',
     `label ${dependsOnLabel} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,

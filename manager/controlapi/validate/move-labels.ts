@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { hasFeature } from '../../store/levels.ts';
 import {
   asksToRebalance,
   drainLabel,
@@ -33,7 +34,8 @@ export function checkMoveLabels(
       { fields: { field: 'Labels' } },
     );
   }
-  if (level >= 2 || !asksToRebalance(spec) || !isChanged(rebalanceLabel)) return;
+  if (hasFeature({ level }, 'moves') || !asksToRebalance(spec) || !isChanged(rebalanceLabel))
+    return;
   throw new ShoalError(
     'levelTooLow',
     `label ${rebalanceLabel} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,

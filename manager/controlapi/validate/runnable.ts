@@ -7,6 +7,7 @@ import { needsFullTemplates, SpecTemplates } from '../../../common/pure/template
 import { utf8Length } from '../../../common/pure/utf8.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isCapability, isSignal, isUlimit } from './linux-names.ts';
 import { mountProblems } from './mounts.ts';
@@ -40,7 +41,7 @@ export function checkRunnable(view: View, spec: ServiceSpec, current?: ServiceSp
     throw new ShoalError('invalidSpec', message, { fields: { field: `TaskTemplate.${field}` } });
   const needsLevel = (each: ServiceSpec | undefined): boolean =>
     each !== undefined && needsFullTemplates(each.task?.container, each.labels);
-  if (view.level < 2 && needsLevel(spec) && !needsLevel(current)) {
+  if (!hasFeature(view, 'fullTemplates') && needsLevel(spec) && !needsLevel(current)) {
     throw new ShoalError(
       'levelTooLow',
       'templates with functions, conditions or variables need a newer version of Shoal on every manager: upgrade all managers, then try again',

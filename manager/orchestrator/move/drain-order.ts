@@ -7,6 +7,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { asksToStopFirst, drainLabel } from '../../store/move-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -26,7 +27,7 @@ export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string
   const { spec } = current;
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
-  if (view.level < 2) return 'a manager runs an older version of Shoal';
+  if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
   if (asksToStopFirst(spec)) return `label ${drainLabel}=stop-first`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';

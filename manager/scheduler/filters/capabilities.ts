@@ -5,6 +5,7 @@ import { fileReferences } from '../../../common/pure/file-references.ts';
 import { needsFullTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
 import { hasContainerOptions } from '../../store/container-options.ts';
@@ -40,7 +41,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
-  if (view.level >= 2 && labels.some((name) => name.startsWith('shoal.')))
+  if (hasFeature(view, 'shoalLabels') && labels.some((name) => name.startsWith('shoal.')))
     needed.push(Capability.labels);
   const isTemplated = fileReferences(container).some(
     ({ kind, id }) =>

@@ -1,6 +1,7 @@
 import { Facet, type ApiToken } from '../../../proto/gen/objects.ts';
 import { newApiTokenSpec, type ApiTokenSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
+import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -23,7 +24,7 @@ export function digestKey(digest: string): string {
 
 export const apiTokens: TableDescription<ApiTokenRow, ApiToken> = plainTable({
   kind: 'apiToken',
-  level: 2,
+  level: featureLevel.apiTokens,
   facets: [
     {
       facet: Facet.spec,

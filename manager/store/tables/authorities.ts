@@ -4,13 +4,14 @@ import {
   type Authority,
   type AuthorityKeys,
 } from '../../../proto/gen/objects.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { AuthorityRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const authorities: TableDescription<AuthorityRow, Authority> = plainTable({
   kind: 'authority',
-  level: 1,
+  level: featureLevel.base,
   isSingle: true,
   facets: [
     {
@@ -21,9 +22,10 @@ export const authorities: TableDescription<AuthorityRow, Authority> = plainTable
       versionProperty: 'lifecycleVersion',
       empty: newAuthorityKeys,
       levelOf: (keys: AuthorityKeys) =>
-        keys.rotation !== undefined || keys.crossSignedDer.length > 0 || keys.unlockKey !== ''
-          ? 2
-          : 1,
+        levelNeeded({
+          certificateRotation: keys.rotation !== undefined || keys.crossSignedDer.length > 0,
+          autolock: keys.unlockKey !== '',
+        }),
     },
   ],
 });

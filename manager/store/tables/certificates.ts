@@ -4,6 +4,7 @@ import {
   type Certificate,
   type CertificateState,
 } from '../../../proto/gen/objects.ts';
+import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -20,7 +21,7 @@ export interface CertificateRow {
 
 export const certificates: TableDescription<CertificateRow, Certificate> = plainTable({
   kind: 'certificate',
-  level: 2,
+  level: featureLevel.routes,
   facets: [
     {
       facet: Facet.lifecycle,

@@ -5,13 +5,14 @@ import {
   type ClusterLifecycle,
 } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, type ClusterSpec } from '../../../proto/gen/specs.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { ClusterRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
   kind: 'cluster',
-  level: 1,
+  level: featureLevel.base,
   isSingle: true,
   facets: [
     {
@@ -22,12 +23,11 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       versionProperty: 'specVersion',
       empty: newClusterSpec,
       levelOf: (spec: ClusterSpec) =>
-        spec.routes !== undefined ||
-        spec.forceRotate > 0 ||
-        spec.forceRotateDigits !== '' ||
-        spec.longNodeCertExpiryMs > 0
-          ? 2
-          : 1,
+        levelNeeded({
+          routes: spec.routes !== undefined,
+          certificateRotation:
+            spec.forceRotate > 0 || spec.forceRotateDigits !== '' || spec.longNodeCertExpiryMs > 0,
+        }),
     },
     {
       facet: Facet.lifecycle,
@@ -36,7 +36,8 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
       empty: newClusterLifecycle,
-      levelOf: ({ nextRootPem }: ClusterLifecycle) => (nextRootPem === '' ? 1 : 2),
+      levelOf: ({ nextRootPem }: ClusterLifecycle) =>
+        levelNeeded({ certificateRotation: nextRootPem !== '' }),
     },
   ],
 });

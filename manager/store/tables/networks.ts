@@ -1,15 +1,16 @@
 import { Facet, type Network, type NetworkAllocation } from '../../../proto/gen/objects.ts';
 import { newNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NetworkRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const networks: TableDescription<NetworkRow, Network> = plainTable({
   kind: 'network',
-  level: 1,
+  level: featureLevel.base,
   // At cluster level 1 the only network is the ingress network created at init.
-  createLevel: 2,
+  createLevel: featureLevel.networks,
   facets: [
     {
       facet: Facet.spec,
@@ -18,7 +19,7 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newNetworkSpec,
-      levelOf: ({ ipRange }: NetworkSpec) => (ipRange === '' ? 1 : 2),
+      levelOf: ({ ipRange }: NetworkSpec) => levelNeeded({ networks: ipRange !== '' }),
     },
     {
       facet: Facet.network,
@@ -27,7 +28,7 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'allocation',
       versionProperty: 'networkVersion',
       isDeletable: true,
-      levelOf: ({ guarded }: NetworkAllocation) => (guarded ? 2 : 1),
+      levelOf: ({ guarded }: NetworkAllocation) => levelNeeded({ networks: guarded }),
     },
   ],
   keys: (row) => [nameKey(row.spec.name)],

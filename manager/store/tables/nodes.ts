@@ -8,13 +8,14 @@ import {
   type NodeDescription,
 } from '../../../proto/gen/objects.ts';
 import { newNodeSpec } from '../../../proto/gen/specs.ts';
+import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NodeRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const nodes: TableDescription<NodeRow, Node> = plainTable({
   kind: 'node',
-  level: 1,
+  level: featureLevel.base,
   facets: [
     {
       facet: Facet.spec,
@@ -30,7 +31,7 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       field: 'network',
       property: 'tunnel',
       versionProperty: 'networkVersion',
-      level: 2,
+      level: featureLevel.networks,
       isDeletable: true,
     },
     {

@@ -4,6 +4,7 @@ import {
   type PushedImage,
   type PushedImageSpec,
 } from '../../../proto/gen/objects.ts';
+import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -26,7 +27,7 @@ export function imageIdKey(imageId: string): string {
 
 export const pushedImages: TableDescription<PushedImageRow, PushedImage> = plainTable({
   kind: 'pushedImage',
-  level: 2,
+  level: featureLevel.pushedImages,
   facets: [
     {
       facet: Facet.spec,

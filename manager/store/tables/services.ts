@@ -3,6 +3,7 @@ import { Facet, newService, type Service, type ServiceJob } from '../../../proto
 import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
@@ -13,7 +14,7 @@ import { isJobSpec, withRunTimes } from '../job.ts';
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
 export const services: TableDescription<ServiceRow, Service> = {
   kind: 'service',
-  level: 1,
+  level: featureLevel.base,
   facets: [
     {
       facet: Facet.spec,
@@ -25,7 +26,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     {
       facet: Facet.desired,
       kind: 'serviceJob',
-      level: 2,
+      level: featureLevel.jobs,
       version: (row) => row.desiredVersion,
       put: (row, job: ServiceJob, at) => ({
         ...row,
@@ -36,7 +37,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     plainFacet({
       facet: Facet.status,
       kind: 'serviceRebalance',
-      level: 2,
+      level: featureLevel.moves,
       property: 'rebalance',
       versionProperty: 'statusVersion',
     }),
@@ -61,7 +62,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       isDeletable: true,
     }),
   ],
-  levelOf: ({ spec }) => (spec === undefined ? 1 : specLevel(spec)),
+  levelOf: ({ spec }) => (spec === undefined ? featureLevel.base : specLevel(spec)),
   references: (row) => referencesOf(row.current.spec),
   keys: (row) => [
     nameKey(row.current.spec.name),
@@ -152,15 +153,21 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
   };
 }
 
-/** Managers of level 1 refuse networks and ingress ports other than TCP, and would ignore secrets and configs. */
+/** The level that a spec needs. An older manager would refuse or ignore these parts of it. */
 function specLevel(spec: ServiceSpec): number {
-  if (isJobSpec(spec) || hasWideInteger(spec) || hasContainerOptions(spec.task)) return 2;
-  if (spec.route !== undefined || spec.task?.container?.pushedImage === true) return 2;
   const hasNewPort = spec.endpoint?.ports.some(
     ({ publishMode, protocol }) =>
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
   );
-  return hasNewPort === true || referencesOf(spec).length > 0 ? 2 : 1;
+  return levelNeeded({
+    containerOptions: hasContainerOptions(spec.task),
+    jobs: isJobSpec(spec),
+    networks: hasNewPort === true,
+    pushedImages: spec.task?.container?.pushedImage === true,
+    referenceBuckets: referencesOf(spec).length > 0,
+    routes: spec.route !== undefined,
+    wideIntegers: hasWideInteger(spec),
+  });
 }
 
 /** True when a number of the spec exceeds 2^53 - 1: managers of level 1 would ignore its digits. */

@@ -1,6 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newTaskAddress, Table } from '../../../proto/gen/objects.ts';
 import type { Task, TaskDesired, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import type { SpecRevisionRow, TaskRow } from '../rows.ts';
 import { versionIn, type RowLookup, type TableDescription } from '../table-description.ts';
 import {
@@ -16,13 +17,13 @@ import {
 /** Task rows are flat to save memory (task-row.ts), and have an index of their own (task-index.ts). */
 export const tasks: TableDescription<TaskRow, Task> = {
   kind: 'task',
-  level: 1,
+  level: featureLevel.base,
   facets: [
     {
       facet: Facet.desired,
       kind: 'taskDesired',
       version: (row) => row.desiredVersion,
-      levelOf: (value: TaskDesired) => (value.move === undefined ? 1 : 2),
+      levelOf: (value: TaskDesired) => levelNeeded({ moves: value.move !== undefined }),
       put: putTaskDesired,
     },
     {
@@ -30,7 +31,8 @@ export const tasks: TableDescription<TaskRow, Task> = {
       kind: 'taskPlacement',
       isDeletable: true,
       version: (row) => row.placementVersion,
-      levelOf: (value: TaskPlacement) => (value.genericResources.length > 0 ? 2 : 1),
+      levelOf: (value: TaskPlacement) =>
+        levelNeeded({ containerOptions: value.genericResources.length > 0 }),
       put: (row, value: TaskPlacement | undefined, at, lookup) =>
         putTaskPlacement(row, value && internPlacement(lookup, value), at),
     },
