@@ -1,6 +1,6 @@
 import { Command, CommanderError, Option } from 'commander';
 
-import { packageVersion } from '../common/platform/package-version.ts';
+import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
 import { addAccessVerbs } from './access-verbs.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
 import { describeCommand } from './describe-command.ts';
@@ -74,11 +74,12 @@ export function buildProgram(ports: ProgramPorts): Program {
         'context to use; else SHOAL_CONTEXT or the current one',
       ).conflicts('host'),
     )
-    .option('-v, --version', 'print the version')
+    .option('-v, --version', 'print the version and the commit')
     .addHelpText('after', exitCodeHelp)
     .hook('preAction', (_, command) => checkFormatOption(command))
     .on('option:version', () => {
-      ports.out(`shoal ${packageVersion()}\n`);
+      const commit = packageCommit();
+      ports.out(`shoal ${packageVersion()}${commit === undefined ? '' : ` (commit ${commit})`}\n`);
       throw new CommanderError(0, 'commander.version', '');
     });
   const run: RunBody = (body) => ports.run(program.opts<Target>(), body);

@@ -1,7 +1,8 @@
+import { textAt } from '../render/json-fields.ts';
 import { renderNodeList, sortNodes } from '../render/node-list.ts';
 import { readNode } from '../render/views.ts';
 import type { CommandContext } from './context.ts';
-import { askList, getInfo, printJson } from './resources.ts';
+import { askList, getInfo, isNotFound, printJson } from './resources.ts';
 
 export interface NodeLsFlags {
   readonly quiet?: boolean;
@@ -30,5 +31,21 @@ export async function runNodeLs(
     return;
   }
   const { nodeId } = await getInfo(context, signal);
-  context.out(renderNodeList(nodes, nodeId, flags.format));
+  const versions = await nodeVersions(context, signal);
+  const listed = nodes.map((node) => ({ ...node, shoalVersion: versions.get(node.id) ?? '' }));
+  context.out(renderNodeList(listed, nodeId, flags.format));
+}
+
+/** Shoal's version by node id. Empty if the daemon is older than 0.3.0, which lacks the route. */
+async function nodeVersions(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  try {
+    const answer = await askList(context, '/shoal/node-versions', {}, signal);
+    return new Map(answer.map((node) => [textAt(node, 'ID'), textAt(node, 'Version')]));
+  } catch (error) {
+    if (isNotFound(error)) return new Map();
+    throw error;
+  }
 }

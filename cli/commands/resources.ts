@@ -63,6 +63,7 @@ export type ListPath =
   | '/secrets'
   | '/configs'
   | '/shoal/images'
+  | '/shoal/node-versions'
   | '/shoal/registries'
   | '/shoal/tokens';
 

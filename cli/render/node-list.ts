@@ -3,7 +3,15 @@ import { renderTable } from './table.ts';
 import { capitalize, compareNatural } from './text.ts';
 import type { NodeView } from './views.ts';
 
-const header = ['ID  ', 'HOSTNAME', 'STATUS', 'AVAILABILITY', 'MANAGER STATUS', 'ENGINE VERSION'];
+const header = [
+  'ID  ',
+  'HOSTNAME',
+  'STATUS',
+  'AVAILABILITY',
+  'MANAGER STATUS',
+  'ENGINE VERSION',
+  'SHOAL VERSION',
+];
 const headers = {
   ID: 'ID',
   Self: '',
@@ -12,14 +20,19 @@ const headers = {
   Availability: 'AVAILABILITY',
   ManagerStatus: 'MANAGER STATUS',
   EngineVersion: 'ENGINE VERSION',
+  ShoalVersion: 'SHOAL VERSION',
 };
+
+interface ListedNode extends NodeView {
+  readonly shoalVersion: string;
+}
 
 /**
  * The table of `node ls`, sorted by host name.
  * @param selfId the id of the node that the CLI is connected to, which is marked with `*`.
  */
 export function renderNodeList(
-  nodes: readonly NodeView[],
+  nodes: readonly ListedNode[],
   selfId: string,
   format?: string,
 ): string {
@@ -34,11 +47,11 @@ export function renderNodeList(
 }
 
 /** Sorts nodes by host name in natural order. */
-export function sortNodes(nodes: readonly NodeView[]): readonly NodeView[] {
+export function sortNodes<Node extends NodeView>(nodes: readonly Node[]): readonly Node[] {
   return nodes.toSorted((left, right) => compareNatural(left.hostname, right.hostname));
 }
 
-function nodeRow(node: NodeView, selfId: string): Row {
+function nodeRow(node: ListedNode, selfId: string): Row {
   const fields = {
     ID: node.id,
     Self: node.id === selfId,
@@ -47,11 +60,12 @@ function nodeRow(node: NodeView, selfId: string): Row {
     Availability: capitalize(node.availability),
     ManagerStatus: managerText(node),
     EngineVersion: node.engineVersion,
+    ShoalVersion: node.shoalVersion,
   };
   return { fields };
 }
 
-function nodeCells(node: NodeView, selfId: string): readonly string[] {
+function nodeCells(node: ListedNode, selfId: string): readonly string[] {
   return [
     `${node.id} ${node.id === selfId ? '*' : ' '}`,
     node.hostname,
@@ -59,6 +73,7 @@ function nodeCells(node: NodeView, selfId: string): readonly string[] {
     capitalize(node.availability),
     managerText(node),
     node.engineVersion,
+    node.shoalVersion,
   ];
 }
 

@@ -19,6 +19,25 @@ export function packageVersion(): string {
   return 'unknown';
 }
 
+/**
+ * Returns the abbreviated commit that this program was built from, or that its checkout is at.
+ * Undefined if it is unknown, as in a source archive.
+ */
+export function packageCommit(): string | undefined {
+  const fs = process.getBuiltinModule('node:fs');
+  // The built client is `build/cli/shoal.cjs`, and the build records its commit in `build/COMMIT`.
+  const recorded = new URL('../COMMIT', import.meta.url);
+  if (fs.existsSync(recorded)) return fs.readFileSync(recorded, 'utf8').trim() || undefined;
+  // With `--git-dir`, git does not search the parent directories, which may be another repository.
+  const git = process
+    .getBuiltinModule('node:url')
+    .fileURLToPath(new URL('../../.git', import.meta.url));
+  const { status, stdout } = process
+    .getBuiltinModule('node:child_process')
+    .spawnSync('git', ['--git-dir', git, 'rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' });
+  return status === 0 ? stdout.trim() : undefined;
+}
+
 function isManifest(value: unknown): value is { readonly version: string } {
   return (
     typeof value === 'object' &&

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { build, type Plugin, type RolldownOutput } from 'rolldown';
 
+import { packageCommit } from '../../common/platform/package-version.ts';
 import { bundleDashboard } from './dashboard/dashboard.ts';
 import { licenseNotices } from './licenses.ts';
 
@@ -27,6 +28,7 @@ export async function bundleAll(directory: string): Promise<void> {
   const modules = outputs.flatMap(({ output: [chunk] }) => chunk.moduleIds);
   modules.push(...(await writeDashboard(join(directory, 'dashboard'))));
   await writeFile(join(directory, 'LICENSES.txt'), await licenseNotices(modules));
+  await writeFile(join(directory, 'COMMIT'), `${packageCommit() ?? ''}\n`);
 }
 
 /** Returns the bundled modules. */

@@ -6,6 +6,8 @@ import { ShoalError } from '../../common/pure/errors.ts';
  */
 interface Level {
   readonly level: number;
+  /** The release that introduced the level. */
+  readonly release: string;
   /** What this level adds to the previous one. */
   readonly story: string;
 }
@@ -14,16 +16,19 @@ interface Level {
 const levels: readonly Level[] = [
   {
     level: 1,
+    release: '0.1.0',
     story:
       'Clusters, authorities, nodes, services, networks and tasks; reads, claims, terms and buckets.',
   },
   {
     level: 2,
+    release: '0.2.0',
     story:
       'Secrets, configs, attachments, tunnel addresses and networks other than ingress; a new task changes the buckets of what it uses.',
   },
   {
     level: 3,
+    release: '0.3.0',
     story: "Volumes with their homes, operations and backups; a service's volume settings.",
   },
 ];
@@ -71,6 +76,14 @@ export function hasFeature({ level }: { readonly level: number }, feature: Featu
 /** True when the version of a node that reports `levelMax` has `feature`. */
 export function nodeHasFeature(levelMax: number, feature: Feature): boolean {
   return canManage(levelMax, featureLevel[feature]);
+}
+
+/** The release that a node runs. Nodes before 0.3.0 report none, but each of those releases had its own level. */
+export function releaseOf(node: {
+  readonly shoalVersion: string;
+  readonly levelMax: number;
+}): string {
+  return node.shoalVersion || (levels.find(({ level }) => level === node.levelMax)?.release ?? '');
 }
 
 /** The level that a stored value needs, given which features it uses. */

@@ -143,6 +143,7 @@ async function serve(
   const engineSocket = new EngineSocket(config.engineSocket);
   await using node: Node = new Node({
     ...shared,
+    version,
     interfaces: networkInterfaces,
     paths: root.paths,
     room,

@@ -40,6 +40,8 @@ export interface RoleHostParts {
   readonly net: ClusterNet;
   readonly nets: ClusterNets;
   readonly hostname: string;
+  /** Shoal's version, which the node reports. */
+  readonly version: string;
   /** `--advertise-addr` of the daemon; empty if it was not given. */
   readonly advertise: string;
   /** `--managers`: manager addresses (host:port) to try besides the address book. */
@@ -121,6 +123,7 @@ export async function startHostWorker(
       ...host.describe(),
       levelMin: oldestLevel,
       levelMax: newestLevel,
+      shoalVersion: parts.version,
     }),
   });
   const changed = (): void => {

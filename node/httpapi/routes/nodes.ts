@@ -1,6 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
@@ -26,7 +27,7 @@ const roles: Partial<Record<Route['method'], Route['role']>> = {
   POST: 'operator',
 };
 
-/** The `/nodes` routes: list, inspect, update and remove. */
+/** The `/nodes` routes: list, inspect, update and remove; and each node's version, for which Docker's Node has no field. */
 export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
@@ -42,6 +43,16 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
       const filters = withFilterValues(withRoles, 'membership', ['accepted', 'pending']);
       const nodes = await control.cluster().listNodes(context, filters);
       return lists.reply(nodes, (node) => JSON.stringify(writeNode(node)), request.signal);
+    }),
+    route('GET', '/shoal/node-versions', async ({ context }) => {
+      const nodes = await control.cluster().listNodes(context, new Map());
+      return jsonReply(
+        200,
+        [...nodes].map(({ meta, status: { description } }) => ({
+          ID: meta.id,
+          Version: description === undefined ? '' : releaseOf(description),
+        })),
+      );
     }),
     route('GET', '/nodes/:id', async ({ params, context }) => {
       const node = await control.cluster().getNode(context, params['id'] ?? '');

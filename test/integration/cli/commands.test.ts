@@ -105,6 +105,18 @@ describe('swarm verbs', () => {
     expect((await shoal('node', 'ls', '-q')).out).toBe('n1aaaaaaaaaaaaaaaaaaaaaaa\n');
   });
 
+  test('node ls shows versions, and works with a daemon that knows none', async () => {
+    const id = 'n1aaaaaaaaaaaaaaaaaaaaaaa';
+    const list = (): ReturnType<typeof shoal> =>
+      shoal('node', 'ls', '--format', '{{.Hostname}}={{.ShoalVersion}}');
+    daemon
+      .answer('GET /nodes', { json: [nodeJson({ id, hostname: 'box' })] })
+      .answer('GET /info', { json: infoJson() });
+    expect(await list()).toMatchObject({ code: 0, out: 'box=\n' });
+    daemon.answer('GET /shoal/node-versions', { json: [{ ID: id, Version: '0.2.0' }] });
+    expect(await list()).toMatchObject({ code: 0, out: 'box=0.2.0\n' });
+  });
+
   test('status of a manager shows services and problems', async () => {
     daemon
       .answer('GET /info', { json: infoJson() })

@@ -25,6 +25,7 @@ test('the tarball holds the built programs, which load without any other package
     'CHANGELOG.md',
     'LICENSE',
     'README.md',
+    'build/COMMIT',
     'build/LICENSES.txt',
     'build/cli/age.js',
     'build/cli/shoal.cjs',
@@ -50,7 +51,11 @@ test('the tarball holds the built programs, which load without any other package
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     version: string;
   };
-  expect(run('cli/shoal', ['--version'], folder.path)).toBe(`shoal ${version}\n`);
+  const commit = run('git', ['rev-parse', '--short=8', 'HEAD'], root).trim();
+  for (const installed of [folder.path, root])
+    expect(run('cli/shoal', ['--version'], installed)).toBe(
+      `shoal ${version} (commit ${commit})\n`,
+    );
   expect(run('cli/shoal', ['daemon', '--help'], folder.path)).toContain('--data-root');
   // The age library refuses the key before the command connects to anything.
   const backup = ['-H', `unix://${folder.path}/none.sock`, 'backup', '-r', 'age1x', 'file'];

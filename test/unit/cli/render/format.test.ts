@@ -40,7 +40,10 @@ test('only a table indents earlier tasks', () => {
 });
 
 test('nodes know which one was asked', () => {
-  const nodes = ['a', 'b'].map((id) => readNode(nodeJson({ id, hostname: id })));
+  const nodes = ['a', 'b'].map((id) => ({
+    ...readNode(nodeJson({ id, hostname: id })),
+    shoalVersion: '',
+  }));
   expect(renderNodeList(nodes, 'b', '{{.ID}}{{if .Self}}*{{end}}')).toBe('a\nb*\n');
 });
 

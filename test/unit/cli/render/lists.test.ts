@@ -119,7 +119,10 @@ test('a task whose time is unknown has a state without an age', () => {
 });
 
 test('node ls', async () => {
-  const text = renderNodeList(nodes.map(readNode), 'n1aaaaaaaaaaaaaaaaaaaaaaa');
+  const text = renderNodeList(
+    nodes.map((node) => ({ ...readNode(node), shoalVersion: '0.3.0' })),
+    'n1aaaaaaaaaaaaaaaaaaaaaaa',
+  );
   await expectGolden(text, 'cli/node-ls.txt');
 });
 

@@ -38,6 +38,7 @@ async function newNode(
   const log = new KeptLog();
   await disk.makeDirectory('/root');
   const node = new Node({
+    version: '0.0.0',
     hostname: 'n1',
     advertise: '',
     defaultAdvertise: '',
