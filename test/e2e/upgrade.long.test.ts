@@ -1,64 +1,79 @@
-// Upgrades three managers and a worker on real hosts from the first release, one at a time, while a published service takes requests.
-// The steps share the hosts and run in order.
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+// Upgrades three managers and a worker on real hosts from each earlier release, one at a time, while a published service takes requests.
+// The steps of one release share the hosts and run in order. `-t 0.2.0` selects one release.
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import { packageVersion } from '../../common/platform/package-version.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
+import { proxyProtocol } from '../../worker/proxy/channel.ts';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { hasRelease, releases, unpackRelease, type Release } from '../lib/releases.ts';
 import { outputOf } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
 import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
 
-const release = '6dc9ade';
-const root = resolve(import.meta.dirname, '..', '..');
-const hasRelease =
-  spawnSync('git', ['-C', root, 'cat-file', '-e', `${release}^{commit}`]).status === 0;
-if (!hasRelease)
-  console.log(`The upgrade test is skipped: the git history lacks commit ${release}.`);
-
 const port = 8080;
 const secret = { Name: 'key', Data: btoa('hunter2') };
+const refused = [1, expect.stringContaining('upgrade all managers')];
 let directory: string;
 let bed: Testbed;
 let swarm: Swarm;
 let life: Endurance;
 let containers: readonly string[];
-let writes = 0;
+let writes: number;
+/** True if the release's proxy speaks another protocol, so that an upgrade replaces it. */
+let isProxyReplaced: boolean;
 const traffic = new Map<Host, Traffic>();
 /** The period in which each host's proxy was being replaced, when requests may fail. */
 const outages = new Map<Host, Outage>();
 
-describe.runIf(hasRelease)('an upgrade from the first release', () => {
-  beforeAll(startOldCluster);
+for (const release of releases) {
+  if (!hasRelease(release))
+    console.log(`An upgrade test is skipped: the git history lacks commit ${release.commit}.`);
+  describe.runIf(hasRelease(release))(`an upgrade from ${release.version}`, () => {
+    beforeAll(async () => {
+      await startOldCluster(release);
+    });
 
-  afterAll(async () => {
-    for (const requests of traffic.values()) await requests.stop();
-    await bed[Symbol.asyncDispose]();
-    await rm(directory, { recursive: true });
+    afterAll(async () => {
+      for (const requests of traffic.values()) await requests.stop();
+      traffic.clear();
+      outages.clear();
+      await bed[Symbol.asyncDispose]();
+      await rm(directory, { recursive: true });
+    });
+
+    managerSteps(release);
+    if (release.level === 1) levelOneWorkerSteps();
+    else levelTwoWorkerSteps();
+    workerSteps();
+    if (release.level === 1) oldBridgeSteps();
+    upgradedSteps();
   });
+}
 
-  managerSteps();
-  workerSteps();
-  upgradedSteps();
-});
-
-function managerSteps(): void {
+function managerSteps(release: Release): void {
   test('a new manager agrees with an old leader, and refuses new features', async () => {
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
-    const { code, stderr } = await bed
-      .host(2)
-      .docker('network', 'create', '-d', 'overlay', 'early');
-    expect([code, stderr]).toEqual([1, expect.stringContaining('upgrade all managers')]);
+    const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
+    expect([network.code, network.stderr]).toEqual(release.level === 1 ? refused : [0, '']);
+  });
+
+  test('node ls shows which node is upgraded', async () => {
+    const { version } = release;
+    await untilVersions(bed.host(2), [version, packageVersion(), version, version]);
+    // An old manager knows no versions, and still lists the nodes.
+    expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
 
   test('an old manager agrees with a new leader', async () => {
@@ -67,15 +82,17 @@ function managerSteps(): void {
     if ((await swarm.agreedLeader()) === old) await restart(old);
     expect(await swarm.agreedLeader()).not.toBe(old);
     await expectAgreement();
-    expect((await bed.host(1).api('POST', '/secrets/create', secret)).status).toBe(400);
+    const { status } = await bed
+      .host(1)
+      .api('POST', '/secrets/create', { ...secret, Name: 'early' });
+    expect(status).toBe(release.level === 1 ? 400 : 201);
+    expect(await levelEvents()).toBe('');
   });
 
   test('the level rises with the last manager, and a follower takes a config of 1000 KB', async () => {
     await upgrade(bed.host(3));
-    await until(
-      'a secret can be created',
-      async () => (await bed.host(1).api('POST', '/secrets/create', secret)).status === 201,
-    );
+    await until('the level rises', async () => (await levelEvents()).endsWith(String(newestLevel)));
+    expect((await bed.host(1).api('POST', '/secrets/create', secret)).status).toBe(201);
     const leader = await swarm.agreedLeader();
     const follower = bed.host((leader.number % 3) + 1);
     const Data = Buffer.alloc(1000 * 1024 - 1, 'c').toString('base64');
@@ -86,16 +103,13 @@ function managerSteps(): void {
   });
 }
 
-function workerSteps(): void {
-  test('the old worker gets no task with a secret, and cannot be promoted', async () => {
+function levelOneWorkerSteps(): void {
+  test('the old worker gets no task with a secret', async () => {
     await createService('reader', '--mode', 'global', '--secret', 'key', bed.image);
     await untilRunning('reader', 3);
     expect(await tasksOf('reader')).toContain('secrets and configs not supported on 1 node');
     const names = (await bed.host(4).containers()).map(({ name }) => name);
-    expect(names.filter((name) => !name.startsWith('web.'))).toEqual([]);
-    expect((await bed.host(1).docker('node', 'promote', 'n4')).stderr).toContain(
-      'upgrade the node first',
-    );
+    expect(names.filter((name) => !isKept(name))).toEqual([]);
   });
 
   test('shoal top names the old worker as missing', async () => {
@@ -104,11 +118,33 @@ function workerSteps(): void {
       { Hostname: 'n4', Reason: 'it runs an older release of Shoal' },
     ]);
   });
+}
 
-  test('the upgraded worker gets the task that waited', async () => {
+function levelTwoWorkerSteps(): void {
+  test('the old worker gets a task with a secret', async () => {
+    await createService('reader', '--mode', 'global', '--secret', 'key', bed.image);
+    await untilRunning('reader', 4);
+    expect((await bed.host(4).containers()).map(({ name }) => name)).toContainEqual(
+      expect.stringMatching(/^reader\./),
+    );
+  });
+}
+
+function workerSteps(): void {
+  test('the old worker cannot be promoted', async () => {
+    expect((await bed.host(1).docker('node', 'promote', 'n4')).stderr).toContain(
+      'upgrade the node first',
+    );
+  });
+
+  test('the upgraded worker runs the task with a secret, and reports its version', async () => {
     await upgrade(bed.host(4));
     await untilRunning('reader', 4);
     await bed.host(1).mustDocker('service', 'rm', 'reader');
+    await untilVersions(
+      bed.host(1),
+      bed.hosts.map(() => packageVersion()),
+    );
   });
 
   test('requests failed only while the proxy of their host was replaced', async () => {
@@ -120,7 +156,7 @@ function workerSteps(): void {
   });
 }
 
-function upgradedSteps(): void {
+function oldBridgeSteps(): void {
   test('a node with the old ingress bridge answers from its own task', async () => {
     for (const host of bed.hosts) {
       const own = (await host.containers()).find(({ name }) => name.startsWith('web.'));
@@ -146,7 +182,9 @@ function upgradedSteps(): void {
     await manager.mustDocker('node', 'update', '--availability', 'active', 'n3');
     expect(await bed.curl(manager, port)).toBeDefined();
   });
+}
 
+function upgradedSteps(): void {
   test('a service reads a secret and reaches another node by name on an overlay network', async () => {
     const [manager, worker] = [bed.host(1), bed.host(4)];
     await loadBusyboxImage(worker.engine.socketPath);
@@ -190,26 +228,28 @@ function upgradedSteps(): void {
   });
 }
 
-async function startOldCluster(): Promise<void> {
+async function startOldCluster(release: Release): Promise<void> {
   directory = await mkdtemp(join(tmpdir(), 'shoal-release-'));
-  const archive = join(directory, 'release.tar');
-  execFileSync('git', ['-C', root, 'archive', '-o', archive, release]);
-  execFileSync('tar', ['-C', directory, '-xf', archive]);
-  await symlink(join(root, 'node_modules'), join(directory, 'node_modules'));
+  unpackRelease(release, directory);
+  const channel = await readFile(join(directory, 'worker', 'proxy', 'channel.ts'), 'utf8');
+  isProxyReplaced = !channel.includes(`proxyProtocol = ${proxyProtocol};`);
+  writes = 0;
   bed = await Testbed.start({ hosts: 4, withDaemons: false });
   for (const host of bed.hosts) host.node.program = join(directory, 'cli', 'shoal');
   await Promise.all(bed.hosts.map(async (host) => await host.startDaemon()));
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));
   life = new Endurance(bed, swarm, 4);
   await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
+  await createService('db', '--mount', 'type=volume,source=data,target=/data', bed.image);
+  await untilRunning('db', 1);
   for (const host of bed.hosts) {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
   }
-  containers = await webContainers();
+  containers = await keptContainers();
 }
 
-/** Restarts the daemon as this version. The proxy must be replaced; the containers and their ingress bridge must stay. */
+/** Restarts the daemon as this version. Only a proxy of another protocol is replaced; the containers and their ingress bridge must stay. */
 async function upgrade(host: Host): Promise<void> {
   const [proxy, bridge, fromMs] = [
     await host.node.proxyPid(),
@@ -218,13 +258,15 @@ async function upgrade(host: Host): Promise<void> {
   ];
   host.node.program = shoalProgram;
   await restart(host);
-  await until(
-    'the proxy is replaced',
-    async () => (await host.node.proxyPid().catch(() => proxy)) !== proxy,
-  );
-  await until('the port answers', async () => Boolean(await bed.curl(host, port)));
-  outages.set(host, [fromMs, Date.now()]);
-  expect(await webContainers()).toEqual(containers);
+  if (isProxyReplaced) {
+    await until(
+      'the proxy is replaced',
+      async () => (await host.node.proxyPid().catch(() => proxy)) !== proxy,
+    );
+    await until('the port answers', async () => Boolean(await bed.curl(host, port)));
+    outages.set(host, [fromMs, Date.now()]);
+  } else expect(await host.node.proxyPid()).toBe(proxy);
+  expect(await keptContainers()).toEqual(containers);
   expect(await ingressBridge(host)).toBe(bridge);
 }
 
@@ -253,12 +295,34 @@ async function expectAgreement(): Promise<void> {
   }
 }
 
-async function webContainers(): Promise<readonly string[]> {
+/** True for a container of the services that the old release created. */
+function isKept(name: string): boolean {
+  return /^(web|db)\./.test(name);
+}
+
+async function keptContainers(): Promise<readonly string[]> {
   const all = await Promise.all(bed.hosts.map(async (host) => await host.containers()));
   return all
     .flat()
-    .filter(({ name }) => name.startsWith('web.'))
+    .filter(({ name }) => isKept(name))
     .map((container) => JSON.stringify(container));
+}
+
+/** The levels that the cluster has reached since the daemon of the first host started. */
+async function levelEvents(): Promise<string> {
+  const period = ['--since', '1', '--until', String(Date.now() / 1000)];
+  const format = ['--format', '{{index .Actor.Attributes "level.new"}}'];
+  return (
+    await bed.host(1).mustDocker('events', ...period, '--filter', 'type=cluster', ...format)
+  ).trim();
+}
+
+async function untilVersions(via: Host, versions: readonly string[]): Promise<void> {
+  await expect
+    .poll(async () => outputOf(await via.shoal('node', 'ls', '--format', '{{.ShoalVersion}}')), {
+      timeout: 30_000,
+    })
+    .toBe(versions.join('\n'));
 }
 
 /** The id of the engine's network that carries ingress; empty while there is none. */
