@@ -76,8 +76,9 @@ describe('texts', () => {
     expect(linkTargets('[a](b/c.md#d) [e](https://f) [g](#h)')).toEqual(['b/c.md']);
   });
 
-  test('the changelog has a place for what is not released', () => {
-    expect(readText('CHANGELOG.md')).toContain('## [Unreleased]');
+  test('the changelog has a place for what is not released, under the version of package.json', () => {
+    const { version } = JSON.parse(readText('package.json'));
+    expect(readText('CHANGELOG.md')).toContain(`## [${version}] - unreleased`);
   });
 });
 
