@@ -74,6 +74,7 @@ import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { MoveDecider } from './orchestrator/move/move.ts';
 import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
+import { ClusterVolumes } from './volumes/cluster-volumes.ts';
 import { spreadPlanner } from './plan/rebalance-plan.ts';
 
 export interface ManagerParts {
@@ -160,6 +161,7 @@ export class Manager implements AsyncDisposable {
   readonly #membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
   readonly #certificates: RouteCertificates | undefined;
+  readonly #volumes: ClusterVolumes;
   readonly #unlockKey: UnlockKeySync | undefined;
   /** Resolves once the store contains the cluster. */
   readonly #begun = Promise.withResolvers<void>();
@@ -201,6 +203,7 @@ export class Manager implements AsyncDisposable {
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls });
     this.streams = streams.serve.bind(streams);
     this.#certificates = this.#newRouteCertificates(calls, newSetId);
+    this.#volumes = this.#newVolumes(calls, streams, newSetId);
     this.handlers = [
       ...(this.#certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
@@ -473,6 +476,7 @@ export class Manager implements AsyncDisposable {
     group.spawn('liveness', (inner) => this.#dispatcher.lead(term, inner));
     group.spawn('membership', (inner) => this.#membership.lead(term, inner));
     group.spawn('certificates', async (inner) => await this.#certificates?.lead(term, inner));
+    group.spawn('volumes', (inner) => this.#volumes.lead(term, inner));
     await group.settle();
   }
 
@@ -574,6 +578,17 @@ export class Manager implements AsyncDisposable {
       subscribe: (handler, replaced) => this.#subscribe(handler, replaced),
       sessionSignal: (sessionId, call) => this.#dispatcher.sessionSignal(sessionId, call),
       channelTo: (nodeId) => calls.channelTo(nodeId),
+      newSetId,
+    });
+  }
+
+  #newVolumes(calls: CallBroker, streams: StreamBroker, newSetId: () => SetId): ClusterVolumes {
+    return new ClusterVolumes({
+      ...this.#parts,
+      proposer: this.#proposer,
+      subscribe: (handler, replaced) => this.#subscribe(handler, replaced),
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+      streams,
       newSetId,
     });
   }

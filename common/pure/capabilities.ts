@@ -37,6 +37,8 @@ export const Capability = {
   usage: 'usage',
   /** The node fetches and serves pushed images, and may receive the cluster's registry logins. */
   images: 'images',
+  /** The node reports, checks, moves and backs up its volumes (`proto/volumes.proto`). */
+  volumes: 'volumes',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -18,6 +18,8 @@ const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'se
   ['shoal.http.tls', 'service'],
   ['shoal.drain', 'service'],
   ['shoal.rebalance', 'service'],
+  ['shoal.volumes', 'service'],
+  ['shoal.volumes.paths', 'service'],
   ...hostOptionLabels.map((name) => [name, 'both'] as const),
 ]);
 

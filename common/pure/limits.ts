@@ -341,6 +341,8 @@ export const limits = {
   engineAwayMs: 300_000,
   /** Encoded size of a node's description, which every manager stores. */
   nodeDescriptionBytes: 65_536,
+  /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
+  volumeOperations: 4,
   /** Characters of a task's status message and of its error. Longer texts are truncated. */
   taskTextLength: 2048,
   /** Endpoints of one service that are sent to a node. */

@@ -80,6 +80,7 @@ function describe(
     case Table.registryLogins:
     case Table.pushedImages:
     case Table.certificates:
+    case Table.volumes:
       return undefined;
   }
 }

@@ -99,7 +99,9 @@ export interface SeenStatus {
 export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus): Op | undefined {
   const before = view.node(nodeId)?.status;
   if (before === undefined) return undefined;
-  const description = seen.description ?? before.description;
+  const description = seen.description
+    ? { ...seen.description, volumes: seen.description.volumes ?? before.description?.volumes }
+    : before.description;
   const isLost = before.state === NodeState.nodeDown && description?.engineAvailable === false;
   const state = isLost ? before.state : seen.state;
   const value = newNodeStatus({ ...before, state, message: seen.message, description });

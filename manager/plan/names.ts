@@ -1,12 +1,10 @@
 import { asId } from '../../common/pure/ids.ts';
+import { nodeName } from '../homes/copies.ts';
 import { shownSlot } from '../store/job.ts';
-import type { NodeRow, TaskRow } from '../store/rows.ts';
+import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** The name that `node ls` shows. A node that has never connected has only its id. */
-export function nodeName({ id, spec, status }: NodeRow): string {
-  return (status.description?.hostname ?? '') || spec.name || id;
-}
+export { nodeName };
 
 /** The node's name, or its short id if it has been removed. */
 export function nodeNameOf(view: StoreView, id: string): string {

@@ -66,3 +66,6 @@ export const portsKey = 'ports';
 
 /** Index key of the services that have an HTTP route. It is not a bucket. */
 export const routesKey = 'routes';
+
+/** Index key of the services that have a mount. It is not a bucket. */
+export const mountsKey = 'mounts';

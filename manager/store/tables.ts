@@ -13,6 +13,7 @@ import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
 import { services } from './tables/services.ts';
 import { tasks } from './tables/tasks.ts';
+import { volumes } from './tables/volumes.ts';
 
 type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
 
@@ -29,6 +30,7 @@ interface Registry {
   readonly registryLogins: typeof registryLogins;
   readonly pushedImages: typeof pushedImages;
   readonly certificates: typeof certificates;
+  readonly volumes: typeof volumes;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -46,6 +48,7 @@ const registry: Registry = {
   registryLogins,
   pushedImages,
   certificates,
+  volumes,
   services,
   tasks,
 };

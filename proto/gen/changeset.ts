@@ -48,6 +48,9 @@ import {
   readTaskNetwork,
   readTaskPlacement,
   readTaskStatus,
+  readVolume,
+  readVolumeHome,
+  readVolumeOperation,
   type RegistryLogin,
   type RegistryLoginSpec,
   type Secret,
@@ -64,6 +67,9 @@ import {
   type TaskNetwork,
   type TaskPlacement,
   type TaskStatus,
+  type Volume,
+  type VolumeHome,
+  type VolumeOperation,
   writeApiToken,
   writeAttachment,
   writeAuthority,
@@ -95,6 +101,9 @@ import {
   writeTaskNetwork,
   writeTaskPlacement,
   writeTaskStatus,
+  writeVolume,
+  writeVolumeHome,
+  writeVolumeOperation,
 } from './objects.ts';
 import {
   type AttachmentSpec,
@@ -523,7 +532,8 @@ export type CreateObject =
   | { readonly kind: 'apiToken'; readonly value: ApiToken }
   | { readonly kind: 'certificate'; readonly value: Certificate }
   | { readonly kind: 'registryLogin'; readonly value: RegistryLogin }
-  | { readonly kind: 'pushedImage'; readonly value: PushedImage };
+  | { readonly kind: 'pushedImage'; readonly value: PushedImage }
+  | { readonly kind: 'volume'; readonly value: Volume };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -631,13 +641,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'volume': {
+      const mark = writer.begin(146);
+      writeVolume(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -722,6 +738,12 @@ export function readCreate(reader: Reader): Create {
       case 138: {
         const outerEnd = reader.enter('pushedImage');
         value.object = { kind: 'pushedImage', value: readPushedImage(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 146: {
+        const outerEnd = reader.enter('volume');
+        value.object = { kind: 'volume', value: readVolume(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -818,7 +840,9 @@ export type PutValue =
   | { readonly kind: 'serviceRebalance'; readonly value: ServiceRebalance }
   | { readonly kind: 'certificateState'; readonly value: CertificateState }
   | { readonly kind: 'registryLoginSpec'; readonly value: RegistryLoginSpec }
-  | { readonly kind: 'pushedImageSpec'; readonly value: PushedImageSpec };
+  | { readonly kind: 'pushedImageSpec'; readonly value: PushedImageSpec }
+  | { readonly kind: 'volumeHome'; readonly value: VolumeHome }
+  | { readonly kind: 'volumeOperation'; readonly value: VolumeOperation };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1014,13 +1038,25 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'volumeHome': {
+      const mark = writer.begin(378);
+      writeVolumeHome(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'volumeOperation': {
+      const mark = writer.begin(386);
+      writeVolumeOperation(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1195,6 +1231,18 @@ export function readPut(reader: Reader): Put {
       case 370: {
         const outerEnd = reader.enter('pushedImageSpec');
         value.value = { kind: 'pushedImageSpec', value: readPushedImageSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 378: {
+        const outerEnd = reader.enter('volumeHome');
+        value.value = { kind: 'volumeHome', value: readVolumeHome(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 386: {
+        const outerEnd = reader.enter('volumeOperation');
+        value.value = { kind: 'volumeOperation', value: readVolumeOperation(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -947,6 +947,8 @@ export interface Assignment {
   readonly hostPorts: readonly PortConfig[];
   readonly specVersion: number;
   readonly genericResources: readonly GenericResource[];
+  /** The task's volumes whose home is this node. Empty once the task is to stop. */
+  readonly volumes: readonly AssignedVolume[];
   /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
   readonly incomplete: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -968,6 +970,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     hostPorts: fields.hostPorts ?? noItems,
     specVersion: fields.specVersion ?? 0,
     genericResources: fields.genericResources ?? noItems,
+    volumes: fields.volumes ?? noItems,
     incomplete: fields.incomplete ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1018,11 +1021,16 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeGenericResource(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.volumes) {
+    const mark = writer.begin(106);
+    writeAssignedVolume(writer, item);
+    writer.finish(mark);
+  }
   if (value.incomplete) writer.bool(160, value.incomplete);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 20];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 20];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1038,6 +1046,7 @@ export function readAssignment(reader: Reader): Assignment {
     hostPorts: noItems,
     specVersion: 0,
     genericResources: noItems,
+    volumes: noItems,
     incomplete: false,
   };
   let unknown: number[] | undefined;
@@ -1095,11 +1104,92 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 106: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readAssignedVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       case 160:
         value.incomplete = reader.bool('incomplete');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node starts the task only on a copy that matches, and records the generation beside it first. */
+export interface AssignedVolume {
+  readonly name: string;
+  readonly lineage: string;
+  readonly generation: number;
+  /** No other container of the task's slot may run at the same time. */
+  readonly exclusive: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AssignedVolume of `fields`, with defaults for the rest. */
+export function newAssignedVolume(fields: Partial<AssignedVolume> = {}): AssignedVolume {
+  const value: AssignedVolume = {
+    name: fields.name ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    exclusive: fields.exclusive ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAssignedVolume(value: AssignedVolume): Uint8Array {
+  const writer = new Writer();
+  writeAssignedVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAssignedVolume(bytes: Uint8Array): AssignedVolume {
+  return readAssignedVolume(new Reader(bytes, 'AssignedVolume'));
+}
+
+export function writeAssignedVolume(writer: Writer, value: AssignedVolume): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.lineage !== '') writer.string(18, value.lineage);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'AssignedVolume.generation');
+  if (value.exclusive) writer.bool(32, value.exclusive);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const assignedVolumeFields: readonly number[] = [1, 2, 3, 4];
+
+export function readAssignedVolume(reader: Reader): AssignedVolume {
+  const value: Draft<AssignedVolume> = {
+    name: '',
+    lineage: '',
+    generation: 0,
+    exclusive: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.lineage = reader.string('lineage');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      case 32:
+        value.exclusive = reader.bool('exclusive');
+        break;
+      default:
+        unknown = reader.skip(tag, assignedVolumeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

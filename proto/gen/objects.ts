@@ -50,6 +50,7 @@ export const Table = {
   certificates: 12,
   registryLogins: 16,
   pushedImages: 17,
+  volumes: 18,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -84,6 +85,8 @@ export function tableName(table: number): string {
       return 'registryLogins';
     case 17:
       return 'pushedImages';
+    case 18:
+      return 'volumes';
     default:
       return String(table);
   }
@@ -154,6 +157,79 @@ export function nodeStateName(nodeState: number): string {
       return 'nodeDisconnected';
     default:
       return String(nodeState);
+  }
+}
+
+export const CopyState = {
+  /** The copy is or was the home, and tasks may have written to it. */
+  copyLive: 0,
+  /** A move has copied it for the last time. No task of this or an older generation starts on it. */
+  copySealed: 1,
+  /** A move or a recovery has begun to fill it, and its content may be incomplete. */
+  copyIncoming: 2,
+} as const;
+export type CopyState = (typeof CopyState)[keyof typeof CopyState];
+
+/** Key of `copyState` in `CopyState`; the number itself when this version does not know it. */
+export function copyStateName(copyState: number): string {
+  switch (copyState) {
+    case 0:
+      return 'copyLive';
+    case 1:
+      return 'copySealed';
+    case 2:
+      return 'copyIncoming';
+    default:
+      return String(copyState);
+  }
+}
+
+export const VolumeOperationKind = {
+  operationMove: 0,
+  /** Fills the volume on `to_node_id` from a snapshot. That node becomes the home. */
+  operationRestore: 1,
+  /** A backup for whose second pass the tasks stop. */
+  operationBackup: 2,
+} as const;
+export type VolumeOperationKind = (typeof VolumeOperationKind)[keyof typeof VolumeOperationKind];
+
+/** Key of `volumeOperationKind` in `VolumeOperationKind`; the number itself when this version does not know it. */
+export function volumeOperationKindName(volumeOperationKind: number): string {
+  switch (volumeOperationKind) {
+    case 0:
+      return 'operationMove';
+    case 1:
+      return 'operationRestore';
+    case 2:
+      return 'operationBackup';
+    default:
+      return String(volumeOperationKind);
+  }
+}
+
+export const VolumeOperationState = {
+  /** The tasks keep running. */
+  operationPreparing: 0,
+  /** The tasks that mount the volume at its home are stopped, and no new one is placed there. */
+  operationStopping: 1,
+  operationDone: 2,
+  operationFailed: 3,
+} as const;
+export type VolumeOperationState = (typeof VolumeOperationState)[keyof typeof VolumeOperationState];
+
+/** Key of `volumeOperationState` in `VolumeOperationState`; the number itself when this version does not know it. */
+export function volumeOperationStateName(volumeOperationState: number): string {
+  switch (volumeOperationState) {
+    case 0:
+      return 'operationPreparing';
+    case 1:
+      return 'operationStopping';
+    case 2:
+      return 'operationDone';
+    case 3:
+      return 'operationFailed';
+    default:
+      return String(volumeOperationState);
   }
 }
 
@@ -1095,6 +1171,8 @@ export interface NodeDescription {
   readonly genericResources: readonly GenericResource[];
   /** The node's release of Shoal, such as `0.3.0`. Empty before 0.3.0. */
   readonly shoalVersion: string;
+  /** Absent while the node cannot list its volumes. The managers then keep the last inventory. */
+  readonly volumes: VolumeInventory | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1126,6 +1204,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     certificate: fields.certificate,
     genericResources: fields.genericResources ?? noItems,
     shoalVersion: fields.shoalVersion ?? '',
+    volumes: fields.volumes,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1187,10 +1266,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writer.finish(mark);
   }
   if (value.shoalVersion !== '') writer.string(194, value.shoalVersion);
+  if (value.volumes !== undefined) {
+    const mark = writer.begin(202);
+    writeVolumeInventory(writer, value.volumes);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1218,6 +1302,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     certificate: undefined,
     genericResources: noItems,
     shoalVersion: '',
+    volumes: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1310,8 +1395,235 @@ export function readNodeDescription(reader: Reader): NodeDescription {
       case 194:
         value.shoalVersion = reader.string('shoalVersion');
         break;
+      case 202: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = readVolumeInventory(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The named local volumes of a node, and its host paths that have a record. */
+export interface VolumeInventory {
+  /** In order of name. */
+  readonly copies: readonly VolumeCopy[];
+  /** The node has more copies than its description can hold. Those with a record are listed first. */
+  readonly truncated: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeInventory of `fields`, with defaults for the rest. */
+export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): VolumeInventory {
+  const value: VolumeInventory = {
+    copies: fields.copies ?? noItems,
+    truncated: fields.truncated ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeInventory(value: VolumeInventory): Uint8Array {
+  const writer = new Writer();
+  writeVolumeInventory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeInventory(bytes: Uint8Array): VolumeInventory {
+  return readVolumeInventory(new Reader(bytes, 'VolumeInventory'));
+}
+
+export function writeVolumeInventory(writer: Writer, value: VolumeInventory): void {
+  for (const item of value.copies) {
+    const mark = writer.begin(10);
+    writeVolumeCopy(writer, item);
+    writer.finish(mark);
+  }
+  if (value.truncated) writer.bool(16, value.truncated);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeInventoryFields: readonly number[] = [1, 2];
+
+export function readVolumeInventory(reader: Reader): VolumeInventory {
+  const value: Draft<VolumeInventory> = {
+    copies: noItems,
+    truncated: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('copies');
+        value.copies = reader.added('copies', value.copies, readVolumeCopy(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.truncated = reader.bool('truncated');
+        break;
+      default:
+        unknown = reader.skip(tag, volumeInventoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface VolumeCopy {
+  /** The volume's name, or an absolute host path. */
+  readonly name: string;
+  /** Absent from a copy that has never been a home or a move's destination. */
+  readonly record: CopyRecord | undefined;
+  readonly empty: boolean;
+  /** The name of a running container that mounts the volume and is not a task of this node, or empty. */
+  readonly foreignContainer: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeCopy of `fields`, with defaults for the rest. */
+export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
+  const value: VolumeCopy = {
+    name: fields.name ?? '',
+    record: fields.record,
+    empty: fields.empty ?? false,
+    foreignContainer: fields.foreignContainer ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeCopy(value: VolumeCopy): Uint8Array {
+  const writer = new Writer();
+  writeVolumeCopy(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeCopy(bytes: Uint8Array): VolumeCopy {
+  return readVolumeCopy(new Reader(bytes, 'VolumeCopy'));
+}
+
+export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.record !== undefined) {
+    const mark = writer.begin(18);
+    writeCopyRecord(writer, value.record);
+    writer.finish(mark);
+  }
+  if (value.empty) writer.bool(24, value.empty);
+  if (value.foreignContainer !== '') writer.string(34, value.foreignContainer);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4];
+
+export function readVolumeCopy(reader: Reader): VolumeCopy {
+  const value: Draft<VolumeCopy> = {
+    name: '',
+    record: undefined,
+    empty: false,
+    foreignContainer: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('record');
+        value.record = readCopyRecord(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.empty = reader.bool('empty');
+        break;
+      case 34:
+        value.foreignContainer = reader.string('foreignContainer');
+        break;
+      default:
+        unknown = reader.skip(tag, volumeCopyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a node records beside a copy, outside the volume and outside Shoal's data root. */
+export interface CopyRecord {
+  /** See `VolumeHome.lineage`. */
+  readonly lineage: string;
+  /** The home's generation when the copy was last the home. An incoming copy has that of its source. */
+  readonly generation: number;
+  readonly state: CopyState;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CopyRecord of `fields`, with defaults for the rest. */
+export function newCopyRecord(fields: Partial<CopyRecord> = {}): CopyRecord {
+  const value: CopyRecord = {
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    state: fields.state ?? CopyState.copyLive,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCopyRecord(value: CopyRecord): Uint8Array {
+  const writer = new Writer();
+  writeCopyRecord(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCopyRecord(bytes: Uint8Array): CopyRecord {
+  return readCopyRecord(new Reader(bytes, 'CopyRecord'));
+}
+
+export function writeCopyRecord(writer: Writer, value: CopyRecord): void {
+  if (value.lineage !== '') writer.string(10, value.lineage);
+  if (value.generation !== 0) writer.uint64(16, value.generation, 'CopyRecord.generation');
+  if (value.state !== CopyState.copyLive) writer.int32(24, value.state, 'CopyRecord.state');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const copyRecordFields: readonly number[] = [1, 2, 3];
+
+export function readCopyRecord(reader: Reader): CopyRecord {
+  const value: Draft<CopyRecord> = {
+    lineage: '',
+    generation: 0,
+    state: CopyState.copyLive,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.lineage = reader.string('lineage');
+        break;
+      case 16:
+        value.generation = reader.uint64('generation');
+        break;
+      case 24:
+        value.state = reader.int32('state') as CopyState;
+        break;
+      default:
+        unknown = reader.skip(tag, copyRecordFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2795,6 +3107,328 @@ export function readImageVersion(reader: Reader): ImageVersion {
         break;
       default:
         unknown = reader.skip(tag, imageVersionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A local volume or a host path that has a home. */
+export interface Volume {
+  /** The volume's name, or the absolute host path. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  /** The placement facet. */
+  readonly home: VolumeHome | undefined;
+  /** The desired facet: the latest operation. */
+  readonly operation: VolumeOperation | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Volume of `fields`, with defaults for the rest. */
+export function newVolume(fields: Partial<Volume> = {}): Volume {
+  const value: Volume = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    home: fields.home,
+    operation: fields.operation,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolume(value: Volume): Uint8Array {
+  const writer = new Writer();
+  writeVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolume(bytes: Uint8Array): Volume {
+  return readVolume(new Reader(bytes, 'Volume'));
+}
+
+export function writeVolume(writer: Writer, value: Volume): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Volume.createdAtMs');
+  if (value.home !== undefined) {
+    const mark = writer.begin(26);
+    writeVolumeHome(writer, value.home);
+    writer.finish(mark);
+  }
+  if (value.operation !== undefined) {
+    const mark = writer.begin(34);
+    writeVolumeOperation(writer, value.operation);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeFields: readonly number[] = [1, 2, 3, 4];
+
+export function readVolume(reader: Reader): Volume {
+  const value: Draft<Volume> = {
+    id: '',
+    createdAtMs: 0,
+    home: undefined,
+    operation: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('home');
+        value.home = readVolumeHome(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('operation');
+        value.operation = readVolumeOperation(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, volumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node whose copy of a volume counts. */
+export interface VolumeHome {
+  readonly nodeId: string;
+  /** The node's name, for messages after the node was removed. */
+  readonly nodeName: string;
+  /** Starts at 1. Every change of the home raises it. */
+  readonly generation: number;
+  /** Identifies the volume across its copies. Generations of different lineages do not compare. */
+  readonly lineage: string;
+  /** Cluster time at which the node became the home. */
+  readonly sinceMs: number;
+  /** The node has reported its copy. */
+  readonly established: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeHome of `fields`, with defaults for the rest. */
+export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
+  const value: VolumeHome = {
+    nodeId: fields.nodeId ?? '',
+    nodeName: fields.nodeName ?? '',
+    generation: fields.generation ?? 0,
+    lineage: fields.lineage ?? '',
+    sinceMs: fields.sinceMs ?? 0,
+    established: fields.established ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeHome(value: VolumeHome): Uint8Array {
+  const writer = new Writer();
+  writeVolumeHome(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeHome(bytes: Uint8Array): VolumeHome {
+  return readVolumeHome(new Reader(bytes, 'VolumeHome'));
+}
+
+export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.nodeName !== '') writer.string(18, value.nodeName);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'VolumeHome.generation');
+  if (value.lineage !== '') writer.string(34, value.lineage);
+  if (value.sinceMs !== 0) writer.uint64(40, value.sinceMs, 'VolumeHome.sinceMs');
+  if (value.established) writer.bool(48, value.established);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readVolumeHome(reader: Reader): VolumeHome {
+  const value: Draft<VolumeHome> = {
+    nodeId: '',
+    nodeName: '',
+    generation: 0,
+    lineage: '',
+    sinceMs: 0,
+    established: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 18:
+        value.nodeName = reader.string('nodeName');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      case 34:
+        value.lineage = reader.string('lineage');
+        break;
+      case 40:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 48:
+        value.established = reader.bool('established');
+        break;
+      default:
+        unknown = reader.skip(tag, volumeHomeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Long work on a volume that stops its tasks. The leader runs it, and a new leader continues it. */
+export interface VolumeOperation {
+  /** Volumes with the same id are handled together, and their operations are equal. */
+  readonly id: string;
+  readonly kind: VolumeOperationKind;
+  readonly state: VolumeOperationState;
+  /** Empty if an automatic move found no destination. */
+  readonly toNodeId: string;
+  /** An admin allowed overwriting a copy on `to_node_id` that is not stale. */
+  readonly overwrite: boolean;
+  /** A drain or a constraint caused the move. */
+  readonly automatic: boolean;
+  /** The snapshot to restore. */
+  readonly snapshot: string;
+  /** Cluster time. */
+  readonly startedAtMs: number;
+  readonly stoppedAtMs: number;
+  readonly endedAtMs: number;
+  /** Why the operation failed. */
+  readonly error: string;
+  /** The destinations to which earlier attempts of an automatic move failed, oldest first. */
+  readonly failedNodeIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeOperation of `fields`, with defaults for the rest. */
+export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): VolumeOperation {
+  const value: VolumeOperation = {
+    id: fields.id ?? '',
+    kind: fields.kind ?? VolumeOperationKind.operationMove,
+    state: fields.state ?? VolumeOperationState.operationPreparing,
+    toNodeId: fields.toNodeId ?? '',
+    overwrite: fields.overwrite ?? false,
+    automatic: fields.automatic ?? false,
+    snapshot: fields.snapshot ?? '',
+    startedAtMs: fields.startedAtMs ?? 0,
+    stoppedAtMs: fields.stoppedAtMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+    error: fields.error ?? '',
+    failedNodeIds: fields.failedNodeIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeOperation(value: VolumeOperation): Uint8Array {
+  const writer = new Writer();
+  writeVolumeOperation(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeOperation(bytes: Uint8Array): VolumeOperation {
+  return readVolumeOperation(new Reader(bytes, 'VolumeOperation'));
+}
+
+export function writeVolumeOperation(writer: Writer, value: VolumeOperation): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.kind !== VolumeOperationKind.operationMove) writer.int32(16, value.kind, 'VolumeOperation.kind');
+  if (value.state !== VolumeOperationState.operationPreparing) writer.int32(24, value.state, 'VolumeOperation.state');
+  if (value.toNodeId !== '') writer.string(34, value.toNodeId);
+  if (value.overwrite) writer.bool(40, value.overwrite);
+  if (value.automatic) writer.bool(48, value.automatic);
+  if (value.snapshot !== '') writer.string(58, value.snapshot);
+  if (value.startedAtMs !== 0) writer.uint64(64, value.startedAtMs, 'VolumeOperation.startedAtMs');
+  if (value.stoppedAtMs !== 0) writer.uint64(72, value.stoppedAtMs, 'VolumeOperation.stoppedAtMs');
+  if (value.endedAtMs !== 0) writer.uint64(80, value.endedAtMs, 'VolumeOperation.endedAtMs');
+  if (value.error !== '') writer.string(90, value.error);
+  for (const item of value.failedNodeIds) writer.string(98, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+
+export function readVolumeOperation(reader: Reader): VolumeOperation {
+  const value: Draft<VolumeOperation> = {
+    id: '',
+    kind: VolumeOperationKind.operationMove,
+    state: VolumeOperationState.operationPreparing,
+    toNodeId: '',
+    overwrite: false,
+    automatic: false,
+    snapshot: '',
+    startedAtMs: 0,
+    stoppedAtMs: 0,
+    endedAtMs: 0,
+    error: '',
+    failedNodeIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.kind = reader.int32('kind') as VolumeOperationKind;
+        break;
+      case 24:
+        value.state = reader.int32('state') as VolumeOperationState;
+        break;
+      case 34:
+        value.toNodeId = reader.string('toNodeId');
+        break;
+      case 40:
+        value.overwrite = reader.bool('overwrite');
+        break;
+      case 48:
+        value.automatic = reader.bool('automatic');
+        break;
+      case 58:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 64:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 72:
+        value.stoppedAtMs = reader.uint64('stoppedAtMs');
+        break;
+      case 80:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      case 90:
+        value.error = reader.string('error');
+        break;
+      case 98:
+        value.failedNodeIds = reader.added('failedNodeIds', value.failedNodeIds, reader.string('failedNodeIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, volumeOperationFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -40,6 +40,31 @@ export function nodeAvailabilityName(nodeAvailability: number): string {
   }
 }
 
+/** How the tasks of a service relate to its local volumes; the values of the label `shoal.volumes`. */
+export const VolumePolicy = {
+  /** Each node has its own volume of that name. */
+  volumesPerNode: 0,
+  /** Tasks run at the volume's home, and a slot's next task starts only when the last one has ended. */
+  volumesExclusive: 1,
+  /** Tasks run at the volume's home and may overlap. */
+  volumesShared: 2,
+} as const;
+export type VolumePolicy = (typeof VolumePolicy)[keyof typeof VolumePolicy];
+
+/** Key of `volumePolicy` in `VolumePolicy`; the number itself when this version does not know it. */
+export function volumePolicyName(volumePolicy: number): string {
+  switch (volumePolicy) {
+    case 0:
+      return 'volumesPerNode';
+    case 1:
+      return 'volumesExclusive';
+    case 2:
+      return 'volumesShared';
+    default:
+      return String(volumePolicy);
+  }
+}
+
 /** The source of a route's certificate. */
 export const RouteTls = {
   off: 0,
@@ -1095,6 +1120,11 @@ export interface ServiceSpec {
   readonly endpoint: EndpointSpec | undefined;
   /** The route that the `shoal.http.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
   readonly route: HttpRoute | undefined;
+  /**
+   * Only the control API sets it, and clients never see it. Absent from a service without local volumes, and from one that an older
+   * release stored.
+   */
+  readonly volumes: VolumeSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1110,6 +1140,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     rollback: fields.rollback,
     endpoint: fields.endpoint,
     route: fields.route,
+    volumes: fields.volumes,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1159,10 +1190,15 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeHttpRoute(writer, value.route);
     writer.finish(mark);
   }
+  if (value.volumes !== undefined) {
+    const mark = writer.begin(74);
+    writeVolumeSettings(writer, value.volumes);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1174,6 +1210,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     rollback: undefined,
     endpoint: undefined,
     route: undefined,
+    volumes: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1221,8 +1258,83 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 74: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = readVolumeSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface VolumeSettings {
+  /** Applies without the label. It is decided once, so scaling does not change it. */
+  readonly defaultPolicy: VolumePolicy;
+  /** The slot that keeps the home when a service that is exclusive by default has several replicas. */
+  readonly firstSlot: number;
+  /** The `shoal.volumes*` and `shoal.backup.*` labels that are in effect. One that an older release stored is not, until it changes. */
+  readonly labels: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeSettings of `fields`, with defaults for the rest. */
+export function newVolumeSettings(fields: Partial<VolumeSettings> = {}): VolumeSettings {
+  const value: VolumeSettings = {
+    defaultPolicy: fields.defaultPolicy ?? VolumePolicy.volumesPerNode,
+    firstSlot: fields.firstSlot ?? 0,
+    labels: fields.labels ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeSettings(value: VolumeSettings): Uint8Array {
+  const writer = new Writer();
+  writeVolumeSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeSettings(bytes: Uint8Array): VolumeSettings {
+  return readVolumeSettings(new Reader(bytes, 'VolumeSettings'));
+}
+
+export function writeVolumeSettings(writer: Writer, value: VolumeSettings): void {
+  if (value.defaultPolicy !== VolumePolicy.volumesPerNode) writer.int32(8, value.defaultPolicy, 'VolumeSettings.defaultPolicy');
+  if (value.firstSlot !== 0) writer.uint64(16, value.firstSlot, 'VolumeSettings.firstSlot');
+  writer.stringMap(26, value.labels);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeSettingsFields: readonly number[] = [1, 2, 3];
+
+export function readVolumeSettings(reader: Reader): VolumeSettings {
+  const value: Draft<VolumeSettings> = {
+    defaultPolicy: VolumePolicy.volumesPerNode,
+    firstSlot: 0,
+    labels: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.defaultPolicy = reader.int32('defaultPolicy') as VolumePolicy;
+        break;
+      case 16:
+        value.firstSlot = reader.uint64('firstSlot');
+        break;
+      case 26:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      default:
+        unknown = reader.skip(tag, volumeSettingsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -15,6 +15,7 @@ import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
 import * as routes from '../../proto/gen/routes.ts';
 import * as usage from '../../proto/gen/usage.ts';
+import * as volumes from '../../proto/gen/volumes.ts';
 import * as specs from '../../proto/gen/specs.ts';
 import * as streams from '../../proto/gen/streams.ts';
 import * as images from '../../proto/gen/images.ts';
@@ -62,6 +63,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...objects,
   ...routes,
   ...usage,
+  ...volumes,
   ...specs,
 };
 

@@ -42,7 +42,13 @@ function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
 const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const managerPure = ['manager/store', 'manager/liveness', ...deciders, 'manager/plan'];
+const managerPure = [
+  'manager/store',
+  'manager/homes',
+  'manager/liveness',
+  ...deciders,
+  'manager/plan',
+];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -59,6 +65,7 @@ const managerRow = [
 const managerShell = [
   ...managerRow,
   'manager/https',
+  'manager/volumes',
   'manager/controlapi',
   'manager/cluster',
   'manager',
@@ -126,15 +133,18 @@ function manager(): Folder[] {
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
     folder('pure', 'manager/liveness', shapes),
-    ...deciders.map((path) => folder('pure', path, [...shapes, 'manager/store'])),
-    folder('pure', 'manager/plan', [...shapes, 'manager/store', ...deciders], {
+    folder('pure', 'manager/homes', [...shapes, 'manager/store']),
+    ...deciders.map((path) => folder('pure', path, [...shapes, 'manager/store', 'manager/homes'])),
+    folder('pure', 'manager/plan', [...shapes, 'manager/store', 'manager/homes', ...deciders], {
       packages: ['microdiff'],
     }),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),
+    folder('shell', 'manager/volumes', [...shared, ...managerPure, ...managerRow]),
     folder('shell', 'manager/controlapi', [
       'manager/https',
+      'manager/volumes',
       ...shared,
       ...managerPure,
       'manager/controlapi/validate',

@@ -23,6 +23,7 @@ const features: Readonly<Record<Capability, string>> = {
   streams: 'streams between nodes',
   usage: 'usage reports',
   images: 'pushed images',
+  volumes: 'volume moves',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

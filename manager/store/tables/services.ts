@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
 import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
+import { mountsKey, nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
@@ -68,6 +68,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     nameKey(row.current.spec.name),
     ...(publishesPorts(row) ? [portsKey] : []),
     ...(row.current.spec.route === undefined ? [] : [routesKey]),
+    ...((row.current.spec.task?.container?.mounts.length ?? 0) > 0 ? [mountsKey] : []),
     ...dependenciesOf(row.current.spec).map(({ name }) => dependentsKey(name)),
   ],
   create(message, at) {
@@ -166,6 +167,7 @@ function specLevel(spec: ServiceSpec): number {
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routes: spec.route !== undefined,
+    volumes: spec.volumes !== undefined,
     wideIntegers: hasWideInteger(spec),
   });
 }

@@ -141,6 +141,7 @@ const serviceRules: Rules<ServiceSpec> = {
   rollback: true,
   endpoint: true,
   route: true,
+  volumes: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -1,0 +1,65 @@
+import type { CopyRecord } from '../../proto/gen/objects.ts';
+
+/** A copy's record as its node stores it. */
+export interface StoredRecord extends CopyRecord {
+  /** `TreeUsage.fingerprint` at the time the copy was sealed; empty for any other state. */
+  readonly sealedFingerprint: string;
+}
+
+/** A named volume of the `local` driver without a `device` option, or a host path. */
+export interface HostVolume {
+  /** The volume's name, or the absolute host path. */
+  readonly name: string;
+  /** The directory that holds the data. */
+  readonly directory: string;
+  /** The engine's labels of the volume. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly record: StoredRecord | undefined;
+  readonly isEmpty: boolean;
+}
+
+/** A container that mounts a volume or a host path. */
+export interface VolumeUser {
+  readonly containerId: string;
+  readonly containerName: string;
+  /** The names of the volumes and the host paths that it mounts. */
+  readonly mounts: readonly string[];
+  /** The container's labels, which identify a task. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** True while it runs, is paused or restarts. */
+  readonly isRunning: boolean;
+}
+
+export interface TreeUsage {
+  /** Allocated bytes. A file with several links counts once. */
+  readonly sizeBytes: number;
+  readonly files: number;
+  /** The latest ctime of any entry. */
+  readonly changedAtMs: number;
+  /** Differs after anything in the tree has been written, created, renamed or deleted. */
+  readonly fingerprint: string;
+}
+
+/** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
+export interface VolumeHost {
+  /** The engine's volumes except anonymous ones, and the host paths that have a record. */
+  list(signal: AbortSignal): Promise<readonly HostVolume[]>;
+  /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */
+  find(name: string, signal: AbortSignal): Promise<HostVolume | undefined>;
+  /** Creates a volume unless it exists. Never creates a host path. */
+  create(name: string, labels: HostVolume['labels'], signal: AbortSignal): Promise<HostVolume>;
+  /** Removes a volume with its record. Of a host path it removes only the record. */
+  remove(name: string, signal: AbortSignal): Promise<void>;
+  /** Replaces the record atomically and durably. */
+  writeRecord(volume: HostVolume, record: StoredRecord, signal: AbortSignal): Promise<void>;
+  /** Every container that has a volume or bind mount, stopped ones included. */
+  users(signal: AbortSignal): Promise<readonly VolumeUser[]>;
+  /** Walks the volume's directory without following links. */
+  measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage>;
+  /** Writes the dirty pages of the volume's file system to disk (`syncfs`). */
+  flush(volume: HostVolume, signal: AbortSignal): Promise<void>;
+  /** Describes the file system that holds the engine's volumes; see `InspectVolumesResponse`. */
+  storage(signal: AbortSignal): Promise<{ readonly freeBytes: number; readonly idMapping: string }>;
+  /** Calls `changed` whenever the engine creates, mounts, unmounts or removes a volume, or events may have been lost, until `signal` aborts. */
+  watch(changed: () => void, signal: AbortSignal): Promise<void>;
+}

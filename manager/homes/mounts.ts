@@ -1,0 +1,144 @@
+import { isShoalError } from '../../common/pure/errors.ts';
+import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
+import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { isJobSpec, shownSlot } from '../store/job.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { cleanPath, homedPaths, labelledPolicy, policyOf } from './policy.ts';
+
+/** A mount of a local volume, or of a host path that `shoal.volumes.paths` names. */
+export interface LocalMount {
+  /** The volume's name with its templates expanded, or the host path. */
+  readonly name: string;
+  readonly isReadOnly: boolean;
+  /** True when the name contains the slot, so that each slot has its own volume. */
+  readonly isOfSlot: boolean;
+}
+
+/** A local mount, and how it binds a task to the volume's home. */
+export interface VolumeUse extends LocalMount {
+  /**
+   * - `exclusive`, `shared`: the task runs at the home, and creates it if there is none.
+   * - `follows`: the task runs at the home if there is one.
+   * - `per-node`: the task uses the copy of whichever node it runs on.
+   */
+  readonly bond: 'exclusive' | 'shared' | 'follows' | 'per-node';
+}
+
+/** The spec and slot whose mounts are listed. */
+export interface MountScope {
+  readonly serviceId: string;
+  readonly spec: ServiceSpec;
+  /** The slot as templates see it. */
+  readonly slot: number;
+}
+
+/**
+ * Lists the local mounts of a slot, each name once. A volume whose name depends on the node or on
+ * the task's id is left out, because no later task is meant to find it on another node.
+ */
+export function localMounts(scope: MountScope, paths: readonly string[]): readonly LocalMount[] {
+  const found = new Map<string, LocalMount>();
+  for (const mount of scope.spec.task?.container?.mounts ?? []) {
+    const isPath = mount.type === MountType.bind && paths.length > 0;
+    const source = isPath || isLocalVolume(mount) ? expandSource(mount.source, scope) : undefined;
+    if (source === undefined) continue;
+    const name = isPath ? paths.find((path) => isWithin(source.name, path)) : source.name;
+    if (name === undefined) continue;
+    const isReadOnly = mount.readOnly && found.get(name)?.isReadOnly !== false;
+    found.set(name, { name, isReadOnly, isOfSlot: source.isOfSlot && !isPath });
+  }
+  return [...found.values()];
+}
+
+/** Lists what a task mounts. The mounts come from the task's spec, and the policy from its service's current spec. */
+export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[] {
+  const { serviceId, spec } = task.revision;
+  if ((spec.task?.container?.mounts.length ?? 0) === 0) return [];
+  const current = view.service(serviceId)?.current.spec ?? spec;
+  return usesOf({ serviceId, spec, slot: shownSlot(task) }, current);
+}
+
+/** Lists what a slot of the service's current spec mounts. */
+export function usesOfSlot({ id, current }: ServiceRow, slot: number): readonly VolumeUse[] {
+  return usesOf({ serviceId: id, spec: current.spec, slot }, current.spec);
+}
+
+/** The uses that tie the task to a home, if the volume has one. */
+export function boundUses(view: StoreView, task: TaskRow): readonly VolumeUse[] {
+  if (view.service(task.serviceId)?.current.spec.volumes === undefined) return [];
+  return usesOfTask(view, task).filter(isBound);
+}
+
+export function isBound({ bond }: VolumeUse): boolean {
+  return bond !== 'per-node';
+}
+
+/** True when a task with this use creates the volume's home if there is none. */
+export function needsHome({ bond }: VolumeUse): boolean {
+  return bond === 'exclusive' || bond === 'shared';
+}
+
+/** The slot that keeps the home of a replicated service that is exclusive by default; otherwise undefined. */
+export function firstSlotOf(spec: ServiceSpec): number | undefined {
+  const isByDefault = labelledPolicy(spec) === undefined && !isJobSpec(spec);
+  const isExclusive = policyOf(spec) === VolumePolicy.volumesExclusive;
+  return isByDefault && isExclusive ? spec.volumes?.firstSlot : undefined;
+}
+
+/** True when the service's tasks must not overlap within a slot, whatever its update order says. */
+export function isExclusive(spec: ServiceSpec): boolean {
+  if (policyOf(spec) !== VolumePolicy.volumesExclusive) return false;
+  const mounts = localMounts({ serviceId: '', spec, slot: 1 }, homedPaths(spec));
+  return mounts.some(({ isReadOnly }) => !isReadOnly);
+}
+
+function usesOf(scope: MountScope, current: ServiceSpec): readonly VolumeUse[] {
+  return localMounts(scope, homedPaths(current)).map((mount) => ({
+    ...mount,
+    bond: bondOf(mount, scope.slot, current),
+  }));
+}
+
+function bondOf(mount: LocalMount, slot: number, spec: ServiceSpec): VolumeUse['bond'] {
+  const mode = spec.mode?.mode?.kind;
+  if (spec.volumes === undefined || mode === 'global' || mode === 'globalJob') return 'per-node';
+  if (mount.isReadOnly)
+    return labelledPolicy(spec) === VolumePolicy.volumesPerNode ? 'per-node' : 'follows';
+  const policy = policyOf(spec);
+  if (policy === VolumePolicy.volumesPerNode) return 'per-node';
+  if (policy === VolumePolicy.volumesShared) return 'shared';
+  return mount.isOfSlot || slot === (firstSlotOf(spec) ?? slot) ? 'exclusive' : 'per-node';
+}
+
+function isLocalVolume({ type, source, volumeDriver, volumeDriverOptions }: Mount): boolean {
+  const isLocal = volumeDriver === '' || volumeDriver === 'local';
+  return (
+    type === MountType.volume && source !== '' && isLocal && !volumeDriverOptions.has('device')
+  );
+}
+
+function isWithin(source: string, path: string): boolean {
+  return `${cleanPath(source)}/`.startsWith(`${path}/`);
+}
+
+/** Expands a mount's source. Returns undefined if the result depends on the node or the task's id, or is invalid. */
+function expandSource(
+  source: string,
+  { serviceId, spec, slot }: MountScope,
+): Pick<LocalMount, 'name' | 'isOfSlot'> | undefined {
+  if (!source.includes('{{')) return { name: source, isOfSlot: false };
+  const expand = (inSlot: number, id: string): string =>
+    new SpecTemplates(
+      { taskId: id, slot: inSlot, serviceId, serviceName: spec.name, serviceLabels: spec.labels },
+      { nodeId: id, hostname: id, platform: { os: id, architecture: id } },
+    ).expand(source, 'mounts');
+  try {
+    const name = expand(slot, 'a');
+    if (name === '' || name !== expand(slot, 'b')) return undefined;
+    return { name, isOfSlot: name !== expand(slot + 1, 'a') };
+  } catch (error) {
+    if (isShoalError(error)) return undefined;
+    throw error;
+  }
+}

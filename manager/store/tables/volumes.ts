@@ -1,0 +1,48 @@
+import {
+  Facet,
+  newVolumeHome,
+  type Volume,
+  type VolumeHome,
+  type VolumeOperation,
+} from '../../../proto/gen/objects.ts';
+import { featureLevel } from '../levels.ts';
+import { plainTable } from '../plain-table.ts';
+import type { BaseRow, TableDescription } from '../table-description.ts';
+
+/** A local volume or host path with a home. Its id is the volume's name or the path. */
+export interface VolumeRow extends BaseRow {
+  readonly home: VolumeHome;
+  readonly operation: VolumeOperation | undefined;
+  readonly placementVersion: number;
+  readonly desiredVersion: number;
+  readonly unknown: Uint8Array | undefined;
+}
+
+/** The index key of the volumes whose home is the node. */
+export function homeKey(nodeId: string): string {
+  return `home/${nodeId}`;
+}
+
+export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
+  kind: 'volume',
+  level: featureLevel.volumes,
+  facets: [
+    {
+      facet: Facet.desired,
+      kind: 'volumeOperation',
+      field: 'operation',
+      property: 'operation',
+      versionProperty: 'desiredVersion',
+      isDeletable: true,
+    },
+    {
+      facet: Facet.placement,
+      kind: 'volumeHome',
+      field: 'home',
+      property: 'home',
+      versionProperty: 'placementVersion',
+      empty: newVolumeHome,
+    },
+  ],
+  keys: ({ home }) => [homeKey(home.nodeId)],
+});

@@ -1,0 +1,42 @@
+import type { StreamOpener } from '../../common/ports/streams.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import type { OperationRunners } from './operation.ts';
+import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
+
+const barrierRetryMs = 1000;
+
+export interface ClusterVolumesParts extends Omit<VolumeKeeperParts, 'runners'> {
+  readonly streams: StreamOpener;
+}
+
+/** The leader's work on volumes that needs the nodes: moves, backups and restores. */
+export class ClusterVolumes {
+  readonly #parts: ClusterVolumesParts;
+
+  constructor(parts: ClusterVolumesParts) {
+    this.#parts = parts;
+  }
+
+  /** Works as the leader of `term`, until `signal` aborts. */
+  async lead(term: number, signal: AbortSignal): Promise<void> {
+    await this.#catchUp(signal);
+    const runners: OperationRunners = new Map([]);
+    await using group = new TaskGroup(signal);
+    const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
+    group.spawn('keeper', (inner) => keeper.run(inner));
+    await group.settle();
+  }
+
+  /** Waits until the store holds the previous leader's last step. */
+  async #catchUp(signal: AbortSignal): Promise<void> {
+    for (; ; await this.#parts.clock.sleep(barrierRetryMs, signal)) {
+      try {
+        await this.#parts.proposer.barrier(signal);
+        return;
+      } catch (error) {
+        if (!isShoalError(error)) throw error;
+      }
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import type { VolumeOperation, VolumeOperationKind } from '../../proto/gen/objects.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+
+/** One operation as its runner sees it. */
+export interface OperationRun {
+  /** The operation when this leader took it up. After a leader change its state may already be `operationStopping`. */
+  readonly operation: VolumeOperation;
+  /** The operation's volumes at that time, in order of name. They have one home. */
+  readonly volumes: readonly VolumeRow[];
+  /**
+   * Stops the tasks that mount the volumes at their home, and resolves once all have ended. No task
+   * starts there until the operation ends. Idempotent.
+   * @throws ShoalError `unavailable` if the home is down or was removed
+   */
+  stopTasks(): Promise<void>;
+}
+
+/**
+ * Does the work of one kind of operation, and must be able to start again from the beginning.
+ *
+ * When it resolves, the keeper ends the operation and makes `toNodeId`, if set, the home. When it
+ * throws a `ShoalError`, the operation fails with that message. `signal` aborts when the leadership
+ * ends or the operation is cancelled.
+ */
+export type OperationRunner = (run: OperationRun, signal: AbortSignal) => Promise<void>;
+
+export type OperationRunners = ReadonlyMap<VolumeOperationKind, OperationRunner>;

@@ -1,0 +1,241 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Log } from '../../common/ports/log.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import type { Op } from '../../proto/gen/changeset.ts';
+import {
+  NodeState,
+  Table,
+  VolumeOperationKind,
+  VolumeOperationState,
+  type VolumeOperation,
+} from '../../proto/gen/objects.ts';
+import { newMarkVolumeRequest } from '../../proto/gen/volumes.ts';
+import { nodeVolumesClient } from '../../proto/rpc/volumes.ts';
+import {
+  activeOperation,
+  failOperation,
+  putOperation,
+  readVolume,
+  setHome,
+  stopsTasks,
+} from '../homes/changes.ts';
+import { copyOn, homeName, homeNode, isReporting } from '../homes/copies.ts';
+import { isHostPath } from '../homes/policy.ts';
+import { tasksMounting } from '../homes/users.ts';
+import { reasonWith } from '../plan/timeline/reasons.ts';
+import type { ProposerPort } from '../proposer/port.ts';
+import type { StoreEvent } from '../store/events.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+import type { OperationRunners } from './operation.ts';
+
+const retryMs = 1000;
+/** How often copies whose marking failed are tried again. */
+const markRetryMs = 10_000;
+
+const verbs: Readonly<Record<VolumeOperationKind, string>> = {
+  [VolumeOperationKind.operationMove]: 'move',
+  [VolumeOperationKind.operationRestore]: 'restore',
+  [VolumeOperationKind.operationBackup]: 'backup',
+};
+
+export interface VolumeKeeperParts {
+  readonly proposer: ProposerPort;
+  /** Calls `handler` with the events of each applied entry, and `replaced` when a snapshot replaces the store. */
+  readonly subscribe: (
+    handler: (events: readonly StoreEvent[]) => void,
+    replaced: () => void,
+  ) => () => void;
+  readonly channelTo: (nodeId: NodeId) => RpcChannel;
+  readonly runners: OperationRunners;
+  readonly newSetId: () => SetId;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Runs the stored volume operations during one leader term, and has each home record its generation. */
+export class VolumeKeeper {
+  readonly #parts: VolumeKeeperParts;
+  readonly #term: number;
+  readonly #volumesChanged = new Wakeup();
+  readonly #copiesChanged = new Wakeup();
+  readonly #storeChanged = new Wakeup();
+  /** Cancels each running operation, by its id. */
+  readonly #running = new Map<string, AbortController>();
+
+  constructor(parts: VolumeKeeperParts, term: number) {
+    this.#parts = parts;
+    this.#term = term;
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const wake = (events?: readonly StoreEvent[]): void => {
+      const has = (table: Table): boolean => events?.some((one) => one.table === table) ?? true;
+      if (has(Table.volumes)) this.#volumesChanged.notify();
+      if (has(Table.volumes) || has(Table.nodes)) this.#copiesChanged.notify();
+      this.#storeChanged.notify();
+    };
+    const unsubscribe = this.#parts.subscribe(wake, wake);
+    try {
+      await using group = new TaskGroup(signal);
+      group.spawn('marks', (inner) => this.#markHomes(inner));
+      group.spawn('operations', async (inner) => {
+        for (; !inner.aborted; await this.#volumesChanged.wait(inner)) this.#reconcile(group);
+      });
+      await group.settle();
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  /** Starts the operations that do not run yet, and cancels those that have ended in the store. */
+  #reconcile(group: TaskGroup): void {
+    const rows = this.#parts.proposer.view.rows(Table.volumes);
+    const active = new Set(rows.flatMap((row) => activeOperation(row)?.id ?? []));
+    for (const [id, cancel] of this.#running) if (!active.has(id)) cancel.abort();
+    for (const id of active) {
+      if (this.#running.has(id) || this.#running.size >= limits.volumeOperations) continue;
+      const cancel = new AbortController();
+      this.#running.set(id, cancel);
+      group.spawn('volume operation', async (signal) => {
+        await using own = new TaskGroup(signal);
+        cancel.signal.addEventListener('abort', () => {
+          own.abort();
+        });
+        try {
+          await this.#operate(id, own.signal);
+        } catch (error) {
+          if (!own.signal.aborted) throw error;
+        }
+        this.#running.delete(id);
+        this.#volumesChanged.notify();
+      });
+    }
+  }
+
+  async #operate(id: string, signal: AbortSignal): Promise<void> {
+    const volumes = this.#volumesOf(id);
+    const operation = volumes[0]?.operation;
+    if (operation === undefined) return;
+    const verb = verbs[operation.kind];
+    try {
+      const runner = this.#parts.runners.get(operation.kind);
+      if (runner === undefined) throw new ShoalError('notImplemented', `no manager runs a ${verb}`);
+      await runner({ operation, volumes, stopTasks: () => this.#stopTasks(id, signal) }, signal);
+      const finish = (row: VolumeRow, nowMs: number): readonly Op[] =>
+        this.#finish(row, operation, nowMs);
+      await this.#write({ id, reason: `volume ${verb} done` }, finish, signal);
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      this.#parts.log.at('warn', 'a volume operation failed', { operation: verb, error });
+      const text = error.message.slice(0, limits.taskTextLength);
+      const fail = (row: VolumeRow, nowMs: number): readonly Op[] =>
+        failOperation(row, text, nowMs);
+      await this.#write({ id, reason: `volume ${verb} failed` }, fail, signal);
+    }
+  }
+
+  #finish(row: VolumeRow, { toNodeId }: VolumeOperation, nowMs: number): readonly Op[] {
+    const { view } = this.#parts.proposer;
+    const state = VolumeOperationState.operationDone;
+    const done = row.operation
+      ? [putOperation(row.id, { ...row.operation, state, endedAtMs: nowMs })]
+      : [];
+    if (toNodeId === '') return done;
+    const node = view.node(asId<'node'>(toNodeId));
+    if (node === undefined) throw new ShoalError('notFound', 'the destination was removed');
+    return [...done, setHome(view, row.id, node, nowMs)];
+  }
+
+  async #stopTasks(id: string, signal: AbortSignal): Promise<void> {
+    const state = VolumeOperationState.operationStopping;
+    const stop = (row: VolumeRow, stoppedAtMs: number): readonly Op[] =>
+      stopsTasks(row) || row.operation === undefined
+        ? []
+        : [putOperation(row.id, { ...row.operation, state, stoppedAtMs })];
+    await this.#write({ id, reason: 'tasks stop for volume' }, stop, signal);
+    for (; ; await this.#storeChanged.next(signal)) {
+      const { view } = this.#parts.proposer;
+      const volumes = this.#volumesOf(id);
+      if (volumes.length === 0) throw new ShoalError('cancelled', 'the operation was cancelled');
+      const busy = volumes.find((row) => tasksMounting(view, row.id, row.home.nodeId).length > 0);
+      if (busy === undefined) return;
+      if ((homeNode(view, busy)?.status.state ?? NodeState.nodeDown) === NodeState.nodeDown)
+        throw new ShoalError('unavailable', `node ${homeName(view, busy)} is down`);
+    }
+  }
+
+  /** Applies `change` to each volume of an operation in one change set. It retries until no volume needs a change. */
+  async #write(
+    { id, reason }: { readonly id: string; readonly reason: string },
+    change: (row: VolumeRow, nowMs: number) => readonly Op[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { proposer, clock, newSetId } = this.#parts;
+    for (; ; await clock.sleep(retryMs, signal)) {
+      const { view } = proposer;
+      const volumes = this.#volumesOf(id);
+      const nowMs = Math.max(view.clusterMs, Math.floor(clock.wallMs()));
+      const ops = volumes.flatMap((row) => change(row, nowMs));
+      if (ops.length === 0) return;
+      const set = {
+        id: newSetId(),
+        term: this.#term,
+        actor: { kind: 'controller', name: 'volumes' } as const,
+        reason: reasonWith(reason, volumes.map((row) => row.id).join(', ')),
+        traceId: '',
+        reads: volumes.flatMap((row) => readVolume(view, row.id)),
+        claims: [],
+        ops,
+      };
+      if ((await proposer.submit(set, signal)).kind === 'done') return;
+    }
+  }
+
+  #volumesOf(operationId: string): readonly VolumeRow[] {
+    const rows = this.#parts.proposer.view.rows(Table.volumes);
+    return rows.filter((row) => activeOperation(row)?.id === operationId);
+  }
+
+  /** A node marks a copy itself before it starts a task on it. This covers homes on which no task starts, such as an adopted one. */
+  async #markHomes(signal: AbortSignal): Promise<void> {
+    const { proposer, clock } = this.#parts;
+    while (!signal.aborted) {
+      const due = proposer.view.rows(Table.volumes).filter((row) => this.#needsMark(row));
+      await Promise.all(due.map((row) => this.#mark(row, signal)));
+      if (due.length === 0) await this.#copiesChanged.wait(signal);
+      else
+        await withDeadline({ clock, durationMs: markRetryMs, signal }, (inner) =>
+          this.#copiesChanged.wait(inner),
+        );
+    }
+  }
+
+  #needsMark(volume: VolumeRow): boolean {
+    const { id, home } = volume;
+    const node = homeNode(this.#parts.proposer.view, volume);
+    if (!isReporting(node) || node.status.description?.volumes === undefined) return false;
+    const copy = copyOn(node, id);
+    if (copy === undefined) return isHostPath(id);
+    return copy.record?.lineage !== home.lineage || copy.record.generation < home.generation;
+  }
+
+  async #mark({ id: name, home }: VolumeRow, signal: AbortSignal): Promise<void> {
+    const { lineage, generation } = home;
+    try {
+      await nodeVolumesClient(this.#parts.channelTo(asId(home.nodeId))).markVolume(
+        newMarkVolumeRequest({ name, lineage, generation }),
+        { signal, deadlineMs: markRetryMs },
+      );
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      this.#parts.log.at('debug', 'cannot mark the home of a volume; retrying', { name, error });
+    }
+  }
+}

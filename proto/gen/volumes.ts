@@ -1,0 +1,608 @@
+// Generated from proto/volumes.proto by `npm run generate`: change that, not this.
+import {
+  type CopyRecord,
+  readCopyRecord,
+  readVolumeCopy,
+  type VolumeCopy,
+  writeCopyRecord,
+  writeVolumeCopy,
+} from './objects.ts';
+import { type Draft, noItems, Reader, Writer } from './wire.ts';
+
+export interface InspectVolumesRequest {
+  /** Volume names or host paths. Empty for all that the node's inventory has or would have. */
+  readonly names: readonly string[];
+  /** Also walk the directories, which fills `CopyDetails.usage`. */
+  readonly measure: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A InspectVolumesRequest of `fields`, with defaults for the rest. */
+export function newInspectVolumesRequest(fields: Partial<InspectVolumesRequest> = {}): InspectVolumesRequest {
+  const value: InspectVolumesRequest = {
+    names: fields.names ?? noItems,
+    measure: fields.measure ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeInspectVolumesRequest(value: InspectVolumesRequest): Uint8Array {
+  const writer = new Writer();
+  writeInspectVolumesRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeInspectVolumesRequest(bytes: Uint8Array): InspectVolumesRequest {
+  return readInspectVolumesRequest(new Reader(bytes, 'InspectVolumesRequest'));
+}
+
+export function writeInspectVolumesRequest(writer: Writer, value: InspectVolumesRequest): void {
+  for (const item of value.names) writer.string(10, item);
+  if (value.measure) writer.bool(16, value.measure);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const inspectVolumesRequestFields: readonly number[] = [1, 2];
+
+export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest {
+  const value: Draft<InspectVolumesRequest> = {
+    names: noItems,
+    measure: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.names = reader.added('names', value.names, reader.string('names'));
+        break;
+      case 16:
+        value.measure = reader.bool('measure');
+        break;
+      default:
+        unknown = reader.skip(tag, inspectVolumesRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface InspectVolumesResponse {
+  /** A name that the node does not have is left out. */
+  readonly copies: readonly CopyDetails[];
+  /** Of the file system that holds the engine's volumes. */
+  readonly freeBytes: number;
+  /** The engine's user namespace mapping in a form that is equal on nodes with the same mapping. Empty without one. */
+  readonly idMapping: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A InspectVolumesResponse of `fields`, with defaults for the rest. */
+export function newInspectVolumesResponse(fields: Partial<InspectVolumesResponse> = {}): InspectVolumesResponse {
+  const value: InspectVolumesResponse = {
+    copies: fields.copies ?? noItems,
+    freeBytes: fields.freeBytes ?? 0,
+    idMapping: fields.idMapping ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeInspectVolumesResponse(value: InspectVolumesResponse): Uint8Array {
+  const writer = new Writer();
+  writeInspectVolumesResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeInspectVolumesResponse(bytes: Uint8Array): InspectVolumesResponse {
+  return readInspectVolumesResponse(new Reader(bytes, 'InspectVolumesResponse'));
+}
+
+export function writeInspectVolumesResponse(writer: Writer, value: InspectVolumesResponse): void {
+  for (const item of value.copies) {
+    const mark = writer.begin(10);
+    writeCopyDetails(writer, item);
+    writer.finish(mark);
+  }
+  if (value.freeBytes !== 0) writer.uint64(16, value.freeBytes, 'InspectVolumesResponse.freeBytes');
+  if (value.idMapping !== '') writer.string(26, value.idMapping);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const inspectVolumesResponseFields: readonly number[] = [1, 2, 3];
+
+export function readInspectVolumesResponse(reader: Reader): InspectVolumesResponse {
+  const value: Draft<InspectVolumesResponse> = {
+    copies: noItems,
+    freeBytes: 0,
+    idMapping: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('copies');
+        value.copies = reader.added('copies', value.copies, readCopyDetails(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.freeBytes = reader.uint64('freeBytes');
+        break;
+      case 26:
+        value.idMapping = reader.string('idMapping');
+        break;
+      default:
+        unknown = reader.skip(tag, inspectVolumesResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CopyDetails {
+  readonly copy: VolumeCopy | undefined;
+  /** Absent unless it was asked for and the walk ended in time. */
+  readonly usage: CopyUsage | undefined;
+  /** The move, backup or restore that holds the copy at the moment. */
+  readonly activity: CopyActivity | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CopyDetails of `fields`, with defaults for the rest. */
+export function newCopyDetails(fields: Partial<CopyDetails> = {}): CopyDetails {
+  const value: CopyDetails = {
+    copy: fields.copy,
+    usage: fields.usage,
+    activity: fields.activity,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCopyDetails(value: CopyDetails): Uint8Array {
+  const writer = new Writer();
+  writeCopyDetails(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCopyDetails(bytes: Uint8Array): CopyDetails {
+  return readCopyDetails(new Reader(bytes, 'CopyDetails'));
+}
+
+export function writeCopyDetails(writer: Writer, value: CopyDetails): void {
+  if (value.copy !== undefined) {
+    const mark = writer.begin(10);
+    writeVolumeCopy(writer, value.copy);
+    writer.finish(mark);
+  }
+  if (value.usage !== undefined) {
+    const mark = writer.begin(18);
+    writeCopyUsage(writer, value.usage);
+    writer.finish(mark);
+  }
+  if (value.activity !== undefined) {
+    const mark = writer.begin(26);
+    writeCopyActivity(writer, value.activity);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const copyDetailsFields: readonly number[] = [1, 2, 3];
+
+export function readCopyDetails(reader: Reader): CopyDetails {
+  const value: Draft<CopyDetails> = {
+    copy: undefined,
+    usage: undefined,
+    activity: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('copy');
+        value.copy = readVolumeCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('usage');
+        value.usage = readCopyUsage(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('activity');
+        value.activity = readCopyActivity(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, copyDetailsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CopyUsage {
+  /** Allocated bytes. A file with several links counts once. */
+  readonly sizeBytes: number;
+  readonly files: number;
+  /** The latest ctime of any entry, on the node's clock. */
+  readonly changedAtMs: number;
+  /** True for a sealed copy that something has written to since it was sealed. */
+  readonly changedSinceSeal: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CopyUsage of `fields`, with defaults for the rest. */
+export function newCopyUsage(fields: Partial<CopyUsage> = {}): CopyUsage {
+  const value: CopyUsage = {
+    sizeBytes: fields.sizeBytes ?? 0,
+    files: fields.files ?? 0,
+    changedAtMs: fields.changedAtMs ?? 0,
+    changedSinceSeal: fields.changedSinceSeal ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCopyUsage(value: CopyUsage): Uint8Array {
+  const writer = new Writer();
+  writeCopyUsage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCopyUsage(bytes: Uint8Array): CopyUsage {
+  return readCopyUsage(new Reader(bytes, 'CopyUsage'));
+}
+
+export function writeCopyUsage(writer: Writer, value: CopyUsage): void {
+  if (value.sizeBytes !== 0) writer.uint64(8, value.sizeBytes, 'CopyUsage.sizeBytes');
+  if (value.files !== 0) writer.uint64(16, value.files, 'CopyUsage.files');
+  if (value.changedAtMs !== 0) writer.uint64(24, value.changedAtMs, 'CopyUsage.changedAtMs');
+  if (value.changedSinceSeal) writer.bool(32, value.changedSinceSeal);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const copyUsageFields: readonly number[] = [1, 2, 3, 4];
+
+export function readCopyUsage(reader: Reader): CopyUsage {
+  const value: Draft<CopyUsage> = {
+    sizeBytes: 0,
+    files: 0,
+    changedAtMs: 0,
+    changedSinceSeal: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 16:
+        value.files = reader.uint64('files');
+        break;
+      case 24:
+        value.changedAtMs = reader.uint64('changedAtMs');
+        break;
+      case 32:
+        value.changedSinceSeal = reader.bool('changedSinceSeal');
+        break;
+      default:
+        unknown = reader.skip(tag, copyUsageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CopyActivity {
+  /** For users, such as `copying, pass 2`. */
+  readonly text: string;
+  readonly doneBytes: number;
+  /** 0 if unknown. */
+  readonly totalBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CopyActivity of `fields`, with defaults for the rest. */
+export function newCopyActivity(fields: Partial<CopyActivity> = {}): CopyActivity {
+  const value: CopyActivity = {
+    text: fields.text ?? '',
+    doneBytes: fields.doneBytes ?? 0,
+    totalBytes: fields.totalBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCopyActivity(value: CopyActivity): Uint8Array {
+  const writer = new Writer();
+  writeCopyActivity(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCopyActivity(bytes: Uint8Array): CopyActivity {
+  return readCopyActivity(new Reader(bytes, 'CopyActivity'));
+}
+
+export function writeCopyActivity(writer: Writer, value: CopyActivity): void {
+  if (value.text !== '') writer.string(10, value.text);
+  if (value.doneBytes !== 0) writer.uint64(16, value.doneBytes, 'CopyActivity.doneBytes');
+  if (value.totalBytes !== 0) writer.uint64(24, value.totalBytes, 'CopyActivity.totalBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const copyActivityFields: readonly number[] = [1, 2, 3];
+
+export function readCopyActivity(reader: Reader): CopyActivity {
+  const value: Draft<CopyActivity> = {
+    text: '',
+    doneBytes: 0,
+    totalBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.text = reader.string('text');
+        break;
+      case 16:
+        value.doneBytes = reader.uint64('doneBytes');
+        break;
+      case 24:
+        value.totalBytes = reader.uint64('totalBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, copyActivityFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface MarkVolumeRequest {
+  readonly name: string;
+  readonly lineage: string;
+  readonly generation: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A MarkVolumeRequest of `fields`, with defaults for the rest. */
+export function newMarkVolumeRequest(fields: Partial<MarkVolumeRequest> = {}): MarkVolumeRequest {
+  const value: MarkVolumeRequest = {
+    name: fields.name ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeMarkVolumeRequest(value: MarkVolumeRequest): Uint8Array {
+  const writer = new Writer();
+  writeMarkVolumeRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeMarkVolumeRequest(bytes: Uint8Array): MarkVolumeRequest {
+  return readMarkVolumeRequest(new Reader(bytes, 'MarkVolumeRequest'));
+}
+
+export function writeMarkVolumeRequest(writer: Writer, value: MarkVolumeRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.lineage !== '') writer.string(18, value.lineage);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'MarkVolumeRequest.generation');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const markVolumeRequestFields: readonly number[] = [1, 2, 3];
+
+export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
+  const value: Draft<MarkVolumeRequest> = {
+    name: '',
+    lineage: '',
+    generation: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.lineage = reader.string('lineage');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      default:
+        unknown = reader.skip(tag, markVolumeRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface MarkVolumeResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A MarkVolumeResponse of `fields`, with defaults for the rest. */
+export function newMarkVolumeResponse(fields: Partial<MarkVolumeResponse> = {}): MarkVolumeResponse {
+  const value: MarkVolumeResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeMarkVolumeResponse(value: MarkVolumeResponse): Uint8Array {
+  const writer = new Writer();
+  writeMarkVolumeResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeMarkVolumeResponse(bytes: Uint8Array): MarkVolumeResponse {
+  return readMarkVolumeResponse(new Reader(bytes, 'MarkVolumeResponse'));
+}
+
+export function writeMarkVolumeResponse(writer: Writer, value: MarkVolumeResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const markVolumeResponseFields: readonly number[] = [];
+
+export function readMarkVolumeResponse(reader: Reader): MarkVolumeResponse {
+  const value: Draft<MarkVolumeResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, markVolumeResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveVolumeRequest {
+  readonly name: string;
+  /**
+   * Remove the copy only if it is incoming, or sealed and unchanged since, and has this lineage and at most this generation.
+   * Absent when a person named the copy.
+   */
+  readonly onlyStale: CopyRecord | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveVolumeRequest of `fields`, with defaults for the rest. */
+export function newRemoveVolumeRequest(fields: Partial<RemoveVolumeRequest> = {}): RemoveVolumeRequest {
+  const value: RemoveVolumeRequest = {
+    name: fields.name ?? '',
+    onlyStale: fields.onlyStale,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveVolumeRequest(value: RemoveVolumeRequest): Uint8Array {
+  const writer = new Writer();
+  writeRemoveVolumeRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveVolumeRequest(bytes: Uint8Array): RemoveVolumeRequest {
+  return readRemoveVolumeRequest(new Reader(bytes, 'RemoveVolumeRequest'));
+}
+
+export function writeRemoveVolumeRequest(writer: Writer, value: RemoveVolumeRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.onlyStale !== undefined) {
+    const mark = writer.begin(18);
+    writeCopyRecord(writer, value.onlyStale);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeVolumeRequestFields: readonly number[] = [1, 2];
+
+export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
+  const value: Draft<RemoveVolumeRequest> = {
+    name: '',
+    onlyStale: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('onlyStale');
+        value.onlyStale = readCopyRecord(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, removeVolumeRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveVolumeResponse {
+  readonly freedBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveVolumeResponse of `fields`, with defaults for the rest. */
+export function newRemoveVolumeResponse(fields: Partial<RemoveVolumeResponse> = {}): RemoveVolumeResponse {
+  const value: RemoveVolumeResponse = {
+    freedBytes: fields.freedBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveVolumeResponse(value: RemoveVolumeResponse): Uint8Array {
+  const writer = new Writer();
+  writeRemoveVolumeResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveVolumeResponse(bytes: Uint8Array): RemoveVolumeResponse {
+  return readRemoveVolumeResponse(new Reader(bytes, 'RemoveVolumeResponse'));
+}
+
+export function writeRemoveVolumeResponse(writer: Writer, value: RemoveVolumeResponse): void {
+  if (value.freedBytes !== 0) writer.uint64(8, value.freedBytes, 'RemoveVolumeResponse.freedBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeVolumeResponseFields: readonly number[] = [1];
+
+export function readRemoveVolumeResponse(reader: Reader): RemoveVolumeResponse {
+  const value: Draft<RemoveVolumeResponse> = {
+    freedBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.freedBytes = reader.uint64('freedBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, removeVolumeResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

@@ -1,0 +1,20 @@
+/** One entry of `GET /shoal/volumes/problems`. */
+export interface VolumeProblem {
+  readonly Kind:
+    | 'home-unavailable'
+    | 'needs-adoption'
+    | 'waiting'
+    | 'unprotected'
+    | 'diverged'
+    | 'operation-failed'
+    | 'backup-failed'
+    | 'backup-overdue';
+  /** The volume's name or the host path. Empty if the problem is not about one volume. */
+  readonly Volume: string;
+  /** The names of the services that are affected. */
+  readonly Services: readonly string[];
+  /** What is wrong. It names the volume. */
+  readonly Message: string;
+  /** The ways out, with their commands. */
+  readonly Remedy: string;
+}

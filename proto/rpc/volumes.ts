@@ -1,0 +1,128 @@
+// Generated from proto/volumes.proto by `npm run generate`: change that, not this.
+import type {
+  CallOptions,
+  RpcChannel,
+  RpcHandler,
+  RpcMethod,
+  ServerCall,
+} from '../../common/ports/rpc.ts';
+import {
+  decodeInspectVolumesRequest,
+  decodeInspectVolumesResponse,
+  decodeMarkVolumeRequest,
+  decodeMarkVolumeResponse,
+  decodeRemoveVolumeRequest,
+  decodeRemoveVolumeResponse,
+  encodeInspectVolumesRequest,
+  encodeInspectVolumesResponse,
+  encodeMarkVolumeRequest,
+  encodeMarkVolumeResponse,
+  encodeRemoveVolumeRequest,
+  encodeRemoveVolumeResponse,
+  type InspectVolumesRequest,
+  type InspectVolumesResponse,
+  type MarkVolumeRequest,
+  type MarkVolumeResponse,
+  type RemoveVolumeRequest,
+  type RemoveVolumeResponse,
+} from '../gen/volumes.ts';
+
+/** The methods of NodeVolumes: names, roles and codecs. */
+export const nodeVolumesMethods: {
+  readonly inspectVolumes: RpcMethod<InspectVolumesRequest, InspectVolumesResponse>;
+  readonly markVolume: RpcMethod<MarkVolumeRequest, MarkVolumeResponse>;
+  readonly removeVolume: RpcMethod<RemoveVolumeRequest, RemoveVolumeResponse>;
+} = {
+  inspectVolumes: {
+    name: 'NodeVolumes/inspectVolumes',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeInspectVolumesRequest,
+    decodeRequest: decodeInspectVolumesRequest,
+    encodeResponse: encodeInspectVolumesResponse,
+    decodeResponse: decodeInspectVolumesResponse,
+  },
+  markVolume: {
+    name: 'NodeVolumes/markVolume',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeMarkVolumeRequest,
+    decodeRequest: decodeMarkVolumeRequest,
+    encodeResponse: encodeMarkVolumeResponse,
+    decodeResponse: decodeMarkVolumeResponse,
+  },
+  removeVolume: {
+    name: 'NodeVolumes/removeVolume',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeRemoveVolumeRequest,
+    decodeRequest: decodeRemoveVolumeRequest,
+    encodeResponse: encodeRemoveVolumeResponse,
+    decodeResponse: decodeRemoveVolumeResponse,
+  },
+};
+
+/** Served through `NodeCalls` by every node that has the capability `volumes`. */
+export interface NodeVolumesServer {
+  inspectVolumes(request: InspectVolumesRequest, call: ServerCall): Promise<InspectVolumesResponse>;
+  /** Records that the node's copy is the home. Fails with `failedPrecondition` if the copy has a newer generation or was sealed at this one. */
+  markVolume(request: MarkVolumeRequest, call: ServerCall): Promise<MarkVolumeResponse>;
+  /** Removes the node's copy. Of a host path it removes only the record. Fails with `failedPrecondition` while a container or a job uses it. */
+  removeVolume(request: RemoveVolumeRequest, call: ServerCall): Promise<RemoveVolumeResponse>;
+}
+
+/** Served through `NodeCalls` by every node that has the capability `volumes`. */
+export interface NodeVolumesClient {
+  inspectVolumes(
+    request: InspectVolumesRequest,
+    options: CallOptions,
+  ): Promise<InspectVolumesResponse>;
+  /** Records that the node's copy is the home. Fails with `failedPrecondition` if the copy has a newer generation or was sealed at this one. */
+  markVolume(
+    request: MarkVolumeRequest,
+    options: CallOptions,
+  ): Promise<MarkVolumeResponse>;
+  /** Removes the node's copy. Of a host path it removes only the record. Fails with `failedPrecondition` while a container or a job uses it. */
+  removeVolume(
+    request: RemoveVolumeRequest,
+    options: CallOptions,
+  ): Promise<RemoveVolumeResponse>;
+}
+
+/** Calls NodeVolumes over `channel`. */
+export function nodeVolumesClient(channel: RpcChannel): NodeVolumesClient {
+  return {
+    inspectVolumes: (request, options) =>
+      channel.unary(nodeVolumesMethods.inspectVolumes, request, options),
+    markVolume: (request, options) =>
+      channel.unary(nodeVolumesMethods.markVolume, request, options),
+    removeVolume: (request, options) =>
+      channel.unary(nodeVolumesMethods.removeVolume, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve NodeVolumes with `server`. */
+export function nodeVolumesHandlers(
+  server: NodeVolumesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.inspectVolumes,
+      handle: (request, call) =>
+        server.inspectVolumes(request as InspectVolumesRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.markVolume,
+      handle: (request, call) =>
+        server.markVolume(request as MarkVolumeRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.removeVolume,
+      handle: (request, call) =>
+        server.removeVolume(request as RemoveVolumeRequest, call),
+    },
+  ];
+}
