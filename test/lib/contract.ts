@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
 import * as attachments from '../../proto/gen/attachments.ts';
+import * as backups from '../../proto/gen/backups.ts';
 import * as calls from '../../proto/gen/calls.ts';
 import * as certificates from '../../proto/gen/certificates.ts';
 import * as changeset from '../../proto/gen/changeset.ts';
@@ -48,6 +49,7 @@ export interface Codec {
 
 const modules: Readonly<Record<string, unknown>> = {
   ...attachments,
+  ...backups,
   ...calls,
   ...containers,
   ...streams,

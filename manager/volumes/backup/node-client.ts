@@ -1,0 +1,119 @@
+import { backupStream } from '../../../common/ports/backup-stream.ts';
+import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  decodeBackupResult,
+  encodeBackupJob,
+  newBackUpVolumeJob,
+  newForgetSnapshotsJob,
+  newKeepPolicy,
+  newRestoreVolumeJob,
+  type BackupJob,
+  type BackupResult,
+  type BackupSnapshot,
+  type BackUpVolumeJob,
+  type KeepPolicy,
+  type ResticRepository,
+  type RestoreVolumeJob,
+  type StoreImageJob,
+} from '../../../proto/gen/backups.ts';
+
+/** Room for about 100,000 snapshots. */
+const resultBytesMax = 16_777_216;
+
+/**
+ * Runs the jobs of `proto/backups.proto` on one node and one repository. A job ends when its signal
+ * aborts. Every method throws `ShoalError`s with a message for users that does not name the node.
+ */
+export class NodeBackupClient {
+  readonly #streams: StreamOpener;
+  readonly #nodeId: string;
+  readonly #repository: ResticRepository;
+
+  constructor(streams: StreamOpener, nodeId: string, repository: ResticRepository) {
+    this.#streams = streams;
+    this.#nodeId = nodeId;
+    this.#repository = repository;
+  }
+
+  /** Returns whether the repository exists. @throws ShoalError `permissionDenied` for a wrong password */
+  async check(options: { readonly create: boolean }, signal: AbortSignal): Promise<boolean> {
+    return (await this.#run({ kind: 'check', value: options }, signal)).repositoryExists;
+  }
+
+  /** The result has the new snapshot, except after `passWarm`. */
+  async backUp(job: Partial<BackUpVolumeJob>, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'backUp', value: newBackUpVolumeJob(job) }, signal);
+  }
+
+  /** Oldest first, and empty if there is no repository. Any node that reaches the storage can list. */
+  async snapshots(signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
+    return (await this.#run({ kind: 'list', value: {} }, signal)).snapshots;
+  }
+
+  /** Returns the snapshots that are left. `name` is the repository's volume, if it has one. */
+  async forget(
+    name: string,
+    keep: Partial<KeepPolicy>,
+    signal: AbortSignal,
+  ): Promise<readonly BackupSnapshot[]> {
+    const value = newForgetSnapshotsJob({ name, keep: newKeepPolicy(keep) });
+    return (await this.#run({ kind: 'forget', value }, signal)).snapshots;
+  }
+
+  /** Runs one step of a restore: `stage`, then `swap` once the tasks have stopped, or `discard` after a failure. */
+  async restore(
+    step: 'stage' | 'swap' | 'discard',
+    job: Partial<RestoreVolumeJob>,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    return await this.#run({ kind: step, value: newRestoreVolumeJob(job) }, signal);
+  }
+
+  /** Streams the only file of a snapshot, such as a command's output. */
+  async *dump(snapshot: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    using stream = await this.#open({ kind: 'dump', value: { snapshot } }, signal);
+    for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read())
+      yield bytes;
+  }
+
+  /** Stores `content` as a snapshot of one file. If `content` throws, no snapshot counts. */
+  async storeFile(
+    fileName: string,
+    content: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    using stream = await this.#open({ kind: 'storeFile', value: { fileName } }, signal);
+    for await (const bytes of content) await stream.write(bytes);
+    stream.end();
+    return await readResult(stream);
+  }
+
+  async storeImage(image: StoreImageJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'storeImage', value: image }, signal);
+  }
+
+  async #run(job: BackupJob['job'], signal: AbortSignal): Promise<BackupResult> {
+    using stream = await this.#open(job, signal);
+    return await readResult(stream);
+  }
+
+  #open(job: BackupJob['job'], signal: AbortSignal): Promise<ByteStream> {
+    const request = encodeBackupJob({ repository: this.#repository, job });
+    const target = { nodeId: this.#nodeId, handler: backupStream, request };
+    return this.#streams.openStream(target, signal);
+  }
+}
+
+async function readResult(stream: ByteStream): Promise<BackupResult> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
+    length += bytes.length;
+    if (length > resultBytesMax)
+      throw new ShoalError('limitExceeded', 'the repository has too many snapshots to list');
+    parts.push(bytes);
+  }
+  return decodeBackupResult(concatBytes(parts));
+}

@@ -1,0 +1,1086 @@
+// Generated from proto/backups.proto by `npm run generate`: change that, not this.
+import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
+
+export const BackupPass = {
+  /** Both passes. The volume's containers are paused for the second. */
+  passPause: 0,
+  /** The first pass of the mode `stop`. Its snapshot does not count. */
+  passWarm: 1,
+  /** The second pass of the mode `stop`. Fails if a container runs on the volume. */
+  passStopped: 2,
+  /** Stores the output of a command. */
+  passCommand: 3,
+} as const;
+export type BackupPass = (typeof BackupPass)[keyof typeof BackupPass];
+
+/** Key of `backupPass` in `BackupPass`; the number itself when this version does not know it. */
+export function backupPassName(backupPass: number): string {
+  switch (backupPass) {
+    case 0:
+      return 'passPause';
+    case 1:
+      return 'passWarm';
+    case 2:
+      return 'passStopped';
+    case 3:
+      return 'passCommand';
+    default:
+      return String(backupPass);
+  }
+}
+
+export type BackupJobJob =
+  | { readonly kind: 'check'; readonly value: CheckRepositoryJob }
+  | { readonly kind: 'backUp'; readonly value: BackUpVolumeJob }
+  | { readonly kind: 'list'; readonly value: ListSnapshotsJob }
+  | { readonly kind: 'forget'; readonly value: ForgetSnapshotsJob }
+  /** Fills a new directory beside the volume. The tasks may run. */
+  | { readonly kind: 'stage'; readonly value: RestoreVolumeJob }
+  /** Replaces the volume's content with that directory. No container may run on the volume. */
+  | { readonly kind: 'swap'; readonly value: RestoreVolumeJob }
+  /** Removes that directory after a failed or cancelled restore. */
+  | { readonly kind: 'discard'; readonly value: RestoreVolumeJob }
+  /** The node sends the file's bytes instead of a `BackupResult`. */
+  | { readonly kind: 'dump'; readonly value: DumpSnapshotJob }
+  /** The caller sends the file's bytes and ends its direction of the stream. */
+  | { readonly kind: 'storeFile'; readonly value: StoreFileJob }
+  | { readonly kind: 'storeImage'; readonly value: StoreImageJob };
+
+export interface BackupJob {
+  /** The node uses it for this job and stores nothing of it. */
+  readonly repository: ResticRepository | undefined;
+  readonly job: BackupJobJob | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupJob of `fields`, with defaults for the rest. */
+export function newBackupJob(fields: Partial<BackupJob> = {}): BackupJob {
+  const value: BackupJob = {
+    repository: fields.repository,
+    job: fields.job,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupJob(value: BackupJob): Uint8Array {
+  const writer = new Writer();
+  writeBackupJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupJob(bytes: Uint8Array): BackupJob {
+  return readBackupJob(new Reader(bytes, 'BackupJob'));
+}
+
+export function writeBackupJob(writer: Writer, value: BackupJob): void {
+  if (value.repository !== undefined) {
+    const mark = writer.begin(10);
+    writeResticRepository(writer, value.repository);
+    writer.finish(mark);
+  }
+  switch (value.job?.kind) {
+    case 'check': {
+      const mark = writer.begin(18);
+      writeCheckRepositoryJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'backUp': {
+      const mark = writer.begin(26);
+      writeBackUpVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'list': {
+      const mark = writer.begin(34);
+      writeListSnapshotsJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'forget': {
+      const mark = writer.begin(42);
+      writeForgetSnapshotsJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'stage': {
+      const mark = writer.begin(50);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'swap': {
+      const mark = writer.begin(58);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'discard': {
+      const mark = writer.begin(66);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'dump': {
+      const mark = writer.begin(74);
+      writeDumpSnapshotJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'storeFile': {
+      const mark = writer.begin(82);
+      writeStoreFileJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'storeImage': {
+      const mark = writer.begin(90);
+      writeStoreImageJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case undefined:
+      break;
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+
+export function readBackupJob(reader: Reader): BackupJob {
+  const value: Draft<BackupJob> = {
+    repository: undefined,
+    job: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('repository');
+        value.repository = readResticRepository(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('check');
+        value.job = { kind: 'check', value: readCheckRepositoryJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('backUp');
+        value.job = { kind: 'backUp', value: readBackUpVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('list');
+        value.job = { kind: 'list', value: readListSnapshotsJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 42: {
+        const outerEnd = reader.enter('forget');
+        value.job = { kind: 'forget', value: readForgetSnapshotsJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 50: {
+        const outerEnd = reader.enter('stage');
+        value.job = { kind: 'stage', value: readRestoreVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('swap');
+        value.job = { kind: 'swap', value: readRestoreVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 66: {
+        const outerEnd = reader.enter('discard');
+        value.job = { kind: 'discard', value: readRestoreVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 74: {
+        const outerEnd = reader.enter('dump');
+        value.job = { kind: 'dump', value: readDumpSnapshotJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 82: {
+        const outerEnd = reader.enter('storeFile');
+        value.job = { kind: 'storeFile', value: readStoreFileJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 90: {
+        const outerEnd = reader.enter('storeImage');
+        value.job = { kind: 'storeImage', value: readStoreImageJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, backupJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ResticRepository {
+  /** What restic takes as `--repo`. It may contain credentials. The parent of a directory must exist. */
+  readonly location: string;
+  readonly password: string;
+  /** The storage's credentials and settings, such as `AWS_ACCESS_KEY_ID`. */
+  readonly environment: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ResticRepository of `fields`, with defaults for the rest. */
+export function newResticRepository(fields: Partial<ResticRepository> = {}): ResticRepository {
+  const value: ResticRepository = {
+    location: fields.location ?? '',
+    password: fields.password ?? '',
+    environment: fields.environment ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeResticRepository(value: ResticRepository): Uint8Array {
+  const writer = new Writer();
+  writeResticRepository(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeResticRepository(bytes: Uint8Array): ResticRepository {
+  return readResticRepository(new Reader(bytes, 'ResticRepository'));
+}
+
+export function writeResticRepository(writer: Writer, value: ResticRepository): void {
+  if (value.location !== '') writer.string(10, value.location);
+  if (value.password !== '') writer.string(18, value.password);
+  writer.stringMap(26, value.environment);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const resticRepositoryFields: readonly number[] = [1, 2, 3];
+
+export function readResticRepository(reader: Reader): ResticRepository {
+  const value: Draft<ResticRepository> = {
+    location: '',
+    password: '',
+    environment: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.location = reader.string('location');
+        break;
+      case 18:
+        value.password = reader.string('password');
+        break;
+      case 26:
+        value.environment = reader.stringEntry('environment', value.environment);
+        break;
+      default:
+        unknown = reader.skip(tag, resticRepositoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Fails unless the storage responds and the password opens the repository, if there is one. */
+export interface CheckRepositoryJob {
+  /** Creates a missing repository, which also proves that the storage is writable. */
+  readonly create: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckRepositoryJob of `fields`, with defaults for the rest. */
+export function newCheckRepositoryJob(fields: Partial<CheckRepositoryJob> = {}): CheckRepositoryJob {
+  const value: CheckRepositoryJob = {
+    create: fields.create ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckRepositoryJob(value: CheckRepositoryJob): Uint8Array {
+  const writer = new Writer();
+  writeCheckRepositoryJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckRepositoryJob(bytes: Uint8Array): CheckRepositoryJob {
+  return readCheckRepositoryJob(new Reader(bytes, 'CheckRepositoryJob'));
+}
+
+export function writeCheckRepositoryJob(writer: Writer, value: CheckRepositoryJob): void {
+  if (value.create) writer.bool(8, value.create);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkRepositoryJobFields: readonly number[] = [1];
+
+export function readCheckRepositoryJob(reader: Reader): CheckRepositoryJob {
+  const value: Draft<CheckRepositoryJob> = {
+    create: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.create = reader.bool('create');
+        break;
+      default:
+        unknown = reader.skip(tag, checkRepositoryJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Creates the repository if there is none. */
+export interface BackUpVolumeJob {
+  /** The volume's name, or a host path. */
+  readonly name: string;
+  /** Of the home. The node refuses if its copy is not that home. */
+  readonly lineage: string;
+  readonly generation: number;
+  readonly pass: BackupPass;
+  /** For `PASS_STOPPED`: `BackupResult.warm_snapshot_id` of the first pass. Without it the pass takes longer. */
+  readonly warmSnapshotId: string;
+  /** For `PASS_COMMAND`: the running task, and the text that `sh -c` runs in it. */
+  readonly taskId: string;
+  readonly command: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackUpVolumeJob of `fields`, with defaults for the rest. */
+export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackUpVolumeJob {
+  const value: BackUpVolumeJob = {
+    name: fields.name ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    pass: fields.pass ?? BackupPass.passPause,
+    warmSnapshotId: fields.warmSnapshotId ?? '',
+    taskId: fields.taskId ?? '',
+    command: fields.command ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackUpVolumeJob(value: BackUpVolumeJob): Uint8Array {
+  const writer = new Writer();
+  writeBackUpVolumeJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackUpVolumeJob(bytes: Uint8Array): BackUpVolumeJob {
+  return readBackUpVolumeJob(new Reader(bytes, 'BackUpVolumeJob'));
+}
+
+export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.lineage !== '') writer.string(18, value.lineage);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'BackUpVolumeJob.generation');
+  if (value.pass !== BackupPass.passPause) writer.int32(32, value.pass, 'BackUpVolumeJob.pass');
+  if (value.warmSnapshotId !== '') writer.string(42, value.warmSnapshotId);
+  if (value.taskId !== '') writer.string(50, value.taskId);
+  if (value.command !== '') writer.string(58, value.command);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
+  const value: Draft<BackUpVolumeJob> = {
+    name: '',
+    lineage: '',
+    generation: 0,
+    pass: BackupPass.passPause,
+    warmSnapshotId: '',
+    taskId: '',
+    command: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.lineage = reader.string('lineage');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      case 32:
+        value.pass = reader.int32('pass') as BackupPass;
+        break;
+      case 42:
+        value.warmSnapshotId = reader.string('warmSnapshotId');
+        break;
+      case 50:
+        value.taskId = reader.string('taskId');
+        break;
+      case 58:
+        value.command = reader.string('command');
+        break;
+      default:
+        unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ListSnapshotsJob {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ListSnapshotsJob of `fields`, with defaults for the rest. */
+export function newListSnapshotsJob(fields: Partial<ListSnapshotsJob> = {}): ListSnapshotsJob {
+  const value: ListSnapshotsJob = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeListSnapshotsJob(value: ListSnapshotsJob): Uint8Array {
+  const writer = new Writer();
+  writeListSnapshotsJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeListSnapshotsJob(bytes: Uint8Array): ListSnapshotsJob {
+  return readListSnapshotsJob(new Reader(bytes, 'ListSnapshotsJob'));
+}
+
+export function writeListSnapshotsJob(writer: Writer, value: ListSnapshotsJob): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const listSnapshotsJobFields: readonly number[] = [];
+
+export function readListSnapshotsJob(reader: Reader): ListSnapshotsJob {
+  const value: Draft<ListSnapshotsJob> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, listSnapshotsJobFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Removes the snapshots that no rule keeps, and their data. A policy without a rule is refused. */
+export interface ForgetSnapshotsJob {
+  /** The volume that the repository belongs to, whose other jobs this one waits for. Empty for another repository. */
+  readonly name: string;
+  readonly keep: KeepPolicy | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ForgetSnapshotsJob of `fields`, with defaults for the rest. */
+export function newForgetSnapshotsJob(fields: Partial<ForgetSnapshotsJob> = {}): ForgetSnapshotsJob {
+  const value: ForgetSnapshotsJob = {
+    name: fields.name ?? '',
+    keep: fields.keep,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeForgetSnapshotsJob(value: ForgetSnapshotsJob): Uint8Array {
+  const writer = new Writer();
+  writeForgetSnapshotsJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeForgetSnapshotsJob(bytes: Uint8Array): ForgetSnapshotsJob {
+  return readForgetSnapshotsJob(new Reader(bytes, 'ForgetSnapshotsJob'));
+}
+
+export function writeForgetSnapshotsJob(writer: Writer, value: ForgetSnapshotsJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.keep !== undefined) {
+    const mark = writer.begin(18);
+    writeKeepPolicy(writer, value.keep);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const forgetSnapshotsJobFields: readonly number[] = [1, 2];
+
+export function readForgetSnapshotsJob(reader: Reader): ForgetSnapshotsJob {
+  const value: Draft<ForgetSnapshotsJob> = {
+    name: '',
+    keep: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('keep');
+        value.keep = readKeepPolicy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, forgetSnapshotsJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The counts of restic's `--keep-*` options. 0 leaves a rule out. */
+export interface KeepPolicy {
+  readonly last: number;
+  readonly hourly: number;
+  readonly daily: number;
+  readonly weekly: number;
+  readonly monthly: number;
+  readonly yearly: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeepPolicy of `fields`, with defaults for the rest. */
+export function newKeepPolicy(fields: Partial<KeepPolicy> = {}): KeepPolicy {
+  const value: KeepPolicy = {
+    last: fields.last ?? 0,
+    hourly: fields.hourly ?? 0,
+    daily: fields.daily ?? 0,
+    weekly: fields.weekly ?? 0,
+    monthly: fields.monthly ?? 0,
+    yearly: fields.yearly ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeepPolicy(value: KeepPolicy): Uint8Array {
+  const writer = new Writer();
+  writeKeepPolicy(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeepPolicy(bytes: Uint8Array): KeepPolicy {
+  return readKeepPolicy(new Reader(bytes, 'KeepPolicy'));
+}
+
+export function writeKeepPolicy(writer: Writer, value: KeepPolicy): void {
+  if (value.last !== 0) writer.uint32(8, value.last, 'KeepPolicy.last');
+  if (value.hourly !== 0) writer.uint32(16, value.hourly, 'KeepPolicy.hourly');
+  if (value.daily !== 0) writer.uint32(24, value.daily, 'KeepPolicy.daily');
+  if (value.weekly !== 0) writer.uint32(32, value.weekly, 'KeepPolicy.weekly');
+  if (value.monthly !== 0) writer.uint32(40, value.monthly, 'KeepPolicy.monthly');
+  if (value.yearly !== 0) writer.uint32(48, value.yearly, 'KeepPolicy.yearly');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keepPolicyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readKeepPolicy(reader: Reader): KeepPolicy {
+  const value: Draft<KeepPolicy> = {
+    last: 0,
+    hourly: 0,
+    daily: 0,
+    weekly: 0,
+    monthly: 0,
+    yearly: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.last = reader.uint32('last');
+        break;
+      case 16:
+        value.hourly = reader.uint32('hourly');
+        break;
+      case 24:
+        value.daily = reader.uint32('daily');
+        break;
+      case 32:
+        value.weekly = reader.uint32('weekly');
+        break;
+      case 40:
+        value.monthly = reader.uint32('monthly');
+        break;
+      case 48:
+        value.yearly = reader.uint32('yearly');
+        break;
+      default:
+        unknown = reader.skip(tag, keepPolicyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Each step can be repeated with the same fields. */
+export interface RestoreVolumeJob {
+  readonly name: string;
+  /** Of the home before the restore. The node refuses if its copy is newer. */
+  readonly lineage: string;
+  readonly generation: number;
+  readonly operationId: string;
+  /** A snapshot's id or a unique prefix of it. Empty or `latest` for the newest. */
+  readonly snapshot: string;
+  /** The node is not the home. It marks its copy as incoming, and refuses if that copy is diverged. */
+  readonly recover: boolean;
+  /** The engine's labels for a volume that the node has to create. */
+  readonly labels: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RestoreVolumeJob of `fields`, with defaults for the rest. */
+export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): RestoreVolumeJob {
+  const value: RestoreVolumeJob = {
+    name: fields.name ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    operationId: fields.operationId ?? '',
+    snapshot: fields.snapshot ?? '',
+    recover: fields.recover ?? false,
+    labels: fields.labels ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRestoreVolumeJob(value: RestoreVolumeJob): Uint8Array {
+  const writer = new Writer();
+  writeRestoreVolumeJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRestoreVolumeJob(bytes: Uint8Array): RestoreVolumeJob {
+  return readRestoreVolumeJob(new Reader(bytes, 'RestoreVolumeJob'));
+}
+
+export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.lineage !== '') writer.string(18, value.lineage);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'RestoreVolumeJob.generation');
+  if (value.operationId !== '') writer.string(34, value.operationId);
+  if (value.snapshot !== '') writer.string(42, value.snapshot);
+  if (value.recover) writer.bool(48, value.recover);
+  writer.stringMap(58, value.labels);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
+  const value: Draft<RestoreVolumeJob> = {
+    name: '',
+    lineage: '',
+    generation: 0,
+    operationId: '',
+    snapshot: '',
+    recover: false,
+    labels: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.lineage = reader.string('lineage');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      case 34:
+        value.operationId = reader.string('operationId');
+        break;
+      case 42:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 48:
+        value.recover = reader.bool('recover');
+        break;
+      case 58:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      default:
+        unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DumpSnapshotJob {
+  /** As in `RestoreVolumeJob`. It must hold a single file. */
+  readonly snapshot: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DumpSnapshotJob of `fields`, with defaults for the rest. */
+export function newDumpSnapshotJob(fields: Partial<DumpSnapshotJob> = {}): DumpSnapshotJob {
+  const value: DumpSnapshotJob = {
+    snapshot: fields.snapshot ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDumpSnapshotJob(value: DumpSnapshotJob): Uint8Array {
+  const writer = new Writer();
+  writeDumpSnapshotJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDumpSnapshotJob(bytes: Uint8Array): DumpSnapshotJob {
+  return readDumpSnapshotJob(new Reader(bytes, 'DumpSnapshotJob'));
+}
+
+export function writeDumpSnapshotJob(writer: Writer, value: DumpSnapshotJob): void {
+  if (value.snapshot !== '') writer.string(10, value.snapshot);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dumpSnapshotJobFields: readonly number[] = [1];
+
+export function readDumpSnapshotJob(reader: Reader): DumpSnapshotJob {
+  const value: Draft<DumpSnapshotJob> = {
+    snapshot: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.snapshot = reader.string('snapshot');
+        break;
+      default:
+        unknown = reader.skip(tag, dumpSnapshotJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Creates the repository if there is none. */
+export interface StoreFileJob {
+  readonly fileName: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StoreFileJob of `fields`, with defaults for the rest. */
+export function newStoreFileJob(fields: Partial<StoreFileJob> = {}): StoreFileJob {
+  const value: StoreFileJob = {
+    fileName: fields.fileName ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStoreFileJob(value: StoreFileJob): Uint8Array {
+  const writer = new Writer();
+  writeStoreFileJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStoreFileJob(bytes: Uint8Array): StoreFileJob {
+  return readStoreFileJob(new Reader(bytes, 'StoreFileJob'));
+}
+
+export function writeStoreFileJob(writer: Writer, value: StoreFileJob): void {
+  if (value.fileName !== '') writer.string(10, value.fileName);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const storeFileJobFields: readonly number[] = [1];
+
+export function readStoreFileJob(reader: Reader): StoreFileJob {
+  const value: Draft<StoreFileJob> = {
+    fileName: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.fileName = reader.string('fileName');
+        break;
+      default:
+        unknown = reader.skip(tag, storeFileJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Stores the archive of a pushed image that the node holds, unless the repository has it. Creates the repository if there is none. */
+export interface StoreImageJob {
+  readonly imageId: string;
+  /** The name under which it was pushed. It becomes a tag of the snapshot. */
+  readonly reference: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StoreImageJob of `fields`, with defaults for the rest. */
+export function newStoreImageJob(fields: Partial<StoreImageJob> = {}): StoreImageJob {
+  const value: StoreImageJob = {
+    imageId: fields.imageId ?? '',
+    reference: fields.reference ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStoreImageJob(value: StoreImageJob): Uint8Array {
+  const writer = new Writer();
+  writeStoreImageJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStoreImageJob(bytes: Uint8Array): StoreImageJob {
+  return readStoreImageJob(new Reader(bytes, 'StoreImageJob'));
+}
+
+export function writeStoreImageJob(writer: Writer, value: StoreImageJob): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.reference !== '') writer.string(18, value.reference);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const storeImageJobFields: readonly number[] = [1, 2];
+
+export function readStoreImageJob(reader: Reader): StoreImageJob {
+  const value: Draft<StoreImageJob> = {
+    imageId: '',
+    reference: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      case 18:
+        value.reference = reader.string('reference');
+        break;
+      default:
+        unknown = reader.skip(tag, storeImageJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface BackupResult {
+  /** The new, the staged or the listed snapshots, oldest first. After `forget`, those that are left. Only snapshots that count appear. */
+  readonly snapshots: readonly BackupSnapshot[];
+  /** For `check` and `list`. */
+  readonly repositoryExists: boolean;
+  /** For `PASS_WARM`. May be empty. */
+  readonly warmSnapshotId: string;
+  /** For `PASS_PAUSE`. */
+  readonly pausedMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupResult of `fields`, with defaults for the rest. */
+export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResult {
+  const value: BackupResult = {
+    snapshots: fields.snapshots ?? noItems,
+    repositoryExists: fields.repositoryExists ?? false,
+    warmSnapshotId: fields.warmSnapshotId ?? '',
+    pausedMs: fields.pausedMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupResult(value: BackupResult): Uint8Array {
+  const writer = new Writer();
+  writeBackupResult(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupResult(bytes: Uint8Array): BackupResult {
+  return readBackupResult(new Reader(bytes, 'BackupResult'));
+}
+
+export function writeBackupResult(writer: Writer, value: BackupResult): void {
+  for (const item of value.snapshots) {
+    const mark = writer.begin(10);
+    writeBackupSnapshot(writer, item);
+    writer.finish(mark);
+  }
+  if (value.repositoryExists) writer.bool(16, value.repositoryExists);
+  if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
+  if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupResultFields: readonly number[] = [1, 2, 3, 4];
+
+export function readBackupResult(reader: Reader): BackupResult {
+  const value: Draft<BackupResult> = {
+    snapshots: noItems,
+    repositoryExists: false,
+    warmSnapshotId: '',
+    pausedMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('snapshots');
+        value.snapshots = reader.added('snapshots', value.snapshots, readBackupSnapshot(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.repositoryExists = reader.bool('repositoryExists');
+        break;
+      case 26:
+        value.warmSnapshotId = reader.string('warmSnapshotId');
+        break;
+      case 32:
+        value.pausedMs = reader.uint64('pausedMs');
+        break;
+      default:
+        unknown = reader.skip(tag, backupResultFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface BackupSnapshot {
+  /** restic's id, in full. */
+  readonly id: string;
+  /** When the pass began, on the clock of the node that made it. */
+  readonly timeMs: number;
+  /** The host name of that node. */
+  readonly hostname: string;
+  /** The sum of the files' sizes. */
+  readonly sizeBytes: number;
+  /** The name of the only file, such as a command's output. Empty for a volume's tree. */
+  readonly fileName: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupSnapshot of `fields`, with defaults for the rest. */
+export function newBackupSnapshot(fields: Partial<BackupSnapshot> = {}): BackupSnapshot {
+  const value: BackupSnapshot = {
+    id: fields.id ?? '',
+    timeMs: fields.timeMs ?? 0,
+    hostname: fields.hostname ?? '',
+    sizeBytes: fields.sizeBytes ?? 0,
+    fileName: fields.fileName ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupSnapshot(value: BackupSnapshot): Uint8Array {
+  const writer = new Writer();
+  writeBackupSnapshot(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupSnapshot(bytes: Uint8Array): BackupSnapshot {
+  return readBackupSnapshot(new Reader(bytes, 'BackupSnapshot'));
+}
+
+export function writeBackupSnapshot(writer: Writer, value: BackupSnapshot): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.timeMs !== 0) writer.uint64(16, value.timeMs, 'BackupSnapshot.timeMs');
+  if (value.hostname !== '') writer.string(26, value.hostname);
+  if (value.sizeBytes !== 0) writer.uint64(32, value.sizeBytes, 'BackupSnapshot.sizeBytes');
+  if (value.fileName !== '') writer.string(42, value.fileName);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readBackupSnapshot(reader: Reader): BackupSnapshot {
+  const value: Draft<BackupSnapshot> = {
+    id: '',
+    timeMs: 0,
+    hostname: '',
+    sizeBytes: 0,
+    fileName: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.timeMs = reader.uint64('timeMs');
+        break;
+      case 26:
+        value.hostname = reader.string('hostname');
+        break;
+      case 32:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 42:
+        value.fileName = reader.string('fileName');
+        break;
+      default:
+        unknown = reader.skip(tag, backupSnapshotFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
