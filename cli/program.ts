@@ -19,6 +19,7 @@ import { addServiceVerbs } from './service-verbs.ts';
 import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
 import { addTaskVerbs } from './task-verbs.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
+import { addVolumeVerbs } from './volume-verbs.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
@@ -93,6 +94,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addExecVerb(program, run);
   addNodeVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
+  addVolumeVerbs(program, { run, lazy });
   addRouteVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
   addImageVerbs(program, { run, lazy });

@@ -34,6 +34,11 @@ export function jsonOption(description = 'print JSON, as the API gives it'): Opt
   return new Option('--json', description);
 }
 
+/** The option of every command that asks before it destroys data; see `confirm`. */
+export function yesOption(): Option {
+  return new Option('-y, --yes', 'do not ask for confirmation; required without a terminal');
+}
+
 /** `--format` of a verb that lists. `program.ts` checks the template. */
 export function listFormatOption(): Option {
   const description = 'print with a Go template, "table TEMPLATE" or "json"';

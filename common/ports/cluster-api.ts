@@ -29,6 +29,7 @@ import type { TaskContainerApi } from './task-container-api.ts';
 import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { UsageApi } from './usage-api.ts';
+import type { VolumeApi } from './volume-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
@@ -224,6 +225,7 @@ export interface ClusterApi {
   readonly containers: TaskContainerApi;
   readonly routes: RouteApi;
   readonly usage: UsageApi;
+  readonly volumes: VolumeApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

@@ -83,6 +83,7 @@ import {
 import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
+import { VolumeControl } from './volumes/volume-control.ts';
 import { newJobWarnings, runJobChange } from './job.ts';
 import { checkCron } from './validate/cron.ts';
 import { ImageControl } from './image-control.ts';
@@ -129,6 +130,7 @@ export class ControlApi implements ClusterApi {
   readonly containers: TaskContainers;
   readonly routes: RouteControl;
   readonly usage: UsageControl;
+  readonly volumes: VolumeControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -144,6 +146,7 @@ export class ControlApi implements ClusterApi {
     this.moves = new MoveControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.volumes = new VolumeControl(parts, (nodeId) => this.channelTo(nodeId));
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

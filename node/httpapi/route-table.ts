@@ -31,6 +31,7 @@ import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
 import { usageRoutes } from './routes/usage.ts';
 import { versionRoutes } from './routes/version.ts';
+import { volumeRoutes } from './routes/volumes.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
 export function allRoutes(
@@ -68,5 +69,6 @@ export function allRoutes(
     ...tokenRoutes(parts),
     ...registryRoutes(parts),
     ...imageRoutes(parts),
+    ...volumeRoutes(parts),
   ];
 }

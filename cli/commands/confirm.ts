@@ -1,0 +1,29 @@
+import { printable } from '../render/text.ts';
+import { CliError, type CommandContext } from './context.ts';
+
+export interface Confirmation {
+  /** What will be lost, one line each. */
+  readonly consequences: readonly string[];
+  /** Such as `Remove volume pgdata?`. */
+  readonly question: string;
+  /** The value of `--yes`. */
+  readonly yes: boolean | undefined;
+}
+
+/**
+ * Prints the consequences of a destructive command, and asks on a terminal unless `--yes` was given.
+ * @throws CliError if the user declines, or there is no terminal to ask on
+ */
+export async function confirm(
+  context: CommandContext,
+  { consequences, question, yes }: Confirmation,
+  signal: AbortSignal,
+): Promise<void> {
+  context.err(consequences.map((line) => `${printable(line)}\n`).join(''));
+  if (yes === true) return;
+  if (!context.terminal.isInteractive())
+    throw new CliError('nothing was changed: without a terminal, confirm with --yes');
+  context.err(`${printable(question)} [y/N] `);
+  if (!/^y(?:es)?$/i.test((await context.readLine(signal)).trim()))
+    throw new CliError('nothing was changed');
+}

@@ -1,0 +1,111 @@
+import { humanBytes } from '../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { ClusterVolume, VolumeCopyInfo } from '../../proto/http/volumes.ts';
+import { humanAgo } from './age.ts';
+import { renderTable } from './table.ts';
+import { printable } from './text.ts';
+
+/** Copies that `volume ls` names; it counts the others. */
+const namedCopies = 4;
+
+const operationVerbs = { move: 'moving', restore: 'restoring', backup: 'backing up' } as const;
+
+/** The table of `volume ls`. */
+export function renderVolumes(volumes: readonly ClusterVolume[], nowMs: number): string {
+  return renderTable(
+    ['NAME', 'HOME', 'POLICY', 'SIZE', 'SERVICES', 'OTHER COPIES', 'LAST BACKUP'],
+    volumes.map((volume) => [
+      volume.Name,
+      homeText(volume) + (isOperating(volume) ? ` (${operationText(volume)})` : ''),
+      volume.Policy || '-',
+      sizeText(volume.Size),
+      volume.Services.join(', ') || '-',
+      otherCopiesText(volume.Copies),
+      agoText(volume.LastBackup?.Time, nowMs) ?? '-',
+    ]),
+  );
+}
+
+/** The text of `volume inspect`. */
+export function renderVolume(volume: ClusterVolume, nowMs: number): string {
+  const facts = [
+    ['Name', volume.Name],
+    ['Home', homeText(volume)],
+    ['Policy', volume.Policy || '-'],
+    ['Services', volume.Services.join(', ') || '-'],
+    ['Size', sizeText(volume.Size)],
+    ['Last backup', agoText(volume.LastBackup?.Time, nowMs) ?? '-'],
+    ['Operation', latestOperationText(volume, nowMs)],
+  ] as const;
+  const copies = volume.Copies.map((copy) => [
+    copy.Node,
+    copy.State,
+    copy.Empty ? 'empty' : sizeText(copy.Size),
+    agoText(copy.ChangedAt, nowMs) ?? 'unknown',
+    copyNote(copy),
+  ]);
+  const head = facts.map(([name, text]) => `${name.padEnd(13)}${printable(text)}\n`).join('');
+  return `${head}\n${renderTable(['NODE', 'STATE', 'SIZE', 'LAST CHANGE', 'NOTE'], copies)}`;
+}
+
+/** True while the volume's latest operation has not ended. */
+export function isOperating({ Operation }: ClusterVolume): boolean {
+  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
+}
+
+/** What an active operation does at the moment, and how many bytes it has done. */
+export function operationProgress(volume: ClusterVolume): { step: string; bytes: string } {
+  const activities = volume.Copies.flatMap(({ Activity }) => Activity ?? []);
+  const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
+  const tasks = volume.Operation?.State === 'stopping' ? ', tasks stop' : '';
+  const step = operationText(volume) + tasks + (activity?.Text ? `: ${activity.Text}` : '');
+  if (activity === undefined || activity.DoneBytes === 0) return { step, bytes: '' };
+  const total = activity.TotalBytes === 0 ? '' : ` of ${humanBytes(activity.TotalBytes)}`;
+  return { step, bytes: `, ${humanBytes(activity.DoneBytes)}${total}` };
+}
+
+function operationText({ Operation }: ClusterVolume): string {
+  if (Operation === undefined) return '';
+  return operationVerbs[Operation.Kind] + (Operation.To === '' ? '' : ` to ${Operation.To}`);
+}
+
+function latestOperationText(volume: ClusterVolume, nowMs: number): string {
+  if (volume.Operation === undefined) return '-';
+  if (isOperating(volume)) {
+    const { step, bytes } = operationProgress(volume);
+    return step + bytes;
+  }
+  const { Kind, To, State, EndedAt, Error: error } = volume.Operation;
+  const outcome = `${State} ${agoText(EndedAt, nowMs) ?? ''}${error === '' ? '' : `: ${error}`}`;
+  return `${Kind}${To === '' ? '' : ` to ${To}`}, ${outcome}`;
+}
+
+function homeText({ Home }: ClusterVolume): string {
+  if (Home === undefined) return '-';
+  if (Home.State === 'ready') return Home.Node;
+  return `${Home.Node} (${Home.State === 'missing' ? 'no copy' : Home.State})`;
+}
+
+function otherCopiesText(copies: readonly VolumeCopyInfo[]): string {
+  const texts = copies
+    .filter(({ State }) => State !== 'home')
+    .map(({ Node, State, Unreachable }) =>
+      Unreachable === undefined ? `${Node} (${State})` : `${Node} (${State}, unreachable)`,
+    );
+  const rest = texts.length > namedCopies ? ` and ${texts.length - namedCopies} more` : '';
+  return texts.slice(0, namedCopies).join(', ') + rest || '-';
+}
+
+function copyNote({ Unreachable, Container, Activity }: VolumeCopyInfo): string {
+  if (Unreachable !== undefined) return `as last reported: ${Unreachable}`;
+  return Activity?.Text ?? (Container === undefined ? '' : `container ${Container} mounts it`);
+}
+
+function sizeText(bytes: number | undefined): string {
+  return bytes === undefined ? 'unknown' : humanBytes(bytes);
+}
+
+function agoText(time: string | undefined, nowMs: number): string | undefined {
+  const atMs = parseRfc3339(time ?? '');
+  return atMs === undefined ? undefined : humanAgo(atMs, nowMs);
+}

@@ -1,0 +1,208 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import {
+  NodeState,
+  Table,
+  VolumeOperationKind,
+  VolumeOperationState,
+  type VolumeCopy,
+  type VolumeOperation,
+} from '../../../proto/gen/objects.ts';
+import type { CopyDetails } from '../../../proto/gen/volumes.ts';
+import type {
+  ClusterVolume,
+  CopyStanding,
+  VolumeCopyInfo,
+  VolumeHomeInfo,
+  VolumeOperationInfo,
+} from '../../../proto/http/volumes.ts';
+import { homeName, homeNode, nodeName, standingOf } from '../../homes/copies.ts';
+import { usesOfTask, type VolumeUse } from '../../homes/mounts.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from '../../homes/users.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { NodeAnswer } from './node-copies.ts';
+
+const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
+  [VolumeOperationKind.operationMove]: 'move',
+  [VolumeOperationKind.operationRestore]: 'restore',
+  [VolumeOperationKind.operationBackup]: 'backup',
+};
+
+const stateNames: Readonly<Record<VolumeOperationState, VolumeOperationInfo['State']>> = {
+  [VolumeOperationState.operationPreparing]: 'preparing',
+  [VolumeOperationState.operationStopping]: 'stopping',
+  [VolumeOperationState.operationDone]: 'done',
+  [VolumeOperationState.operationFailed]: 'failed',
+};
+
+/** A service that mounts a volume. */
+interface User {
+  readonly service: string;
+  readonly bond: VolumeUse['bond'];
+  /** The node of a task that mounts the volume. Empty for a mount in the service's spec. */
+  readonly nodeId: string;
+}
+
+interface FoundCopy extends Pick<CopyDetails, 'usage' | 'activity'> {
+  readonly node: NodeRow;
+  readonly copy: VolumeCopy;
+  readonly unreachable: string | undefined;
+}
+
+/**
+ * Describes the volumes that have a home or a copy, in order of name: all, or the one named `only`.
+ * A node without an entry in `answers` contributes its last report.
+ */
+export function volumeViews(
+  view: StoreView,
+  answers: ReadonlyMap<string, NodeAnswer>,
+  only?: string,
+): readonly ClusterVolume[] {
+  const copies = Map.groupBy(
+    view.nodes().flatMap((node) => copiesAt(node, answers.get(node.id))),
+    ({ copy }) => copy.name,
+  );
+  const users = usersByVolume(view);
+  return [...new Set([...view.rows(Table.volumes).map(({ id }) => id), ...copies.keys()])]
+    .filter((name) => name === (only ?? name))
+    .toSorted()
+    .map((name) => volumeView(view, name, copies.get(name) ?? [], users.get(name) ?? []));
+}
+
+function copiesAt(node: NodeRow, answer: NodeAnswer | undefined): readonly FoundCopy[] {
+  if (typeof answer === 'object')
+    return answer.flatMap(({ copy, usage, activity }) =>
+      copy === undefined ? [] : [{ node, copy, usage, activity, unreachable: undefined }],
+    );
+  const unreachable =
+    answer ?? (node.status.state === NodeState.nodeDown ? 'it is down' : undefined);
+  return (node.status.description?.volumes?.copies ?? []).map((copy) => ({
+    node,
+    copy,
+    usage: undefined,
+    activity: undefined,
+    unreachable,
+  }));
+}
+
+/** Counts both a service's spec and its tasks, which during an update may mount other volumes. */
+function usersByVolume(view: StoreView): ReadonlyMap<string, readonly User[]> {
+  const users = servicesWithMounts(view).flatMap((row) => {
+    const service = row.current.spec.name;
+    const tasks = view.tasksOfService(row.id).filter((task) => isPlaced(task) && !isTerminal(task));
+    return [
+      ...slotUsesOf(view, row).map(({ uses }) => ({ uses, nodeId: '' })),
+      ...tasks.map((task) => ({ uses: usesOfTask(view, task), nodeId: task.nodeId })),
+    ].flatMap(({ uses, nodeId }) =>
+      uses.map(({ name, bond }) => ({ name, service, bond, nodeId })),
+    );
+  });
+  return Map.groupBy(users, ({ name }) => name);
+}
+
+function volumeView(
+  view: StoreView,
+  name: string,
+  found: readonly FoundCopy[],
+  users: readonly User[],
+): ClusterVolume {
+  const row = volumeRow(view, name);
+  const Copies = found
+    .map((each) => copyView(each, standing(row, each, users)))
+    .toSorted((left, right) => (sortKey(left) < sortKey(right) ? -1 : 1));
+  const counted = Copies.filter(({ State }) => row === undefined || State === 'home');
+  const sizes = counted.flatMap(({ Size }) => Size ?? []);
+  const isMeasured = sizes.length > 0 && sizes.length === counted.length;
+  return {
+    Name: name,
+    Home: row && homeView(view, row, counted.length > 0),
+    Policy: policyName(row, users),
+    Services: [...new Set(users.map(({ service }) => service))].toSorted(),
+    Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
+    Copies,
+    Operation: row?.operation && operationView(view, row.operation),
+  };
+}
+
+function sortKey({ State, Node }: VolumeCopyInfo): string {
+  return State === 'home' ? '' : Node;
+}
+
+function policyName(row: VolumeRow | undefined, users: readonly User[]): ClusterVolume['Policy'] {
+  const bonds = new Set(users.map(({ bond }) => bond));
+  if (bonds.has('exclusive')) return 'exclusive';
+  if (bonds.has('shared') || (bonds.has('follows') && row !== undefined)) return 'shared';
+  return bonds.size === 0 ? '' : 'per-node';
+}
+
+function standing(
+  row: VolumeRow | undefined,
+  { node, copy, usage }: FoundCopy,
+  users: readonly User[],
+): CopyStanding {
+  if (row === undefined)
+    return users.some(({ bond }) => bond === 'per-node' || bond === 'follows')
+      ? 'per-node'
+      : 'local';
+  if (row.home.nodeId === node.id) return 'home';
+  if (users.some(({ bond, nodeId }) => bond === 'per-node' && nodeId === node.id))
+    return 'per-node';
+  return usage?.changedSinceSeal === true ? 'diverged' : standingOf(row, copy);
+}
+
+function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
+  const { node, copy, usage, activity } = found;
+  return {
+    NodeID: node.id,
+    Node: nodeName(node),
+    State,
+    Unreachable: found.unreachable,
+    Empty: copy.empty,
+    Size: usage?.sizeBytes,
+    ChangedAt: timeText(usage?.changedAtMs ?? 0),
+    Container: copy.foreignContainer || undefined,
+    Activity: activity && {
+      Text: activity.text,
+      DoneBytes: activity.doneBytes,
+      TotalBytes: activity.totalBytes,
+    },
+  };
+}
+
+function homeView(view: StoreView, row: VolumeRow, hasCopy: boolean): VolumeHomeInfo {
+  return {
+    NodeID: row.home.nodeId,
+    Node: homeName(view, row),
+    State: homeState(homeNode(view, row), hasCopy),
+    Generation: row.home.generation,
+    Since: formatRfc3339(row.home.sinceMs),
+  };
+}
+
+function homeState(node: NodeRow | undefined, hasCopy: boolean): VolumeHomeInfo['State'] {
+  if (node === undefined) return 'removed';
+  if (node.status.state === NodeState.nodeDown) return 'down';
+  return hasCopy ? 'ready' : 'missing';
+}
+
+function operationView(view: StoreView, operation: VolumeOperation): VolumeOperationInfo {
+  const to = view.node(asId<'node'>(operation.toNodeId));
+  return {
+    ID: operation.id,
+    Kind: kindNames[operation.kind],
+    State: stateNames[operation.state],
+    To: to === undefined ? operation.toNodeId : nodeName(to),
+    Automatic: operation.automatic,
+    StartedAt: formatRfc3339(operation.startedAtMs),
+    StoppedAt: timeText(operation.stoppedAtMs),
+    EndedAt: timeText(operation.endedAtMs),
+    Error: operation.error,
+  };
+}
+
+function timeText(atMs: number): string | undefined {
+  return atMs === 0 ? undefined : formatRfc3339(atMs);
+}

@@ -1,0 +1,73 @@
+/** One entry of `GET /shoal/volumes`, and the response of `GET /shoal/volumes/inspect`. Times are RFC 3339. */
+export interface ClusterVolume {
+  /** The volume's name, or an absolute host path. */
+  readonly Name: string;
+  /** Absent from a volume that is per-node, or that no task has used. */
+  readonly Home?: VolumeHomeInfo | undefined;
+  /** The strictest policy among the services that mount the volume. Empty if none does. */
+  readonly Policy: 'exclusive' | 'shared' | 'per-node' | '';
+  /** The names of the services that mount the volume. */
+  readonly Services: readonly string[];
+  /** Bytes of the home's copy, or of all copies if there is no home. Absent if one could not be measured. */
+  readonly Size?: number | undefined;
+  /** The home's copy first, then by node name. */
+  readonly Copies: readonly VolumeCopyInfo[];
+  /** The latest move, restore or backup with stopped tasks. */
+  readonly Operation?: VolumeOperationInfo | undefined;
+  /** The latest backup that succeeded. */
+  readonly LastBackup?: { readonly Time: string; readonly Snapshot: string } | undefined;
+}
+
+export interface VolumeHomeInfo {
+  readonly NodeID: string;
+  readonly Node: string;
+  /** `missing` means that the node is up and has no copy. */
+  readonly State: 'ready' | 'down' | 'removed' | 'missing';
+  readonly Generation: number;
+  readonly Since: string;
+}
+
+/**
+ * - `home`: the copy that counts.
+ * - `stale`: left behind by a move, and unchanged since.
+ * - `partial`: the destination of an unfinished move or restore.
+ * - `diverged`: not the home, and it may hold writes that the home lacks.
+ * - `per-node`: a service uses it as the node's own volume.
+ * - `local`: the volume has no home, and no per-node service uses it.
+ */
+export type CopyStanding = 'home' | 'stale' | 'partial' | 'diverged' | 'per-node' | 'local';
+
+export interface VolumeCopyInfo {
+  readonly NodeID: string;
+  readonly Node: string;
+  readonly State: CopyStanding;
+  /** Why the node could not be asked, such as `it is down`. The entry is then the node's last report. */
+  readonly Unreachable?: string | undefined;
+  readonly Empty: boolean;
+  /** Absent, like `ChangedAt`, if the copy was not measured. */
+  readonly Size?: number | undefined;
+  readonly ChangedAt?: string | undefined;
+  /** A container that mounts the copy and is not a task. */
+  readonly Container?: string | undefined;
+  /** The work that holds the copy at the moment. `TotalBytes` is 0 if unknown. */
+  readonly Activity?:
+    | { readonly Text: string; readonly DoneBytes: number; readonly TotalBytes: number }
+    | undefined;
+}
+
+export interface VolumeOperationInfo {
+  readonly ID: string;
+  readonly Kind: 'move' | 'restore' | 'backup';
+  /** The tasks run while it is `preparing`, and are stopped while it is `stopping`. */
+  readonly State: 'preparing' | 'stopping' | 'done' | 'failed';
+  /** The name of the node that becomes the home, or empty. */
+  readonly To: string;
+  /** True if a drain or a constraint caused the move. */
+  readonly Automatic: boolean;
+  readonly StartedAt: string;
+  /** When the tasks were told to stop. */
+  readonly StoppedAt?: string | undefined;
+  readonly EndedAt?: string | undefined;
+  /** Why it failed, or empty. */
+  readonly Error: string;
+}
