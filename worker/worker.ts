@@ -40,6 +40,7 @@ import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/po
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
+import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -55,7 +56,7 @@ const capabilities = [
   Capability.images,
 ];
 
-export interface WorkerParts {
+export interface WorkerParts extends VolumePorts {
   readonly nodeId: NodeId;
   readonly hostname: string;
   readonly engine: EngineApi;
@@ -113,7 +114,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const { streams, pushed } = newStreams(parts);
+  const servers = newServers(parts, statusChanged);
+  const { pushed, volumes } = servers;
   const executor = new DockerExecutor({
     engine,
     files: parts.files,
@@ -132,6 +134,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     audit: (signal) => auditDataPlane(networks, guard, signal),
     ingressPorts: ports,
     deadBackends,
+    volumes,
     executor,
     secrets: new TaskSecrets(parts.files, log, () => executor.node),
     endpointServer: ports,
@@ -154,12 +157,12 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, ports, streams, pushed),
+    ...newSessionServers(parts, ports, servers),
     connect: parts.connect,
     describe: (description) => {
       const described = parts.describe(description);
       addressError = addressErrorOf(described);
-      return withFeatures(described, networks);
+      return withFeatures(described, networks, volumes);
     },
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
@@ -168,24 +171,36 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
-function newStreams(parts: WorkerParts): {
+/** The parts that serve streams from other nodes, and open their own. */
+interface Servers {
   readonly streams: StreamServer;
   readonly pushed: ImageServer | undefined;
-} {
+  readonly volumes: NodeVolumes | undefined;
+}
+
+function newServers(parts: WorkerParts, inventoryChanged: () => void): Servers {
   const { engineImages: engine, random, clock, log } = parts;
   const cluster = (): StreamServer => streams;
   const pushed =
     engine && imageServer({ engine, cluster, clock, log, random: random.fork('images') });
-  const handlers = [...(parts.streamHandlers ?? []), ...(pushed?.streams ?? [])];
+  const volumes = nodeVolumes({
+    ...parts,
+    cluster: { openStream: (target, signal) => streams.openStream(target, signal) },
+    inventoryChanged,
+  });
+  const handlers = [
+    ...(parts.streamHandlers ?? []),
+    ...(pushed?.streams ?? []),
+    ...(volumes?.streams ?? []),
+  ];
   const streams = new StreamServer({ handlers, clock, log });
-  return { streams, pushed };
+  return { streams, pushed, volumes };
 }
 
 function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
-  streams: StreamServer,
-  pushed: ImageServer | undefined,
+  { streams, pushed, volumes }: Servers,
 ): { readonly calls?: CallServer; readonly certificates?: CertificateFollower | undefined } {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
   if (callHandlers === undefined) return {};
@@ -194,6 +209,7 @@ function newSessionServers(
   const handlers = [
     ...callHandlers,
     ...(pushed?.calls ?? []),
+    ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
@@ -262,14 +278,24 @@ function addressErrorOf({ dataPathAddress }: NodeDescription): string {
   return 'the node has no IPv4 address for overlay traffic: join with --data-path-addr';
 }
 
-function withFeatures(description: NodeDescription, networks: NodeNetworks): NodeDescription {
+function withFeatures(
+  description: NodeDescription,
+  networks: NodeNetworks,
+  volumes: NodeVolumes | undefined,
+): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
   const encryptionError = overlayError || networks.encryption.error;
   const encryption = encryptionError === '' ? [Capability.encryption] : [];
   return {
     ...description,
-    capabilities: [...capabilities, ...overlay, ...encryption],
+    capabilities: [
+      ...capabilities,
+      ...overlay,
+      ...encryption,
+      ...(volumes ? [Capability.volumes] : []),
+    ],
+    volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,
     encryptionError,
     overlayError,

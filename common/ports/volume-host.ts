@@ -15,7 +15,10 @@ export interface HostVolume {
   /** The engine's labels of the volume. */
   readonly labels: Readonly<Record<string, string>>;
   readonly record: StoredRecord | undefined;
+  /** False if in doubt. */
   readonly isEmpty: boolean;
+  /** True when the daemon has no access to the engine's directories, so it cannot keep a record. */
+  readonly isHidden?: boolean;
 }
 
 /** A container that mounts a volume or a host path. */
@@ -28,6 +31,8 @@ export interface VolumeUser {
   readonly labels: Readonly<Record<string, string>>;
   /** True while it runs, is paused or restarts. */
   readonly isRunning: boolean;
+  /** True until its first start. */
+  readonly isCreated: boolean;
 }
 
 export interface TreeUsage {
@@ -46,8 +51,13 @@ export interface VolumeHost {
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */
   find(name: string, signal: AbortSignal): Promise<HostVolume | undefined>;
-  /** Creates a volume unless it exists. Never creates a host path. */
-  create(name: string, labels: HostVolume['labels'], signal: AbortSignal): Promise<HostVolume>;
+  /** Creates a volume unless it exists. Never creates a host path. `options` are the driver's. */
+  create(
+    name: string,
+    labels: HostVolume['labels'],
+    signal: AbortSignal,
+    options?: HostVolume['labels'],
+  ): Promise<HostVolume>;
   /** Removes a volume with its record. Of a host path it removes only the record. */
   remove(name: string, signal: AbortSignal): Promise<void>;
   /** Replaces the record atomically and durably. */

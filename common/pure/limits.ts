@@ -343,6 +343,8 @@ export const limits = {
   nodeDescriptionBytes: 65_536,
   /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
   volumeOperations: 4,
+  /** Encoded size of the list of volumes in a node's description. */
+  volumeInventoryBytes: 32_000,
   /** How long a manager waits for a node to list and measure its volumes. */
   volumeInspectMs: 8000,
   /** Characters of a task's status message and of its error. Longer texts are truncated. */

@@ -88,9 +88,15 @@ const workerRow = [
   'worker/probes',
   'worker/proxy',
   'worker/usage',
+  'worker/volumes',
 ];
 const workerAll = [...workerPure, ...workerRow, 'worker/agent', 'worker'];
-const workerEdge = ['worker/network/kernel', 'worker/probes/sockets', 'worker/proxy/process'];
+const workerEdge = [
+  'worker/network/kernel',
+  'worker/probes/sockets',
+  'worker/proxy/process',
+  'worker/volumes/platform',
+];
 const nodeEdge = [
   'node/identity',
   'node/listeners',

@@ -23,6 +23,7 @@ import type { Executor } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../routing/liveness/peer-detector.ts';
+import type { NodeVolumes } from '../volumes/node-volumes.ts';
 import type { DrainProbes } from './connection-drain.ts';
 import { EndpointApplier } from './endpoint-applier.ts';
 import type { MemberKey } from './endpoint-applier.ts';
@@ -75,6 +76,7 @@ export interface AgentParts {
   readonly ingressPorts?: Pick<IngressPorts, 'failures' | 'warnings' | 'run'>;
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
+  readonly volumes?: NodeVolumes | undefined;
   readonly journal: Journal;
   readonly clock: Clock;
   readonly random: Random;
@@ -182,6 +184,7 @@ export class Agent implements AsyncDisposable {
     const { attachments, deadBackends } = this.#parts;
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
+    for (const job of this.#parts.volumes?.jobs ?? []) this.#group.spawn('volumes', job);
   }
 
   get attachments(): NodeAttachments | undefined {
@@ -317,7 +320,9 @@ export class Agent implements AsyncDisposable {
    */
   #checkDescription(known: NodeDescription | undefined): void {
     if (known === undefined || this.#description === undefined) return;
-    const description = encodeNodeDescription(this.#description);
+    // The managers keep the last inventory while the node reports none.
+    const volumes = this.#description.volumes ?? known.volumes;
+    const description = encodeNodeDescription({ ...this.#description, volumes });
     if (!equalBytes(encodeNodeDescription(known), description)) this.#askAgainLater();
   }
 
@@ -336,9 +341,14 @@ export class Agent implements AsyncDisposable {
   }
 
   async #describe(signal: AbortSignal): Promise<NodeDescription> {
-    const { clock, executor, describe } = this.#parts;
+    const { clock, executor, volumes, describe } = this.#parts;
     const deadline = { clock, durationMs: describeDeadlineMs, signal };
-    const description = await withDeadline(deadline, (inner) => executor.describe(inner));
+    const description = await withDeadline(deadline, async (inner) => {
+      const described = await executor.describe(inner);
+      // The managers must know the node's volumes before they place a task on it.
+      if (volumes !== undefined) await volumes.inventory.whenTried(inner);
+      return described;
+    });
     this.#parts.deadBackends?.noteEngine(description.engineAvailable);
     return describe(description);
   }

@@ -1,0 +1,148 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Log } from '../../common/ports/log.ts';
+import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
+import { equalBytes } from '../../common/pure/bytes.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import {
+  encodeVolumeCopy,
+  encodeVolumeInventory,
+  newCopyRecord,
+  newVolumeCopy,
+  newVolumeInventory,
+  type VolumeCopy,
+  type VolumeInventory,
+} from '../../proto/gen/objects.ts';
+import { foreignUsers, mounts } from './users.ts';
+
+/**
+ * The poll's interval doubles from `firstMs` after each event. No event tells that a container has
+ * written its first file, and that usually happens soon after the mount.
+ */
+const poll = { firstMs: 1_000, maxMs: 60_000, failingMs: 5_000 };
+/** The shortest pause between two listings, so that a burst of events causes few of them. */
+const pauseMs = 100;
+/** The most bytes that a copy's tag and length add to the encoded inventory. */
+const entryOverheadBytes = 3;
+
+export interface InventoryParts {
+  readonly nodeId: string;
+  readonly host: VolumeHost;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Called when `current` has changed. */
+  readonly changed: () => void;
+}
+
+/** Keeps the list of copies for the node's description up to date. */
+export class Inventory {
+  readonly #parts: InventoryParts;
+  readonly #due = new Wakeup();
+  readonly #listed = new Wakeup();
+  #current: VolumeInventory | undefined;
+  #hasTried = false;
+  #pollMs = poll.firstMs;
+
+  constructor(parts: InventoryParts) {
+    this.#parts = parts;
+  }
+
+  /** Undefined while the engine does not answer. */
+  get current(): VolumeInventory | undefined {
+    return this.#current;
+  }
+
+  /** Resolves when the first listing has succeeded or failed, or when `signal` aborts. */
+  async whenTried(signal: AbortSignal): Promise<void> {
+    if (!this.#hasTried) await this.#listed.next(signal).catch(() => undefined);
+  }
+
+  /** Lists the copies again soon. */
+  refresh(): void {
+    this.#pollMs = poll.firstMs;
+    this.#due.notify();
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { host, clock } = this.#parts;
+    await using group = new TaskGroup(signal);
+    group.spawn('volume events', (inner) => host.watch(() => this.refresh(), inner));
+    group.spawn('volume listing', async (inner) => {
+      for (;;) {
+        const startedMs = clock.nowMs();
+        await this.#list(inner);
+        await clock.sleep(Math.max(pauseMs, Math.min(clock.nowMs() - startedMs, 1000)), inner);
+        const durationMs = this.#pollMs;
+        this.#pollMs = Math.min(2 * durationMs, this.#current ? poll.maxMs : poll.failingMs);
+        await withDeadline({ clock, durationMs, signal: inner }, (timed) => this.#due.wait(timed));
+      }
+    });
+    await group.settle();
+  }
+
+  async #list(signal: AbortSignal): Promise<void> {
+    const before = this.#current;
+    try {
+      const copies = await describeCopies(this.#parts, await this.#parts.host.list(signal), signal);
+      const { kept, truncated } = bounded(copies, limits.volumeInventoryBytes);
+      this.#current = newVolumeInventory({ copies: kept, truncated });
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      if ((before !== undefined || !this.#hasTried) && error.code !== 'engineUnavailable')
+        this.#parts.log.at('warn', 'cannot list the volumes', { error });
+      this.#current = undefined;
+    }
+    this.#hasTried = true;
+    this.#listed.notify();
+    if (!isSame(before, this.#current)) this.#parts.changed();
+  }
+}
+
+/** Describes each of `volumes` as the managers see it. */
+export async function describeCopies(
+  { host, nodeId }: Pick<InventoryParts, 'host' | 'nodeId'>,
+  volumes: readonly HostVolume[],
+  signal: AbortSignal,
+): Promise<readonly VolumeCopy[]> {
+  const foreign = volumes.length === 0 ? [] : foreignUsers(await host.users(signal), nodeId);
+  return volumes.map(({ name, record, isEmpty }) =>
+    newVolumeCopy({
+      name,
+      record:
+        record &&
+        newCopyRecord({
+          lineage: record.lineage,
+          generation: record.generation,
+          state: record.state,
+        }),
+      empty: isEmpty,
+      foreignContainer: foreign.find((user) => mounts(user, name))?.containerName ?? '',
+    }),
+  );
+}
+
+/** Keeps the copies that fit into `maxBytes`, in order of name. Those with a record come first, then those with data. */
+export function bounded(
+  copies: readonly VolumeCopy[],
+  maxBytes: number,
+): { readonly kept: readonly VolumeCopy[]; readonly truncated: boolean } {
+  const rank = ({ record, empty }: VolumeCopy): number => (record ? 0 : 1 + Number(empty));
+  const byName = (left: VolumeCopy, right: VolumeCopy): number => (left.name < right.name ? -1 : 1);
+  let bytes = 0;
+  const kept = copies
+    .toSorted((left, right) => rank(left) - rank(right) || byName(left, right))
+    .filter((copy) => {
+      bytes += encodeVolumeCopy(copy).length + entryOverheadBytes;
+      return bytes <= maxBytes;
+    });
+  return { kept: kept.toSorted(byName), truncated: kept.length < copies.length };
+}
+
+function isSame(left: VolumeInventory | undefined, right: VolumeInventory | undefined): boolean {
+  if (left === undefined || right === undefined) return left === right;
+  return equalBytes(encodeVolumeInventory(left), encodeVolumeInventory(right));
+}

@@ -1,0 +1,164 @@
+import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
+import { newCopyActivity, type CopyActivity } from '../../proto/gen/volumes.ts';
+import { foreignUsers, mounts } from './users.ts';
+
+export interface LocalCopiesParts {
+  readonly nodeId: string;
+  readonly host: VolumeHost;
+  /** Called when a job has ended, because it may have changed a copy or its record. */
+  readonly changed: () => void;
+}
+
+export interface HoldOptions {
+  /** What the job does, for users, such as `copying, pass 2`. */
+  readonly activity: string;
+  /** Aborts the job that holds the copy instead of waiting for its normal end. */
+  readonly preempt: boolean;
+}
+
+/** A job's exclusive access to one copy. */
+export interface Hold {
+  /** Aborts with the caller's signal, or with `cancelled` when another job preempts this one. */
+  readonly signal: AbortSignal;
+  /** Updates what `InspectVolumes` shows. */
+  report(activity: Partial<CopyActivity>): void;
+  /**
+   * Call this before sealing, overwriting or removing the copy. Until the job ends, a task that is
+   * to start on the copy preempts the job first. Without this call, tasks start beside the job.
+   * @throws ShoalError `failedPrecondition` if a container runs or starts on the copy
+   */
+  excludeContainers(): Promise<void>;
+}
+
+/** Finishes or undoes interrupted work that has left a copy unfit for a task, such as half a restore. */
+export interface CopyRepair {
+  isNeeded(volume: HostVolume, signal: AbortSignal): Promise<boolean>;
+  /** Runs while the copy is held. */
+  run(volume: HostVolume, signal: AbortSignal): Promise<void>;
+}
+
+/** A home's lineage and generation. */
+export type Generation = Pick<CopyRecord, 'lineage' | 'generation'>;
+
+interface Holder {
+  readonly group: TaskGroup;
+  activity: CopyActivity;
+  excludesContainers: boolean;
+}
+
+/** The node's copies of volumes. It lets one job at a time work on a copy. */
+export class LocalCopies {
+  readonly host: VolumeHost;
+  readonly #parts: LocalCopiesParts;
+  readonly #holders = new Map<string, Holder>();
+  readonly #released = new Wakeup();
+  /** The copies on which a container is being created or started, once for each container. */
+  readonly #launches = new Set<{ readonly name: string }>();
+
+  constructor(parts: LocalCopiesParts) {
+    this.host = parts.host;
+    this.#parts = parts;
+  }
+
+  /** Runs `job` once no other job holds the copy. The copy need not exist. `job` must end when its signal aborts. */
+  async hold<T>(
+    name: string,
+    { activity, preempt }: HoldOptions,
+    signal: AbortSignal,
+    job: (hold: Hold) => Promise<T>,
+  ): Promise<T> {
+    signal.throwIfAborted();
+    while (this.#holders.has(name)) {
+      if (preempt) this.#holders.get(name)?.group.abort(preempted(name, activity));
+      await this.#released.next(signal);
+    }
+    await using group = new TaskGroup(signal);
+    const holder = {
+      group,
+      activity: newCopyActivity({ text: activity }),
+      excludesContainers: false,
+    };
+    this.#holders.set(name, holder);
+    try {
+      return await job({
+        signal: group.signal,
+        report: (change) => {
+          holder.activity = { ...holder.activity, ...change };
+        },
+        excludeContainers: () => this.#excludeContainers(name, holder),
+      });
+    } finally {
+      this.#holders.delete(name);
+      this.#released.notify();
+      this.#parts.changed();
+    }
+  }
+
+  /** What the job that holds the copy is doing; undefined if no job holds it. */
+  activityOf(name: string): CopyActivity | undefined {
+    return this.#holders.get(name)?.activity;
+  }
+
+  /** The name of a running container that mounts the copy and is not a task of this node. */
+  async foreignUser(name: string, signal: AbortSignal): Promise<string | undefined> {
+    const foreign = foreignUsers(await this.host.users(signal), this.#parts.nodeId);
+    return foreign.find((user) => mounts(user, name))?.containerName;
+  }
+
+  /** True while the job that holds the copy has called `excludeContainers`. */
+  excludesContainers(name: string): boolean {
+    return this.#holders.get(name)?.excludesContainers === true;
+  }
+
+  /** Makes `excludeContainers` fail until the result is disposed of, because the engine does not list a starting container as running. */
+  noteLaunch(name: string): Disposable {
+    const launch = { name };
+    this.#launches.add(launch);
+    return {
+      [Symbol.dispose]: () => {
+        this.#launches.delete(launch);
+      },
+    };
+  }
+
+  async #excludeContainers(name: string, holder: Holder): Promise<void> {
+    if ([...this.#launches].some((launch) => launch.name === name))
+      throw new ShoalError('failedPrecondition', `a task is starting on volume ${name}`);
+    holder.excludesContainers = true;
+    const users = await this.host.users(holder.group.signal);
+    const user = users.find((each) => each.isRunning && mounts(each, name));
+    if (user !== undefined) throw usedBy(name, user.containerName);
+    holder.group.signal.throwIfAborted();
+  }
+}
+
+export function usedBy(name: string, containerName: string): ShoalError {
+  return new ShoalError('failedPrecondition', `container ${containerName} uses volume ${name}`);
+}
+
+/**
+ * Tells whether the copy's record already says that it is the home of this generation.
+ * @throws ShoalError `failedPrecondition` if the record shows that the generation is outdated
+ */
+export function isLiveAt({ name, record }: HostVolume, home: Generation): boolean {
+  if (record?.lineage !== home.lineage || record.generation < home.generation) return false;
+  if (record.generation === home.generation && record.state === CopyState.copyLive) return true;
+  const reason = {
+    [CopyState.copyLive]: 'belongs to a newer home',
+    [CopyState.copySealed]: 'was given up by a move',
+    [CopyState.copyIncoming]: 'is incomplete, because a move or a restore has not finished',
+  }[record.state];
+  const generations = `the copy has generation ${record.generation}, the request ${home.generation}`;
+  throw new ShoalError(
+    'failedPrecondition',
+    `the copy of volume ${name} on this node ${reason} (${generations})`,
+  );
+}
+
+function preempted(name: string, activity: string): ShoalError {
+  return new ShoalError('cancelled', `other work on volume ${name} took over: ${activity}`);
+}

@@ -1,0 +1,47 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { Log } from '../../common/ports/log.ts';
+import type { RpcHandler } from '../../common/ports/rpc.ts';
+import type { StreamHandler, StreamOpener } from '../../common/ports/streams.ts';
+import type { VolumeHost } from '../../common/ports/volume-host.ts';
+import { Inventory } from './inventory.ts';
+import { LocalCopies } from './local-copies.ts';
+
+/** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
+export interface VolumePorts {
+  /** Without it, the node lacks the capability `volumes`. */
+  readonly volumeHost?: VolumeHost | undefined;
+}
+
+export interface NodeVolumesParts extends VolumePorts {
+  readonly nodeId: string;
+  readonly engine: EngineApi;
+  /** Opens streams to other nodes. */
+  readonly cluster: StreamOpener;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Called when the inventory has changed. */
+  readonly inventoryChanged: () => void;
+}
+
+/** Everything that a worker does with volumes. */
+export interface NodeVolumes {
+  readonly inventory: Inventory;
+  readonly calls: readonly RpcHandler[];
+  readonly streams: readonly StreamHandler[];
+  /** Background jobs that run as long as the agent does. */
+  readonly jobs: readonly ((signal: AbortSignal) => Promise<void>)[];
+}
+
+/** Wires the node's side of volume homes, moves and backups. */
+export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
+  const { volumeHost: host, nodeId, clock, log } = parts;
+  if (host === undefined) return undefined;
+  const inventory = new Inventory({ nodeId, host, clock, log, changed: parts.inventoryChanged });
+  const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
+  void copies;
+  const calls: RpcHandler[] = [];
+  const streams: StreamHandler[] = [];
+  const jobs = [(signal: AbortSignal) => inventory.run(signal)];
+  return { inventory, calls, streams, jobs };
+}

@@ -1,0 +1,25 @@
+import type { VolumeUser } from '../../common/ports/volume-host.ts';
+import { taskLabels } from '../../common/pure/task-labels.ts';
+
+export function isHostPath(name: string): boolean {
+  return name.startsWith('/');
+}
+
+/**
+ * True when the container mounts the volume, or the host path or a part of it. A mount of a parent
+ * directory does not count, because monitoring agents mount `/`.
+ */
+export function mounts(user: VolumeUser, name: string): boolean {
+  return user.mounts.some((source) => source === name || source.startsWith(`${name}/`));
+}
+
+export function isTaskOf(user: VolumeUser, nodeId: string): boolean {
+  return user.labels[taskLabels.nodeId] === nodeId;
+}
+
+/** The running containers that are not tasks of the node, in order of name. */
+export function foreignUsers(users: readonly VolumeUser[], nodeId: string): readonly VolumeUser[] {
+  return users
+    .filter((user) => user.isRunning && !isTaskOf(user, nodeId))
+    .toSorted((left, right) => (left.containerName < right.containerName ? -1 : 1));
+}
