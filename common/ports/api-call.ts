@@ -1,8 +1,11 @@
+import type { ApiRole } from '../pure/api-roles.ts';
 import type { Actor } from './identity.ts';
 
 /** The context of an API request: its caller, its trace id for the logs, and its abort signal. */
 export interface RequestContext {
   readonly actor: Actor;
+  /** The caller's role, for checks that depend on stored state. Without it, such a check refuses. */
+  readonly role?: ApiRole;
   readonly traceId: string;
   /** Aborts when the client is gone or the request's deadline passed. */
   readonly signal: AbortSignal;

@@ -20,6 +20,10 @@ const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'se
   ['shoal.rebalance', 'service'],
   ['shoal.volumes', 'service'],
   ['shoal.volumes.paths', 'service'],
+  ['shoal.backup.schedule', 'service'],
+  ['shoal.backup.keep', 'service'],
+  ['shoal.backup.mode', 'service'],
+  ['shoal.backup.command', 'service'],
   ...hostOptionLabels.map((name) => [name, 'both'] as const),
 ]);
 

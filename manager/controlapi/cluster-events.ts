@@ -81,6 +81,7 @@ function describe(
     case Table.pushedImages:
     case Table.certificates:
     case Table.volumes:
+    case Table.backupRepositories:
       return undefined;
   }
 }

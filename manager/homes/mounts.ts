@@ -56,12 +56,12 @@ export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[]
   const { serviceId, spec } = task.revision;
   if ((spec.task?.container?.mounts.length ?? 0) === 0) return [];
   const current = view.service(serviceId)?.current.spec ?? spec;
-  return usesOf({ serviceId, spec, slot: shownSlot(task) }, current);
+  return usesOfSpec({ serviceId, spec, slot: shownSlot(task) }, current);
 }
 
 /** Lists what a slot of the service's current spec mounts. */
 export function usesOfSlot({ id, current }: ServiceRow, slot: number): readonly VolumeUse[] {
-  return usesOf({ serviceId: id, spec: current.spec, slot }, current.spec);
+  return usesOfSpec({ serviceId: id, spec: current.spec, slot }, current.spec);
 }
 
 /** The uses that tie the task to a home, if the volume has one. */
@@ -93,7 +93,8 @@ export function isExclusive(spec: ServiceSpec): boolean {
   return mounts.some(({ isReadOnly }) => !isReadOnly);
 }
 
-function usesOf(scope: MountScope, current: ServiceSpec): readonly VolumeUse[] {
+/** Lists what the scope mounts, with the policy of `current`. */
+export function usesOfSpec(scope: MountScope, current: ServiceSpec): readonly VolumeUse[] {
   return localMounts(scope, homedPaths(current)).map((mount) => ({
     ...mount,
     bond: bondOf(mount, scope.slot, current),

@@ -4,6 +4,7 @@ import type { BaseRow, FacetDescription, TableDescription } from './table-descri
 import { apiTokens } from './tables/api-tokens.ts';
 import { attachments } from './tables/attachments.ts';
 import { authorities } from './tables/authorities.ts';
+import { backupRepositories } from './tables/backup-repositories.ts';
 import { certificates } from './tables/certificates.ts';
 import { clusters } from './tables/clusters.ts';
 import { networks } from './tables/networks.ts';
@@ -31,6 +32,7 @@ interface Registry {
   readonly pushedImages: typeof pushedImages;
   readonly certificates: typeof certificates;
   readonly volumes: typeof volumes;
+  readonly backupRepositories: typeof backupRepositories;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -49,6 +51,7 @@ const registry: Registry = {
   pushedImages,
   certificates,
   volumes,
+  backupRepositories,
   services,
   tasks,
 };

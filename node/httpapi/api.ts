@@ -67,7 +67,7 @@ async function answer(
     const held = hold.pending(match, request.signal);
     if (held !== undefined) await held;
     return await withRouteDeadline(parts, request.signal, route, async (signal) => {
-      const context = { actor: caller.actor, traceId: caller.traceId, signal };
+      const context = { actor: caller.actor, role: caller.role, traceId: caller.traceId, signal };
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
       if (response === undefined) requireRole(caller, 'admin', engineAction);

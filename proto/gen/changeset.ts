@@ -4,6 +4,9 @@ import {
   type Attachment,
   type Authority,
   type AuthorityKeys,
+  type BackupRepository,
+  type BackupRepositorySpec,
+  type BackupState,
   type Certificate,
   type CertificateState,
   type Cluster,
@@ -21,6 +24,9 @@ import {
   readAttachment,
   readAuthority,
   readAuthorityKeys,
+  readBackupRepository,
+  readBackupRepositorySpec,
+  readBackupState,
   readCertificate,
   readCertificateState,
   readCluster,
@@ -74,6 +80,9 @@ import {
   writeAttachment,
   writeAuthority,
   writeAuthorityKeys,
+  writeBackupRepository,
+  writeBackupRepositorySpec,
+  writeBackupState,
   writeCertificate,
   writeCertificateState,
   writeCluster,
@@ -533,7 +542,8 @@ export type CreateObject =
   | { readonly kind: 'certificate'; readonly value: Certificate }
   | { readonly kind: 'registryLogin'; readonly value: RegistryLogin }
   | { readonly kind: 'pushedImage'; readonly value: PushedImage }
-  | { readonly kind: 'volume'; readonly value: Volume };
+  | { readonly kind: 'volume'; readonly value: Volume }
+  | { readonly kind: 'backupRepository'; readonly value: BackupRepository };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -647,13 +657,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'backupRepository': {
+      const mark = writer.begin(154);
+      writeBackupRepository(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -744,6 +760,12 @@ export function readCreate(reader: Reader): Create {
       case 146: {
         const outerEnd = reader.enter('volume');
         value.object = { kind: 'volume', value: readVolume(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 154: {
+        const outerEnd = reader.enter('backupRepository');
+        value.object = { kind: 'backupRepository', value: readBackupRepository(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -842,7 +864,10 @@ export type PutValue =
   | { readonly kind: 'registryLoginSpec'; readonly value: RegistryLoginSpec }
   | { readonly kind: 'pushedImageSpec'; readonly value: PushedImageSpec }
   | { readonly kind: 'volumeHome'; readonly value: VolumeHome }
-  | { readonly kind: 'volumeOperation'; readonly value: VolumeOperation };
+  | { readonly kind: 'volumeOperation'; readonly value: VolumeOperation }
+  | { readonly kind: 'volumeBackups'; readonly value: BackupState }
+  | { readonly kind: 'backupRepositorySpec'; readonly value: BackupRepositorySpec }
+  | { readonly kind: 'clusterBackups'; readonly value: BackupState };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1050,13 +1075,31 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'volumeBackups': {
+      const mark = writer.begin(442);
+      writeBackupState(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'backupRepositorySpec': {
+      const mark = writer.begin(450);
+      writeBackupRepositorySpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'clusterBackups': {
+      const mark = writer.begin(458);
+      writeBackupState(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1243,6 +1286,24 @@ export function readPut(reader: Reader): Put {
       case 386: {
         const outerEnd = reader.enter('volumeOperation');
         value.value = { kind: 'volumeOperation', value: readVolumeOperation(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 442: {
+        const outerEnd = reader.enter('volumeBackups');
+        value.value = { kind: 'volumeBackups', value: readBackupState(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 450: {
+        const outerEnd = reader.enter('backupRepositorySpec');
+        value.value = { kind: 'backupRepositorySpec', value: readBackupRepositorySpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 458: {
+        const outerEnd = reader.enter('clusterBackups');
+        value.value = { kind: 'clusterBackups', value: readBackupState(reader) };
         reader.leave(outerEnd);
         break;
       }

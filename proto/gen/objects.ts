@@ -51,6 +51,7 @@ export const Table = {
   registryLogins: 16,
   pushedImages: 17,
   volumes: 18,
+  backupRepositories: 19,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -87,6 +88,8 @@ export function tableName(table: number): string {
       return 'pushedImages';
     case 18:
       return 'volumes';
+    case 19:
+      return 'backupRepositories';
     default:
       return String(table);
   }
@@ -3122,6 +3125,8 @@ export interface Volume {
   readonly home: VolumeHome | undefined;
   /** The desired facet: the latest operation. */
   readonly operation: VolumeOperation | undefined;
+  /** The status facet. Absent until a backup is scheduled or requested. */
+  readonly backups: BackupState | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3133,6 +3138,7 @@ export function newVolume(fields: Partial<Volume> = {}): Volume {
     createdAtMs: fields.createdAtMs ?? 0,
     home: fields.home,
     operation: fields.operation,
+    backups: fields.backups,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3162,10 +3168,15 @@ export function writeVolume(writer: Writer, value: Volume): void {
     writeVolumeOperation(writer, value.operation);
     writer.finish(mark);
   }
+  if (value.backups !== undefined) {
+    const mark = writer.begin(42);
+    writeBackupState(writer, value.backups);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeFields: readonly number[] = [1, 2, 3, 4];
+const volumeFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readVolume(reader: Reader): Volume {
   const value: Draft<Volume> = {
@@ -3173,6 +3184,7 @@ export function readVolume(reader: Reader): Volume {
     createdAtMs: 0,
     home: undefined,
     operation: undefined,
+    backups: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3196,8 +3208,378 @@ export function readVolume(reader: Reader): Volume {
         reader.leave(outerEnd);
         break;
       }
+      case 42: {
+        const outerEnd = reader.enter('backups');
+        value.backups = readBackupState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, volumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The schedule and the latest results of the backups of a volume or of the cluster. */
+export interface BackupState {
+  /** The cron pattern from which `due_at_ms` was computed. Empty without a schedule. */
+  readonly schedule: string;
+  /** The earliest scheduled time that no successful backup has covered. */
+  readonly dueAtMs: number;
+  /** Counts the backups that users have asked for. One is pending while `served` is lower. */
+  readonly requested: number;
+  readonly served: number;
+  /** The latest backup that succeeded. */
+  readonly success: BackupSuccess | undefined;
+  /** Why the latest attempt failed. Empty after a success. */
+  readonly error: string;
+  readonly failedAtMs: number;
+  /** Failed attempts since the last success. */
+  readonly failures: number;
+  /** The retention that the stored snapshots were promised, as a value of `shoal.backup.keep`; empty keeps all. Only an admin lowers it. */
+  readonly keep: string;
+  /** When the volume's data was last replaced by something other than a snapshot. The retention never removes older snapshots. */
+  readonly seriesMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupState of `fields`, with defaults for the rest. */
+export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
+  const value: BackupState = {
+    schedule: fields.schedule ?? '',
+    dueAtMs: fields.dueAtMs ?? 0,
+    requested: fields.requested ?? 0,
+    served: fields.served ?? 0,
+    success: fields.success,
+    error: fields.error ?? '',
+    failedAtMs: fields.failedAtMs ?? 0,
+    failures: fields.failures ?? 0,
+    keep: fields.keep ?? '',
+    seriesMs: fields.seriesMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupState(value: BackupState): Uint8Array {
+  const writer = new Writer();
+  writeBackupState(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupState(bytes: Uint8Array): BackupState {
+  return readBackupState(new Reader(bytes, 'BackupState'));
+}
+
+export function writeBackupState(writer: Writer, value: BackupState): void {
+  if (value.schedule !== '') writer.string(10, value.schedule);
+  if (value.dueAtMs !== 0) writer.uint64(16, value.dueAtMs, 'BackupState.dueAtMs');
+  if (value.requested !== 0) writer.uint64(24, value.requested, 'BackupState.requested');
+  if (value.served !== 0) writer.uint64(32, value.served, 'BackupState.served');
+  if (value.success !== undefined) {
+    const mark = writer.begin(42);
+    writeBackupSuccess(writer, value.success);
+    writer.finish(mark);
+  }
+  if (value.error !== '') writer.string(50, value.error);
+  if (value.failedAtMs !== 0) writer.uint64(56, value.failedAtMs, 'BackupState.failedAtMs');
+  if (value.failures !== 0) writer.uint32(64, value.failures, 'BackupState.failures');
+  if (value.keep !== '') writer.string(74, value.keep);
+  if (value.seriesMs !== 0) writer.uint64(80, value.seriesMs, 'BackupState.seriesMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function readBackupState(reader: Reader): BackupState {
+  const value: Draft<BackupState> = {
+    schedule: '',
+    dueAtMs: 0,
+    requested: 0,
+    served: 0,
+    success: undefined,
+    error: '',
+    failedAtMs: 0,
+    failures: 0,
+    keep: '',
+    seriesMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.schedule = reader.string('schedule');
+        break;
+      case 16:
+        value.dueAtMs = reader.uint64('dueAtMs');
+        break;
+      case 24:
+        value.requested = reader.uint64('requested');
+        break;
+      case 32:
+        value.served = reader.uint64('served');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('success');
+        value.success = readBackupSuccess(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 50:
+        value.error = reader.string('error');
+        break;
+      case 56:
+        value.failedAtMs = reader.uint64('failedAtMs');
+        break;
+      case 64:
+        value.failures = reader.uint32('failures');
+        break;
+      case 74:
+        value.keep = reader.string('keep');
+        break;
+      case 80:
+        value.seriesMs = reader.uint64('seriesMs');
+        break;
+      default:
+        unknown = reader.skip(tag, backupStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface BackupSuccess {
+  readonly snapshot: string;
+  /** Cluster time at which the backup ended. */
+  readonly atMs: number;
+  readonly sizeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupSuccess of `fields`, with defaults for the rest. */
+export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuccess {
+  const value: BackupSuccess = {
+    snapshot: fields.snapshot ?? '',
+    atMs: fields.atMs ?? 0,
+    sizeBytes: fields.sizeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupSuccess(value: BackupSuccess): Uint8Array {
+  const writer = new Writer();
+  writeBackupSuccess(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupSuccess(bytes: Uint8Array): BackupSuccess {
+  return readBackupSuccess(new Reader(bytes, 'BackupSuccess'));
+}
+
+export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
+  if (value.snapshot !== '') writer.string(10, value.snapshot);
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
+  if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupSuccessFields: readonly number[] = [1, 2, 3];
+
+export function readBackupSuccess(reader: Reader): BackupSuccess {
+  const value: Draft<BackupSuccess> = {
+    snapshot: '',
+    atMs: 0,
+    sizeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 24:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, backupSuccessFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Where backups go. The cluster has at most one. */
+export interface BackupRepository {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: BackupRepositorySpec | undefined;
+  /** The status facet: the backups of the cluster's own state. */
+  readonly backups: BackupState | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupRepository of `fields`, with defaults for the rest. */
+export function newBackupRepository(fields: Partial<BackupRepository> = {}): BackupRepository {
+  const value: BackupRepository = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+    backups: fields.backups,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupRepository(value: BackupRepository): Uint8Array {
+  const writer = new Writer();
+  writeBackupRepository(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupRepository(bytes: Uint8Array): BackupRepository {
+  return readBackupRepository(new Reader(bytes, 'BackupRepository'));
+}
+
+export function writeBackupRepository(writer: Writer, value: BackupRepository): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'BackupRepository.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeBackupRepositorySpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.backups !== undefined) {
+    const mark = writer.begin(34);
+    writeBackupState(writer, value.backups);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupRepositoryFields: readonly number[] = [1, 2, 3, 4];
+
+export function readBackupRepository(reader: Reader): BackupRepository {
+  const value: Draft<BackupRepository> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+    backups: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readBackupRepositorySpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('backups');
+        value.backups = readBackupState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, backupRepositoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface BackupRepositorySpec {
+  /** A restic repository location. Each volume has its own repository below it. */
+  readonly location: string;
+  /** The storage's credentials, as restic's environment variables. No API returns the values. */
+  readonly environment: ReadonlyMap<string, string>;
+  /** The password from which that of each repository is derived. No API returns it. */
+  readonly masterPassword: string;
+  /** The cron pattern of the backups of the cluster's own state. Empty without a schedule. */
+  readonly clusterSchedule: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupRepositorySpec of `fields`, with defaults for the rest. */
+export function newBackupRepositorySpec(fields: Partial<BackupRepositorySpec> = {}): BackupRepositorySpec {
+  const value: BackupRepositorySpec = {
+    location: fields.location ?? '',
+    environment: fields.environment ?? noEntries,
+    masterPassword: fields.masterPassword ?? '',
+    clusterSchedule: fields.clusterSchedule ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupRepositorySpec(value: BackupRepositorySpec): Uint8Array {
+  const writer = new Writer();
+  writeBackupRepositorySpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupRepositorySpec(bytes: Uint8Array): BackupRepositorySpec {
+  return readBackupRepositorySpec(new Reader(bytes, 'BackupRepositorySpec'));
+}
+
+export function writeBackupRepositorySpec(writer: Writer, value: BackupRepositorySpec): void {
+  if (value.location !== '') writer.string(10, value.location);
+  writer.stringMap(18, value.environment);
+  if (value.masterPassword !== '') writer.string(26, value.masterPassword);
+  if (value.clusterSchedule !== '') writer.string(34, value.clusterSchedule);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4];
+
+export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
+  const value: Draft<BackupRepositorySpec> = {
+    location: '',
+    environment: noEntries,
+    masterPassword: '',
+    clusterSchedule: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.location = reader.string('location');
+        break;
+      case 18:
+        value.environment = reader.stringEntry('environment', value.environment);
+        break;
+      case 26:
+        value.masterPassword = reader.string('masterPassword');
+        break;
+      case 34:
+        value.clusterSchedule = reader.string('clusterSchedule');
+        break;
+      default:
+        unknown = reader.skip(tag, backupRepositorySpecFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

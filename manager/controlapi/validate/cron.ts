@@ -30,22 +30,23 @@ export function checkCron(spec: ServiceSpec, { calendar, nowMs, current }: CronC
   }
   if (parseOverlap(spec.labels.get(CronLabel.overlap)) === undefined)
     refuse(spec, CronLabel.overlap, 'must be skip, replace or allow');
-  const { pattern } = cron;
-  if (pattern.length > patternLengthMax)
-    refuse(spec, CronLabel.schedule, `must be at most ${patternLengthMax} characters`);
-  if (!fiveFields.test(pattern) && !nickname.test(pattern)) {
-    refuse(
-      spec,
-      CronLabel.schedule,
-      'must be five fields (minute, hour, day, month, weekday) such as "30 2 * * *", or @hourly, @daily, @weekly, @monthly or @yearly',
-    );
-  }
-  const next = calendar.next(cron, nowMs);
-  if (next.kind === 'badTimeZone')
+  const problem = patternProblem(cron.pattern, { calendar, nowMs });
+  if (problem !== undefined) refuse(spec, CronLabel.schedule, problem);
+  if (calendar.next(cron, nowMs).kind === 'badTimeZone')
     refuse(spec, CronLabel.timeZone, 'is not a known time zone, such as Europe/Berlin or UTC');
-  if (next.kind === 'badPattern')
-    refuse(spec, CronLabel.schedule, `cannot be parsed: ${next.reason}`);
-  if (next.kind === 'never') refuse(spec, CronLabel.schedule, 'never fires');
+}
+
+/** Says what is wrong with a cron pattern, as the rest of a sentence about it. Undefined if it is valid. */
+export function patternProblem(
+  pattern: string,
+  { calendar, nowMs }: Omit<CronContext, 'current'>,
+): string | undefined {
+  if (pattern.length > patternLengthMax) return `must be at most ${patternLengthMax} characters`;
+  if (!fiveFields.test(pattern) && !nickname.test(pattern))
+    return 'must be five fields (minute, hour, day, month, weekday) such as "30 2 * * *", or @hourly, @daily, @weekly, @monthly or @yearly';
+  const next = calendar.next({ pattern, timeZone: 'UTC' }, nowMs);
+  if (next.kind === 'badPattern') return `cannot be parsed: ${next.reason}`;
+  return next.kind === 'never' ? 'never fires' : undefined;
 }
 
 /** A service that got such a label from a release without cron can still be updated. */
@@ -60,7 +61,8 @@ function checkUnused(spec: ServiceSpec, current: ServiceSpec | undefined): void 
   }
 }
 
-function refuse({ labels }: ServiceSpec, label: string, problem: string): never {
+/** @throws ShoalError `invalidSpec {field}` with a message that names the label and its value */
+export function refuse({ labels }: ServiceSpec, label: string, problem: string): never {
   const value = JSON.stringify(labels.get(label)?.slice(0, shownLengthMax) ?? '');
   throw new ShoalError('invalidSpec', `label ${label}=${value} ${problem}`, {
     fields: { field: 'Labels' },

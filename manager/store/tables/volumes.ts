@@ -1,6 +1,7 @@
 import {
   Facet,
   newVolumeHome,
+  type BackupState,
   type Volume,
   type VolumeHome,
   type VolumeOperation,
@@ -13,6 +14,8 @@ import type { BaseRow, TableDescription } from '../table-description.ts';
 export interface VolumeRow extends BaseRow {
   readonly home: VolumeHome;
   readonly operation: VolumeOperation | undefined;
+  readonly backups: BackupState | undefined;
+  readonly statusVersion: number;
   readonly placementVersion: number;
   readonly desiredVersion: number;
   readonly unknown: Uint8Array | undefined;
@@ -42,6 +45,14 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'home',
       versionProperty: 'placementVersion',
       empty: newVolumeHome,
+    },
+    {
+      facet: Facet.status,
+      kind: 'volumeBackups',
+      field: 'backups',
+      property: 'backups',
+      versionProperty: 'statusVersion',
+      isDeletable: true,
     },
   ],
   keys: ({ home }) => [homeKey(home.nodeId)],

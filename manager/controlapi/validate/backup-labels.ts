@@ -1,0 +1,42 @@
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  BackupLabel,
+  backupLabel,
+  backupSettingsOf,
+  parseBackupMode,
+} from '../../homes/backup-labels.ts';
+import { parseRetention } from '../../homes/retention.ts';
+import { patternProblem, refuse, type CronContext } from './cron.ts';
+
+const commandLengthMax = 8192;
+
+/**
+ * Validates the `shoal.backup.*` labels that are in effect.
+ *
+ * @throws ShoalError `invalidSpec {field}` with a message that names the label
+ */
+export function checkBackupLabels(spec: ServiceSpec, context: Omit<CronContext, 'current'>): void {
+  const settings = backupSettingsOf(spec);
+  if (settings === undefined) return;
+  const { schedule, mode, command } = settings;
+  const problem = schedule === '' ? undefined : patternProblem(schedule, context);
+  if (problem !== undefined) refuse(spec, BackupLabel.schedule, problem);
+  if (parseRetention(backupLabel(spec, BackupLabel.keep)) === undefined) {
+    refuse(
+      spec,
+      BackupLabel.keep,
+      'must be a number of snapshots such as 10, counts of hours, days, weeks, months and years such as 24h,7d,4w,6m,1y, or all',
+    );
+  }
+  if (parseBackupMode(backupLabel(spec, BackupLabel.mode) || mode) === undefined)
+    refuse(spec, BackupLabel.mode, 'must be pause, stop or command');
+  if (mode === 'command' && command === '')
+    refuse(spec, BackupLabel.mode, `needs the label ${BackupLabel.command}`);
+  if (command.length > commandLengthMax || command.includes('\0')) {
+    refuse(
+      spec,
+      BackupLabel.command,
+      `must be at most ${commandLengthMax} characters, without a NUL`,
+    );
+  }
+}

@@ -1,0 +1,49 @@
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { parseRetention, type Retention } from './retention.ts';
+
+export const BackupLabel = {
+  schedule: 'shoal.backup.schedule',
+  keep: 'shoal.backup.keep',
+  mode: 'shoal.backup.mode',
+  command: 'shoal.backup.command',
+} as const;
+
+export type BackupMode = 'pause' | 'stop' | 'command';
+
+const modes: readonly BackupMode[] = ['pause', 'stop', 'command'];
+
+/** The `shoal.backup.*` labels of a service that are in effect, with defaults. */
+export interface BackupSettings {
+  /** A cron pattern in UTC, or empty. */
+  readonly schedule: string;
+  readonly keep: Retention;
+  readonly mode: BackupMode;
+  readonly command: string;
+}
+
+/** The value of a backup label that is in effect; empty if there is none. */
+export function backupLabel(spec: ServiceSpec | undefined, label: string): string {
+  return spec?.volumes?.labels.get(label) ?? '';
+}
+
+/** Reads the labels, which the API has validated. Undefined for a service without any. */
+export function backupSettingsOf(spec: ServiceSpec): BackupSettings | undefined {
+  if (Object.values(BackupLabel).every((label) => backupLabel(spec, label) === ''))
+    return undefined;
+  const command = backupLabel(spec, BackupLabel.command);
+  return {
+    schedule: cleanPattern(backupLabel(spec, BackupLabel.schedule)),
+    keep: parseRetention(backupLabel(spec, BackupLabel.keep)) ?? 'all',
+    mode: parseBackupMode(backupLabel(spec, BackupLabel.mode)) ?? (command ? 'command' : 'pause'),
+    command,
+  };
+}
+
+export function parseBackupMode(value: string): BackupMode | undefined {
+  return modes.find((mode) => mode === value.toLowerCase());
+}
+
+/** Separates the fields of a cron pattern by single spaces. */
+export function cleanPattern(pattern: string): string {
+  return pattern.trim().split(/\s+/).join(' ');
+}

@@ -1,0 +1,161 @@
+import { backoffMs } from '../../common/pure/backoff.ts';
+import type { Calendar } from '../../common/pure/calendar.ts';
+import type { Op, Read } from '../../proto/gen/changeset.ts';
+import {
+  newBackupState,
+  Table,
+  type BackupState,
+  type BackupSuccess,
+} from '../../proto/gen/objects.ts';
+import { homeOf, putOp, readOf } from '../store/ops.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import {
+  backupRepositoryId,
+  type BackupRepositoryRow,
+} from '../store/tables/backup-repositories.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+import type { StoreView } from '../store/view.ts';
+import { backupSettingsOf, type BackupSettings } from './backup-labels.ts';
+import { isBound } from './mounts.ts';
+import { parseRetention, widerRetention, type Retention } from './retention.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from './users.ts';
+
+/** Stands for the cluster's own backup where a volume's name is expected. No volume or host path has this name. */
+export const clusterTarget = ':cluster';
+
+const retryBackoff = { firstMs: 60_000, maxMs: 3_600_000 };
+
+/** A service whose `shoal.backup.*` labels apply to a volume. */
+export interface BackupSource extends BackupSettings {
+  readonly service: ServiceRow;
+}
+
+export function backupRepository(view: StoreView): BackupRepositoryRow | undefined {
+  return view.row(Table.backupRepositories, backupRepositoryId);
+}
+
+/**
+ * Lists the services with backup labels by the name of each volume at whose home they run. The first
+ * of a volume decides its schedule and mode: the oldest service with a schedule, or else the oldest.
+ */
+export function backupSources(view: StoreView): ReadonlyMap<string, readonly BackupSource[]> {
+  const sources = servicesWithMounts(view)
+    .flatMap((service) => {
+      const settings = backupSettingsOf(service.current.spec);
+      return settings === undefined ? [] : [{ ...settings, service }];
+    })
+    .toSorted(
+      (left, right) =>
+        Number(left.schedule === '') - Number(right.schedule === '') ||
+        left.service.createdAtMs - right.service.createdAtMs,
+    );
+  const byVolume = new Map<string, readonly BackupSource[]>();
+  for (const source of sources) {
+    const uses = slotUsesOf(view, source.service).flatMap((slot) => slot.uses.filter(isBound));
+    for (const name of new Set(uses.map((use) => use.name)))
+      byVolume.set(name, [...(byVolume.get(name) ?? []), source]);
+  }
+  return byVolume;
+}
+
+/** The retention that the volume's snapshots were promised; undefined before the first snapshot. */
+export function promisedRetention(volume: VolumeRow | undefined): Retention | undefined {
+  const state = volume?.backups;
+  return state?.success === undefined ? undefined : (parseRetention(state.keep) ?? 'all');
+}
+
+/** The retention of the next backup. It keeps what was promised and what any service asks for. */
+export function retentionInForce(volume: VolumeRow, sources: readonly BackupSource[]): Retention {
+  const [first = 'all', ...others] = [
+    promisedRetention(volume) ?? [],
+    sources.map(({ keep }) => keep),
+  ].flat();
+  return others.reduce(widerRetention, first);
+}
+
+/** Identifies the snapshots of the volume's present data. The retention applies only to them. */
+export function seriesOf(volume: VolumeRow): string {
+  return String(Math.max(volume.backups?.seriesMs ?? 0, volume.createdAtMs));
+}
+
+/** The stored state of a volume's backups, or with `clusterTarget` of the cluster's. */
+export interface StoredBackups {
+  readonly state: BackupState;
+  /** Precondition: the state is unchanged. */
+  readonly read: Read;
+  put(value: BackupState): Op;
+}
+
+/** Undefined if the volume has no home, or the cluster no repository. */
+export function storedBackups(view: StoreView, target: string): StoredBackups | undefined {
+  const row = target === clusterTarget ? backupRepository(view) : volumeRow(view, target);
+  if (row === undefined) return undefined;
+  const kind = target === clusterTarget ? 'clusterBackups' : 'volumeBackups';
+  const facet = { ...homeOf[kind], key: row.id };
+  return {
+    state: row.backups ?? newBackupState({}),
+    read: readOf(facet, row.statusVersion),
+    put: (value) => putOp(facet, { kind, value }),
+  };
+}
+
+/** Protects the volume's snapshots from the retention, because its data is replaced by an empty or older copy. */
+export function beginSeries(
+  view: StoreView,
+  name: string,
+): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+  const stored = storedBackups(view, name);
+  if (stored === undefined) return { reads: [], ops: [] };
+  return { reads: [stored.read], ops: [stored.put({ ...stored.state, seriesMs: view.clusterMs })] };
+}
+
+/** The first time of a UTC cron pattern after `afterMs`; 0 if there is none. */
+function nextDueMs(calendar: Calendar, pattern: string, afterMs: number): number {
+  const next = pattern === '' ? undefined : calendar.next({ pattern, timeZone: 'UTC' }, afterMs);
+  return next?.kind === 'at' ? next.atMs : 0;
+}
+
+/** The state with another schedule. A backup that is already due stays due. */
+export function withSchedule(
+  state: BackupState,
+  schedule: string,
+  { calendar, nowMs }: { readonly calendar: Calendar; readonly nowMs: number },
+): BackupState {
+  const staysDue = schedule !== '' && state.dueAtMs > 0 && state.dueAtMs <= nowMs;
+  const dueAtMs = staysDue ? state.dueAtMs : nextDueMs(calendar, schedule, nowMs);
+  return { ...state, schedule, dueAtMs };
+}
+
+/** When the next attempt starts: 0 if a user has asked for one, and `Infinity` if none is planned. */
+export function nextAttemptMs(state: BackupState, calendar: Calendar): number {
+  const { requested, served, dueAtMs, schedule, failures, failedAtMs } = state;
+  if (requested > served) return 0;
+  if (dueAtMs === 0) return Infinity;
+  if (failures === 0 || failedAtMs < dueAtMs) return dueAtMs;
+  const retryAtMs = failedAtMs + backoffMs(retryBackoff, failures - 1);
+  return Math.min(retryAtMs, nextDueMs(calendar, schedule, failedAtMs) || Infinity);
+}
+
+/** One attempt at a backup that has ended. */
+export interface Attempt {
+  /** `BackupState.requested` when the attempt began. */
+  readonly served: number;
+  readonly endedAtMs: number;
+  /** The snapshot, or why there is none. */
+  readonly result: Omit<BackupSuccess, 'atMs'> | string;
+}
+
+/** The state after an attempt. A success covers every scheduled time until its end, so missed ones are made up once. */
+export function afterAttempt(
+  state: BackupState,
+  attempt: Attempt,
+  calendar: Calendar,
+): BackupState {
+  const { endedAtMs, result } = attempt;
+  const served = Math.max(state.served, attempt.served);
+  if (typeof result === 'string')
+    return { ...state, served, error: result, failedAtMs: endedAtMs, failures: state.failures + 1 };
+  const dueAtMs = nextDueMs(calendar, state.schedule, endedAtMs);
+  const success = { ...result, atMs: endedAtMs };
+  return { ...state, served, dueAtMs, success, error: '', failedAtMs: 0, failures: 0 };
+}
