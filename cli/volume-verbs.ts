@@ -1,12 +1,15 @@
 import type { Command } from 'commander';
 
-import { jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+import type { RecoverFlags } from './commands/volume-home.ts';
+import { choiceOption, jsonOption, type RunBody, type VerbPorts, yesOption } from './verbs.ts';
 
 /** Adds `volume`. */
 export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
   const group = program.command('volume').description('manage the local volumes of all nodes');
   lazy.add(program, group, () => {
     addListVerbs(group, run);
+    addRemovalVerbs(group, run);
+    addHomeVerbs(group, run);
   });
 }
 
@@ -29,5 +32,56 @@ function addListVerbs(group: Command, run: RunBody): void {
     .action(async (name: string, flags: { readonly json?: boolean }) => {
       const { runVolumeInspect } = await import('./commands/volumes.ts');
       await run((context, signal) => runVolumeInspect(context, { name, flags }, signal));
+    });
+}
+
+function addRemovalVerbs(group: Command, run: RunBody): void {
+  group
+    .command('rm')
+    .alias('remove')
+    .description("remove an unused volume with its stale copies, or one node's copy")
+    .argument('<volume>', "name or host path; a host path's files are never deleted")
+    .option('--node <node>', "remove only this node's copy, also a diverged one")
+    .addOption(yesOption())
+    .action(async (name: string, flags: { readonly node?: string; readonly yes?: boolean }) => {
+      const { runVolumeRm } = await import('./commands/volume-remove.ts');
+      await run((context, signal) => runVolumeRm(context, { name, flags }, signal));
+    });
+  group
+    .command('prune')
+    .description('remove the stale and partial copies that moves have left behind')
+    .addOption(yesOption())
+    .action(async (flags: { readonly yes?: boolean }) => {
+      const { runVolumePrune } = await import('./commands/volume-remove.ts');
+      await run((context, signal) => runVolumePrune(context, flags, signal));
+    });
+}
+
+function addHomeVerbs(group: Command, run: RunBody): void {
+  group
+    .command('adopt')
+    .description("make a node's copy the volume's home")
+    .argument('<volume>', 'name or host path')
+    .argument('<node>', 'host name or id')
+    .addOption(yesOption())
+    .action(async (name: string, node: string, { yes }: { readonly yes?: boolean }) => {
+      const { runVolumeAdopt } = await import('./commands/volume-home.ts');
+      await run((context, signal) => runVolumeAdopt(context, { name, node, yes }, signal));
+    });
+  group
+    .command('recover')
+    .description('give up a lost home, and continue on another node with older data or none')
+    .argument('<volume>', 'name or host path')
+    .requiredOption('--to <node>', 'the new home')
+    .addOption(
+      choiceOption('--from <source>', 'where the data comes from', [
+        'stale',
+        'empty',
+      ]).makeOptionMandatory(),
+    )
+    .addOption(yesOption())
+    .action(async (name: string, flags: RecoverFlags) => {
+      const { runVolumeRecover } = await import('./commands/volume-home.ts');
+      await run((context, signal) => runVolumeRecover(context, { name, flags }, signal));
     });
 }

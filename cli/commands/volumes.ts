@@ -27,6 +27,16 @@ export async function getVolume(
   return (await context.api.call(request, signal)) as ClusterVolume;
 }
 
+/** Sends `POST /shoal/volumes/VERB`. */
+export async function postVolumes<Result>(
+  context: CommandContext,
+  { verb, body }: { readonly verb: string; readonly body: object },
+  signal: AbortSignal,
+): Promise<Result> {
+  const request = { method: 'POST', path: `${volumesPath}/${verb}`, body } as const;
+  return (await context.api.call(request, signal)) as Result;
+}
+
 /** `volume ls` */
 export async function runVolumeLs(
   context: CommandContext,

@@ -105,7 +105,7 @@ function sizeText(bytes: number | undefined): string {
   return bytes === undefined ? 'unknown' : humanBytes(bytes);
 }
 
-function agoText(time: string | undefined, nowMs: number): string | undefined {
+export function agoText(time: string | undefined, nowMs: number): string | undefined {
   const atMs = parseRfc3339(time ?? '');
   return atMs === undefined ? undefined : humanAgo(atMs, nowMs);
 }

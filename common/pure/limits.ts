@@ -347,6 +347,8 @@ export const limits = {
   volumeInventoryBytes: 32_000,
   /** How long a manager waits for a node to list and measure its volumes. */
   volumeInspectMs: 8000,
+  /** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */
+  volumeRemoveMs: 45_000,
   /** Characters of a task's status message and of its error. Longer texts are truncated. */
   taskTextLength: 2048,
   /** Endpoints of one service that are sent to a node. */

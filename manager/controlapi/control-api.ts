@@ -146,7 +146,7 @@ export class ControlApi implements ClusterApi {
     this.moves = new MoveControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
-    this.volumes = new VolumeControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

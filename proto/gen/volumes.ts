@@ -492,6 +492,8 @@ export interface RemoveVolumeRequest {
    * Absent when a person named the copy.
    */
   readonly onlyStale: CopyRecord | undefined;
+  /** Remove the copy only if it still has this record. An empty record stands for none. */
+  readonly onlyRecord: CopyRecord | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -501,6 +503,7 @@ export function newRemoveVolumeRequest(fields: Partial<RemoveVolumeRequest> = {}
   const value: RemoveVolumeRequest = {
     name: fields.name ?? '',
     onlyStale: fields.onlyStale,
+    onlyRecord: fields.onlyRecord,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -524,15 +527,21 @@ export function writeRemoveVolumeRequest(writer: Writer, value: RemoveVolumeRequ
     writeCopyRecord(writer, value.onlyStale);
     writer.finish(mark);
   }
+  if (value.onlyRecord !== undefined) {
+    const mark = writer.begin(26);
+    writeCopyRecord(writer, value.onlyRecord);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const removeVolumeRequestFields: readonly number[] = [1, 2];
+const removeVolumeRequestFields: readonly number[] = [1, 2, 3];
 
 export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
   const value: Draft<RemoveVolumeRequest> = {
     name: '',
     onlyStale: undefined,
+    onlyRecord: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -544,6 +553,12 @@ export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
       case 18: {
         const outerEnd = reader.enter('onlyStale');
         value.onlyStale = readCopyRecord(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('onlyRecord');
+        value.onlyRecord = readCopyRecord(reader);
         reader.leave(outerEnd);
         break;
       }

@@ -71,3 +71,36 @@ export interface VolumeOperationInfo {
   /** Why it failed, or empty. */
   readonly Error: string;
 }
+
+/** A copy in the report of a removal. */
+export interface ListedCopy extends VolumeCopyInfo {
+  readonly Volume: string;
+  /** Why the copy was kept, or why its removal failed. */
+  readonly Reason?: string | undefined;
+}
+
+/** The response of `POST /shoal/volumes/prune`. With `DryRun`, `Removed` lists what would be removed. */
+export interface CopyRemoval {
+  readonly Removed: readonly ListedCopy[];
+  readonly Kept: readonly ListedCopy[];
+  readonly Failed: readonly ListedCopy[];
+}
+
+/** What a request found before it changed anything. */
+export interface VolumePlan {
+  readonly Volume: ClusterVolume;
+  /** A later request that carries this value is refused if it would affect other copies. */
+  readonly Token: string;
+}
+
+/** The response of `POST /shoal/volumes/remove`. */
+export interface VolumeRemoval extends CopyRemoval, VolumePlan {}
+
+/** The response of `POST /shoal/volumes/adopt` and `/recover`. */
+export interface HomeChange extends VolumePlan {
+  /** The new home. */
+  readonly NodeID: string;
+  readonly Node: string;
+  /** Volumes that the same tasks need, and whose home is not the new one. */
+  readonly Tied: readonly string[];
+}

@@ -1,79 +1,72 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import type { VolumeApi, VolumeQuery } from '../../../common/ports/volume-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterVolume } from '../../../proto/http/volumes.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { copyOn } from '../../homes/copies.ts';
-import { cleanPath, describeVolume } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
-import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type {
+  ClusterVolume,
+  CopyRemoval,
+  HomeChange,
+  VolumeRemoval,
+} from '../../../proto/http/volumes.ts';
+import { cleanPath } from '../../homes/policy.ts';
+import { slotUsesOf } from '../../homes/users.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { SubmitParts } from '../submit.ts';
-import { askNode, type CopyQuery, type NodeAnswer } from './node-copies.ts';
-import { volumeViews } from './volume-views.ts';
+import { findService } from '../service.ts';
+import { changeHome } from './change-home.ts';
+import { pruneVolumes } from './prune-volumes.ts';
+import { removeVolume } from './remove-volume.ts';
+import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
-  readonly #parts: SubmitParts;
-  readonly #channelTo: (nodeId: string) => RpcChannel;
+  readonly #parts: VolumeParts;
 
-  constructor(parts: SubmitParts, channelTo: (nodeId: string) => RpcChannel) {
+  constructor(parts: VolumeParts) {
     this.#parts = parts;
-    this.#channelTo = channelTo;
   }
 
-  async list({ signal }: RequestContext, query: VolumeQuery): Promise<readonly ClusterVolume[]> {
+  async list(
+    context: RequestContext,
+    { measure, service }: VolumeQuery & { readonly service?: string | undefined },
+  ): Promise<readonly ClusterVolume[]> {
+    const view = await this.#freshView(context);
+    const slots = service === undefined ? undefined : slotUsesOf(view, findService(view, service));
+    const names = slots && [...new Set(slots.flatMap(({ uses }) => uses.map(({ name }) => name)))];
+    return await surveyVolumes(this.#parts, { names, measure }, context.signal);
+  }
+
+  async inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume> {
+    await this.#freshView(context);
+    const wanted = { ...query, name: cleanPath(name) };
+    return (await surveyVolume(this.#parts, wanted, context.signal)).volume;
+  }
+
+  async remove(context: RequestContext, request: VolumeRequest): Promise<VolumeRemoval> {
+    await this.#freshView(context);
+    return await removeVolume(this.#parts, context, { ...request, name: cleanPath(request.name) });
+  }
+
+  async prune(
+    context: RequestContext,
+    request: { readonly names: readonly string[]; readonly dryRun: boolean },
+  ): Promise<CopyRemoval> {
+    await this.#freshView(context);
+    return await pruneVolumes(this.#parts, context, request);
+  }
+
+  async adopt(context: RequestContext, request: VolumeRequest): Promise<HomeChange> {
+    await this.#freshView(context);
+    return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
+  }
+
+  async recover(
+    context: RequestContext,
+    request: VolumeRequest & { readonly from: 'stale' | 'empty' },
+  ): Promise<HomeChange> {
+    await this.#freshView(context);
+    return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
+  }
+
+  async #freshView({ signal }: RequestContext): Promise<StoreView> {
     await this.#parts.proposer.barrier(signal);
-    const answers = await this.#ask(this.#view.nodes(), { ...query, names: [] }, signal);
-    return volumeViews(this.#view, answers);
-  }
-
-  async inspect(
-    { signal }: RequestContext,
-    given: string,
-    query: VolumeQuery,
-  ): Promise<ClusterVolume> {
-    const name = cleanPath(given);
-    await this.#parts.proposer.barrier(signal);
-    const answers = await this.#ask(
-      holdersOf(this.#view, name),
-      { ...query, names: [name] },
-      signal,
-    );
-    const [volume] = volumeViews(this.#view, answers, name);
-    if (volume !== undefined) return volume;
-    throw new ShoalError('notFound', `${describeVolume(name)} not found`);
-  }
-
-  get #view(): StoreView {
     return this.#parts.proposer.view;
   }
-
-  async #ask(
-    nodes: readonly NodeRow[],
-    query: CopyQuery,
-    signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, NodeAnswer>> {
-    const ask = async (node: NodeRow): Promise<readonly [string, NodeAnswer]> => [
-      node.id,
-      await askNode(this.#channelTo, node, query, signal),
-    ];
-    return new Map(await Promise.all(nodes.map(ask)));
-  }
-}
-
-/** The nodes that may have a copy. Any node may just have got a volume that has no home. */
-function holdersOf(view: StoreView, name: string): readonly NodeRow[] {
-  const row = volumeRow(view, name);
-  const involved = new Set([row?.home.nodeId, activeOperation(row)?.toNodeId]);
-  const holders = view
-    .nodes()
-    .filter(
-      (node) =>
-        involved.has(node.id) ||
-        copyOn(node, name) !== undefined ||
-        node.status.description?.volumes?.truncated === true,
-    );
-  return row === undefined ? view.nodes() : holders;
 }

@@ -23,7 +23,9 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { NodeAnswer } from './node-copies.ts';
+
+/** The copies that a node has now, or the reason why it could not be asked. */
+export type NodeAnswer = readonly CopyDetails[] | string;
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',
@@ -53,13 +55,13 @@ interface FoundCopy extends Pick<CopyDetails, 'usage' | 'activity'> {
 }
 
 /**
- * Describes the volumes that have a home or a copy, in order of name: all, or the one named `only`.
+ * Describes the volumes that have a home or a copy, in order of name: all, or those in `only`.
  * A node without an entry in `answers` contributes its last report.
  */
 export function volumeViews(
   view: StoreView,
   answers: ReadonlyMap<string, NodeAnswer>,
-  only?: string,
+  only: readonly string[] | undefined,
 ): readonly ClusterVolume[] {
   const copies = Map.groupBy(
     view.nodes().flatMap((node) => copiesAt(node, answers.get(node.id))),
@@ -67,7 +69,7 @@ export function volumeViews(
   );
   const users = usersByVolume(view);
   return [...new Set([...view.rows(Table.volumes).map(({ id }) => id), ...copies.keys()])]
-    .filter((name) => name === (only ?? name))
+    .filter((name) => only?.includes(name) ?? true)
     .toSorted()
     .map((name) => volumeView(view, name, copies.get(name) ?? [], users.get(name) ?? []));
 }

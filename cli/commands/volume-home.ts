@@ -1,0 +1,54 @@
+import type { HomeChange } from '../../proto/http/volumes.ts';
+import { printable } from '../render/text.ts';
+import { homeConsequences } from '../render/volume-changes.ts';
+import { confirm } from './confirm.ts';
+import type { CommandContext } from './context.ts';
+import { postVolumes } from './volumes.ts';
+
+export interface RecoverFlags {
+  readonly to: string;
+  readonly from: 'stale' | 'empty';
+  readonly yes?: boolean;
+}
+
+interface HomeRequest {
+  readonly name: string;
+  readonly node: string;
+  readonly yes: boolean | undefined;
+  /** Absent for `adopt`. */
+  readonly from?: 'stale' | 'empty';
+}
+
+/** `volume adopt` */
+export function runVolumeAdopt(
+  context: CommandContext,
+  request: Omit<HomeRequest, 'from'>,
+  signal: AbortSignal,
+): Promise<void> {
+  return changeHome(context, request, signal);
+}
+
+/** `volume recover` */
+export function runVolumeRecover(
+  context: CommandContext,
+  { name, flags: { to, from, yes } }: { readonly name: string; readonly flags: RecoverFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  return changeHome(context, { name, node: to, from, yes }, signal);
+}
+
+async function changeHome(
+  context: CommandContext,
+  { name, node, from, yes }: HomeRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const verb = from === undefined ? 'adopt' : 'recover';
+  const send = (fields: object): Promise<HomeChange> =>
+    postVolumes(context, { verb, body: { Name: name, Node: node, From: from, ...fields } }, signal);
+  const plan = await send({ DryRun: true });
+  const consequences = homeConsequences(plan, { from, nowMs: context.clock.wallMs() });
+  const question = `Make ${plan.Node} the home of ${name}?`;
+  await confirm(context, { consequences, question, yes }, signal);
+  await send({ Token: plan.Token });
+  context.out(`${printable(`${plan.Node} is the home of ${name}`)}\n`);
+}

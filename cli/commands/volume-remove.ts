@@ -1,0 +1,69 @@
+import type { CopyRemoval, VolumeRemoval } from '../../proto/http/volumes.ts';
+import { counted } from '../render/moves.ts';
+import { printable } from '../render/text.ts';
+import { copyLine, keptLines, removalConsequences } from '../render/volume-changes.ts';
+import { confirm } from './confirm.ts';
+import { CliError, type CommandContext, usageError } from './context.ts';
+import { postVolumes } from './volumes.ts';
+
+/** `volume rm` */
+export async function runVolumeRm(
+  context: CommandContext,
+  {
+    name,
+    flags: { node, yes },
+  }: { readonly name: string; readonly flags: { readonly node?: string; readonly yes?: boolean } },
+  signal: AbortSignal,
+): Promise<void> {
+  if (node === '') throw usageError("--node is empty: give a node's host name or id");
+  const remove = (fields: object): Promise<VolumeRemoval> =>
+    postVolumes(context, { verb: 'remove', body: { Name: name, Node: node, ...fields } }, signal);
+  const plan = await remove({ DryRun: true });
+  const consequences = removalConsequences(plan, {
+    isWhole: node === undefined,
+    nowMs: context.clock.wallMs(),
+  });
+  const question = node === undefined ? `Remove ${name}?` : `Remove ${name} on ${node}?`;
+  await confirm(context, { consequences, question, yes }, signal);
+  const { Failed } = await remove({ Token: plan.Token });
+  context.out(`${printable(name)}\n`);
+  checkNoneFailed(context, Failed);
+}
+
+/** `volume prune`. Each volume has its own request, because a removal may take most of a request's time. */
+export async function runVolumePrune(
+  context: CommandContext,
+  { yes }: { readonly yes?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const prune = (body: object): Promise<CopyRemoval> =>
+    postVolumes(context, { verb: 'prune', body }, signal);
+  const plan = await prune({ DryRun: true });
+  const nowMs = context.clock.wallMs();
+  const kept = keptLines(plan.Kept, nowMs);
+  if (plan.Removed.length === 0) {
+    context.err([...kept, 'Nothing to prune.'].map((line) => `${printable(line)}\n`).join(''));
+    return;
+  }
+  const listed = plan.Removed.map((copy) => `  ${copyLine(copy, nowMs)}`);
+  const names = new Set(plan.Removed.map(({ Volume }) => Volume));
+  const question = `Prune ${counted(names.size, 'volume')}?`;
+  const consequences = ['This deletes:', ...listed, ...kept];
+  await confirm(context, { consequences, question, yes }, signal);
+  const failed = [];
+  for (const name of names) {
+    const { Removed, Kept, Failed } = await prune({ Names: [name] });
+    context.out(Removed.map(({ Node }) => `${printable(`${name} on ${Node}`)}\n`).join(''));
+    const planned = plan.Removed.filter(({ Volume }) => Volume === name).map(
+      ({ NodeID }) => NodeID,
+    );
+    failed.push(...Failed, ...Kept.filter(({ NodeID }) => planned.includes(NodeID)));
+  }
+  checkNoneFailed(context, failed);
+}
+
+function checkNoneFailed({ clock }: CommandContext, failed: CopyRemoval['Failed']): void {
+  if (failed.length === 0) return;
+  const lines = failed.map((copy) => printable(`  ${copyLine(copy, clock.wallMs())}`));
+  throw new CliError(['these copies were not removed:', ...lines].join('\n'));
+}

@@ -1,0 +1,58 @@
+import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { ClusterVolume, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
+import { describeVolume } from '../../homes/policy.ts';
+import { volumeRow } from '../../homes/users.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Survey } from './survey.ts';
+
+/** Creates the error for a request that the volume's state does not allow. */
+export function refused(message: string): ShoalError {
+  return new ShoalError('failedPrecondition', message);
+}
+
+/** @throws ShoalError `unavailable` unless the node has answered the survey */
+export function checkAnswered(
+  { volume, answers }: Survey,
+  { NodeID, Node }: Pick<VolumeCopyInfo, 'NodeID' | 'Node'>,
+): void {
+  const answer = answers.get(NodeID) ?? 'it was not asked';
+  if (typeof answer === 'object') return;
+  const what = describeVolume(volume.Name);
+  throw new ShoalError('unavailable', `cannot ask node ${Node} about ${what}: ${answer}`);
+}
+
+/**
+ * Returns the token for a request that affects `copies`.
+ * @throws ShoalError `conflict` if the request carries another
+ */
+export function checkToken(
+  { token }: VolumeRequest,
+  { Name, Home }: ClusterVolume,
+  copies: readonly VolumeCopyInfo[],
+): string {
+  const states = copies.map(
+    ({ NodeID, State, Empty }) => `${NodeID}:${State}${Empty ? ':empty' : ''}`,
+  );
+  const current = [`${Home?.NodeID ?? ''}:${Home?.State ?? ''}`, ...states].join(',');
+  if (token !== '' && token !== current) throw changedMeanwhile(Name);
+  return current;
+}
+
+/**
+ * The nodes' answers are valid only while the home is the same and no operation has begun.
+ * @throws ShoalError `conflict`
+ */
+export function checkUnchanged(view: StoreView, { volume, row }: Survey): void {
+  if (stateOf(volumeRow(view, volume.Name)) !== stateOf(row)) throw changedMeanwhile(volume.Name);
+}
+
+function stateOf(row: VolumeRow | undefined): string {
+  return [row?.home.nodeId, row?.home.lineage, row?.home.generation, row?.operation?.id].join('/');
+}
+
+function changedMeanwhile(name: string): ShoalError {
+  const message = `${describeVolume(name)} has changed meanwhile, so nothing was done: try again`;
+  return new ShoalError('conflict', message);
+}

@@ -1,0 +1,125 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { CopyState, Table } from '../../../proto/gen/objects.ts';
+import type { CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
+import { activeOperation, putHome, readVolume } from '../../homes/changes.ts';
+import { copiesOf, standingOf } from '../../homes/copies.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../plan/timeline/reasons.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { submitAnyway, type Change } from '../submit.ts';
+import { checkUnchanged } from './checks.ts';
+import { isLeftover, listedCopies, removeLeftovers } from './remove-copies.ts';
+import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+
+/** Volumes that are pruned at once. It stays below `limits.nodeCalls`. */
+const batchSize = 8;
+
+/** Implements `VolumeApi.prune`. */
+export async function pruneVolumes(
+  parts: VolumeParts,
+  context: RequestContext,
+  { names, dryRun }: { readonly names: readonly string[]; readonly dryRun: boolean },
+): Promise<CopyRemoval> {
+  const { view } = parts.proposer;
+  const due = view
+    .rows(Table.volumes)
+    .filter((row) => (names.length === 0 || names.includes(row.id)) && hasLeftover(view, row))
+    .map(({ id }) => id)
+    .toSorted();
+  const prune = async (name: string): Promise<CopyRemoval> => {
+    const survey = await surveyVolume(parts, { name, measure: true }, context.signal);
+    const plan = planPrune(survey);
+    return dryRun ? plan : { ...plan, ...(await carryOut(parts, context, survey, plan.Removed)) };
+  };
+  const reports: CopyRemoval[] = [];
+  for (let at = 0; at < due.length; at += batchSize)
+    reports.push(...(await Promise.all(due.slice(at, at + batchSize).map(prune))));
+  return {
+    Removed: reports.flatMap(({ Removed }) => Removed),
+    Kept: reports.flatMap(({ Kept }) => Kept),
+    Failed: reports.flatMap(({ Failed }) => Failed),
+  };
+}
+
+function hasLeftover(view: StoreView, row: VolumeRow): boolean {
+  return copiesOf(view, row.id).some(
+    ({ node, copy }) => node.id !== row.home.nodeId && standingOf(row, copy) !== 'diverged',
+  );
+}
+
+function planPrune(survey: Survey): CopyRemoval {
+  const copies = listedCopies(survey.volume)
+    .filter(isLeftover)
+    .map((copy) => ({ ...copy, Reason: whyKept(survey, copy) }));
+  return {
+    Removed: copies.filter(({ Reason }) => Reason === undefined),
+    Kept: copies.filter(({ Reason }) => Reason !== undefined),
+    Failed: [],
+  };
+}
+
+/** A stale copy is the way to recover a lost home, so it stays unless the home is known to be whole. */
+function whyKept(survey: Survey, copy: ListedCopy): string | undefined {
+  if (activeOperation(survey.row) !== undefined) return 'a move, restore or backup is running';
+  const flaw = flawOfHome(survey, copy);
+  if (flaw !== undefined) return `the home ${survey.volume.Home?.Node ?? ''} ${flaw}`;
+  if (copy.Unreachable !== undefined) return `the node cannot be asked: ${copy.Unreachable}`;
+  return copy.Container === undefined ? undefined : `container ${copy.Container} uses it`;
+}
+
+function flawOfHome(survey: Survey, leftover: ListedCopy): string | undefined {
+  const { nodeId = '', lineage } = survey.row?.home ?? {};
+  const answer = survey.answers.get(nodeId);
+  if (typeof answer !== 'object')
+    return answer === undefined ? 'was removed' : `cannot be asked: ${answer}`;
+  const copy = answeredCopy(survey, nodeId);
+  if (copy === undefined) return 'has no copy';
+  if (copy.empty && !leftover.Empty) return 'has an empty copy';
+  const isLive = copy.record?.state === CopyState.copyLive && copy.record.lineage === lineage;
+  return isLive ? undefined : 'has not confirmed its copy yet';
+}
+
+/**
+ * A move that begins later fills its destination under the home's generation, and a delayed removal
+ * must not take that for a leftover. So the nodes get a lower generation than the home has.
+ */
+async function carryOut(
+  parts: VolumeParts,
+  context: RequestContext,
+  survey: Survey,
+  copies: readonly ListedCopy[],
+): Promise<Omit<CopyRemoval, 'Kept'>> {
+  const home = survey.row?.home;
+  if (home === undefined || copies.length === 0) return { Removed: [], Failed: [] };
+  const generation = Math.max(
+    ...copies.map(({ NodeID }) => answeredCopy(survey, NodeID)?.record?.generation ?? 0),
+  );
+  try {
+    await submitAnyway(parts, context, (view) => pruneChange(view, survey, { generation, copies }));
+  } catch (error) {
+    if (!isShoalError(error) || error.code !== 'conflict') throw error;
+    return { Removed: [], Failed: copies.map((copy) => ({ ...copy, Reason: error.message })) };
+  }
+  return await removeLeftovers(parts, { home: { ...home, generation }, copies }, context.signal);
+}
+
+/** Records the prune, and raises the home's generation above that of the copies if a failed move has left them equal. */
+function pruneChange(
+  view: StoreView,
+  survey: Survey,
+  { generation, copies }: { readonly generation: number; readonly copies: readonly ListedCopy[] },
+): Change<void> {
+  checkUnchanged(view, survey);
+  const name = survey.volume.Name;
+  const home = volumeRow(view, name)?.home;
+  const mustRise = home !== undefined && home.generation <= generation;
+  return {
+    reason: reasonWith('volume prune', `${name} on ${copies.map(({ Node }) => Node).join(', ')}`),
+    reads: readVolume(view, name),
+    claims: [],
+    ops: mustRise ? [putHome(name, { ...home, generation: generation + 1 })] : [],
+    result: undefined,
+  };
+}

@@ -1,0 +1,94 @@
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { newCopyRecord, type VolumeHome } from '../../../proto/gen/objects.ts';
+import { newRemoveVolumeRequest, type RemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
+import type {
+  ClusterVolume,
+  CopyRemoval,
+  ListedCopy,
+  VolumeCopyInfo,
+} from '../../../proto/http/volumes.ts';
+import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
+import { describeVolume } from '../../homes/policy.ts';
+import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
+
+export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
+  return Copies.map((copy) => ({ ...copy, Volume: Name }));
+}
+
+/** True for a copy that a move left behind, and that holds no data of its own. */
+export function isLeftover({ State }: VolumeCopyInfo): boolean {
+  return State === 'stale' || State === 'partial';
+}
+
+/**
+ * Removes copies that the user named. A node refuses if the copy's record has changed since the
+ * survey, because the copy may have become the home.
+ *
+ * @throws ShoalError `failedPrecondition`, `unavailable`
+ */
+export async function removeNamed(
+  parts: VolumeParts,
+  survey: Survey,
+  copies: readonly ListedCopy[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (const copy of copies) {
+    const onlyRecord = answeredCopy(survey, copy.NodeID)?.record ?? newCopyRecord();
+    const error = await removeOn(parts, copy, { onlyRecord }, signal);
+    if (error === undefined) continue;
+    throw new ShoalError(
+      error.code === 'failedPrecondition' ? error.code : 'unavailable',
+      `cannot remove ${describeVolume(copy.Volume)} on node ${copy.Node}: ${reasonOf(error)}`,
+      { cause: error },
+    );
+  }
+}
+
+/** Removes stale and partial copies. Each node checks again that its copy is one, and of at most the generation of `home`. */
+export async function removeLeftovers(
+  parts: VolumeParts,
+  {
+    home: { lineage, generation },
+    copies,
+  }: {
+    readonly home: Pick<VolumeHome, 'lineage' | 'generation'>;
+    readonly copies: readonly ListedCopy[];
+  },
+  signal: AbortSignal,
+): Promise<Omit<CopyRemoval, 'Kept'>> {
+  const onlyStale = newCopyRecord({ lineage, generation });
+  const outcomes = await Promise.all(
+    copies.map(async (copy) => {
+      const error = await removeOn(parts, copy, { onlyStale }, signal);
+      return { ...copy, Reason: error && reasonOf(error) };
+    }),
+  );
+  return {
+    Removed: outcomes.filter(({ Reason }) => Reason === undefined),
+    Failed: outcomes.filter(({ Reason }) => Reason !== undefined),
+  };
+}
+
+async function removeOn(
+  { channelTo }: VolumeParts,
+  { Volume: name, NodeID }: ListedCopy,
+  condition: Partial<RemoveVolumeRequest>,
+  signal: AbortSignal,
+): Promise<ShoalError | undefined> {
+  try {
+    await nodeVolumesClient(channelTo(NodeID)).removeVolume(
+      newRemoveVolumeRequest({ name, ...condition }),
+      { signal, deadlineMs: limits.volumeRemoveMs },
+    );
+    return undefined;
+  } catch (error) {
+    if (!isShoalError(error) || signal.aborted) throw error;
+    return error;
+  }
+}
+
+function reasonOf({ code, message }: ShoalError): string {
+  if (code !== 'timeout') return message;
+  return 'the node has not finished in time and may still be removing the copy: try again later';
+}
