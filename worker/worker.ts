@@ -40,7 +40,12 @@ import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/po
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
-import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
+import {
+  nodeVolumes,
+  type NodeVolumes,
+  type NodeVolumesParts,
+  type VolumePorts,
+} from './volumes/node-volumes.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -114,9 +119,9 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const servers = newServers(parts, statusChanged);
+  const servers = newServers(parts, { inventoryChanged: statusChanged, node: () => executor.node });
   const { pushed, volumes } = servers;
-  const executor = new DockerExecutor({
+  const executor: DockerExecutor = new DockerExecutor({
     engine,
     files: parts.files,
     pushedImages: pushed?.images,
@@ -178,7 +183,10 @@ interface Servers {
   readonly volumes: NodeVolumes | undefined;
 }
 
-function newServers(parts: WorkerParts, inventoryChanged: () => void): Servers {
+function newServers(
+  parts: WorkerParts,
+  hooks: Pick<NodeVolumesParts, 'inventoryChanged' | 'node'>,
+): Servers {
   const { engineImages: engine, random, clock, log } = parts;
   const cluster = (): StreamServer => streams;
   const pushed =
@@ -186,7 +194,7 @@ function newServers(parts: WorkerParts, inventoryChanged: () => void): Servers {
   const volumes = nodeVolumes({
     ...parts,
     cluster: { openStream: (target, signal) => streams.openStream(target, signal) },
-    inventoryChanged,
+    ...hooks,
   });
   const handlers = [
     ...(parts.streamHandlers ?? []),

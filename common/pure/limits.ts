@@ -345,6 +345,10 @@ export const limits = {
   volumeOperations: 4,
   /** Encoded size of the list of volumes in a node's description. */
   volumeInventoryBytes: 32_000,
+  /** How long a node walks its volumes for one request. Sizes that take longer are left out. */
+  volumeMeasureMs: 5_000,
+  /** How long the engine may take to delete a volume. */
+  volumeRemovalMs: 3_600_000,
   /** How long a manager waits for a node to list and measure its volumes. */
   volumeInspectMs: 8000,
   /** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */

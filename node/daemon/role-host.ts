@@ -1,3 +1,4 @@
+import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
@@ -18,6 +19,7 @@ import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
+import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { certificateFacts, issuerFacts } from '../identity/certificate.ts';
@@ -50,7 +52,10 @@ export interface RoleHostParts {
   readonly paths: DataRootPaths;
   readonly disk: Disk;
   readonly room: DiskWatch;
-  readonly engine: EngineApi & { readonly images?: EngineImages };
+  readonly engine: EngineApi & {
+    readonly images?: EngineImages;
+    readonly volumes?: EngineVolumeClient;
+  };
   readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
   readonly serviceNames: ServiceNames;
@@ -101,6 +106,7 @@ export async function startHostWorker(
     hostname: parts.hostname,
     engine,
     engineImages: engine.images,
+    volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,

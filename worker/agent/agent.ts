@@ -134,6 +134,7 @@ export class Agent implements AsyncDisposable {
     this.#tasks = new TaskSet({
       executor: parts.executor,
       secrets: parts.secrets,
+      guard: parts.volumes?.guard,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       isServed: (serviceId) => {
         const { endpoints = [], members = [] } =

@@ -12,6 +12,7 @@ import type { ContainerView, Executor } from '../executor/contract.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
 import { stepTask } from '../task/step.ts';
 import type { ActionFailure, StateChange } from '../task/step.ts';
+import type { StartGuard } from '../volumes/start-guard.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
@@ -27,6 +28,7 @@ const engineRetryMs = 1_000;
 export interface TaskRunnerParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
+  readonly guard?: StartGuard | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   /** Limits how many containers are being created and started at once. */
@@ -279,7 +281,7 @@ export class TaskRunner {
         await this.#prepare(signal);
         return;
       case 'start':
-        await this.#start(signal);
+        await this.#guarded('start', signal, () => this.#start(signal));
         return;
       case 'stop':
         await this.#stop(signal);
@@ -315,10 +317,12 @@ export class TaskRunner {
     }
     this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
-    this.#launch = await launches.take(signal);
-    signal.throwIfAborted();
-    await this.#parts.secrets.provide(this.#assignment);
-    await executor.prepare(this.#assignment, onProgress, signal);
+    await this.#guarded('prepare', signal, async () => {
+      this.#launch = await launches.take(signal);
+      signal.throwIfAborted();
+      await this.#parts.secrets.provide(this.#assignment);
+      await executor.prepare(this.#assignment, onProgress, signal);
+    });
   }
 
   /**
@@ -336,6 +340,26 @@ export class TaskRunner {
     } finally {
       this.#endLaunch();
     }
+  }
+
+  /** Runs `work` if the task's volumes allow it. Otherwise the task is rejected, or waits without a launch permit. */
+  async #guarded(
+    step: 'prepare' | 'start',
+    signal: AbortSignal,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    const { guard } = this.#parts;
+    if (guard === undefined || this.#assignment.volumes.length === 0) return await work();
+    const obstacle = await guard.launch(this.#assignment, step, work, signal);
+    if (obstacle === undefined) return;
+    this.#endLaunch();
+    const message = obstacle.message.slice(0, limits.taskTextLength);
+    if (obstacle.kind === 'refuse') {
+      this.#failure = { action: 'prepare', message };
+      return;
+    }
+    if (this.#status.message !== message) this.#setStatus({ ...this.#status, message });
+    await this.#lookAgainSoon(signal);
   }
 
   #endLaunch(): void {

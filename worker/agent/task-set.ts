@@ -7,6 +7,7 @@ import { Semaphore } from '../../common/run/semaphore.ts';
 import type { Assignment, TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
+import type { StartGuard } from '../volumes/start-guard.ts';
 import type { DrainProbes } from './connection-drain.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
@@ -20,6 +21,7 @@ const orphanRetryMs = 2_000;
 export interface TaskSetParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
+  readonly guard?: StartGuard | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, StoredRecord, VolumeHost } from '../../common/ports/volume-host.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -157,6 +157,10 @@ export function isLiveAt({ name, record }: HostVolume, home: Generation): boolea
     'failedPrecondition',
     `the copy of volume ${name} on this node ${reason} (${generations})`,
   );
+}
+
+export function liveRecord({ lineage, generation }: Generation): StoredRecord {
+  return { lineage, generation, state: CopyState.copyLive, sealedFingerprint: '' };
 }
 
 function preempted(name: string, activity: string): ShoalError {

@@ -4,8 +4,12 @@ import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { StreamHandler, StreamOpener } from '../../common/ports/streams.ts';
 import type { VolumeHost } from '../../common/ports/volume-host.ts';
+import type { TemplateNode } from '../../common/pure/template/task-context.ts';
+import { nodeVolumesHandlers } from '../../proto/rpc/volumes.ts';
 import { Inventory } from './inventory.ts';
 import { LocalCopies } from './local-copies.ts';
+import { StartGuard } from './start-guard.ts';
+import { VolumeServer } from './volume-server.ts';
 
 /** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
 export interface VolumePorts {
@@ -20,6 +24,8 @@ export interface NodeVolumesParts extends VolumePorts {
   readonly cluster: StreamOpener;
   readonly clock: Clock;
   readonly log: Log;
+  /** The node's values for templates. */
+  readonly node: () => TemplateNode;
   /** Called when the inventory has changed. */
   readonly inventoryChanged: () => void;
 }
@@ -27,6 +33,7 @@ export interface NodeVolumesParts extends VolumePorts {
 /** Everything that a worker does with volumes. */
 export interface NodeVolumes {
   readonly inventory: Inventory;
+  readonly guard: StartGuard;
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
   /** Background jobs that run as long as the agent does. */
@@ -39,9 +46,9 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   if (host === undefined) return undefined;
   const inventory = new Inventory({ nodeId, host, clock, log, changed: parts.inventoryChanged });
   const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
-  void copies;
-  const calls: RpcHandler[] = [];
+  const guard = new StartGuard({ copies, node: parts.node, log });
+  const calls = [...nodeVolumesHandlers(new VolumeServer({ ...parts, copies }))];
   const streams: StreamHandler[] = [];
   const jobs = [(signal: AbortSignal) => inventory.run(signal)];
-  return { inventory, calls, streams, jobs };
+  return { inventory, guard, calls, streams, jobs };
 }

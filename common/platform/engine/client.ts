@@ -48,6 +48,7 @@ import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
 import { readContainerStats } from './stats.ts';
 import { EngineTransport, engineError, type EngineCall } from './transport.ts';
 import { EngineImageClient } from './image-client.ts';
+import { EngineVolumeClient } from './volume-client.ts';
 
 /**
  * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
@@ -55,6 +56,7 @@ import { EngineImageClient } from './image-client.ts';
  */
 export class EngineClient implements EngineApi, AsyncDisposable {
   readonly images: EngineImageClient;
+  readonly volumes: EngineVolumeClient;
   readonly #transport: EngineTransport;
   #apiVersion: string | undefined;
 
@@ -62,6 +64,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   constructor(socketPath: string) {
     this.#transport = new EngineTransport(socketPath);
     this.images = new EngineImageClient(this.#transport);
+    this.volumes = new EngineVolumeClient(this.#transport);
   }
 
   async ping(signal: AbortSignal): Promise<EnginePing> {

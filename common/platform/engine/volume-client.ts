@@ -1,0 +1,112 @@
+import type { StringMap } from '../../ports/engine-api.ts';
+import type { VolumeUser } from '../../ports/volume-host.ts';
+import { limits } from '../../pure/limits.ts';
+import { listOf, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
+import type { EngineCall, EngineTransport } from './transport.ts';
+
+export interface EngineVolume {
+  readonly name: string;
+  readonly driver: string;
+  readonly mountpoint: string;
+  readonly labels: StringMap;
+  readonly options: StringMap;
+}
+
+export interface EngineStorage {
+  /** The directory in which the engine keeps its data. */
+  readonly root: string;
+  /** Such as `name=userns`. */
+  readonly securityOptions: readonly string[];
+}
+
+/** Lists, creates and removes volumes. The calls carry no API version, because they mean the same in all of them. */
+export class EngineVolumeClient {
+  readonly #transport: EngineTransport;
+
+  constructor(transport: EngineTransport) {
+    this.#transport = transport;
+  }
+
+  async listLocal(signal: AbortSignal): Promise<readonly EngineVolume[]> {
+    const filters = encodeURIComponent(JSON.stringify({ driver: ['local'] }));
+    const body = await this.#json(get(`/volumes?filters=${filters}`), signal);
+    return listOf(body, 'Volumes').map(readVolume);
+  }
+
+  async find(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
+    const call = { ...get(volumePath(name)), accept: [404] };
+    const { statusCode, text } = await this.#transport.request(call, signal);
+    return statusCode === 404 ? undefined : readVolume(parseEngineJson(text));
+  }
+
+  /** Creates a volume of the `local` driver, or returns the existing one unchanged. */
+  async create(
+    { name, labels, options }: Pick<EngineVolume, 'name' | 'labels' | 'options'>,
+    signal: AbortSignal,
+  ): Promise<EngineVolume> {
+    const body = { Name: name, Driver: 'local', Labels: labels, DriverOpts: options };
+    const call = { ...get('/volumes/create'), method: 'POST', body } as const;
+    return readVolume(await this.#json(call, signal));
+  }
+
+  /** A missing volume is not an error. */
+  async remove(name: string, signal: AbortSignal): Promise<void> {
+    const slow = { pool: 'wait', limitMs: limits.volumeRemovalMs } as const;
+    const call = { method: 'DELETE', path: volumePath(name), accept: [404], ...slow } as const;
+    await this.#transport.request(call, signal);
+  }
+
+  /** Every container that has a volume or bind mount. */
+  async users(signal: AbortSignal): Promise<readonly VolumeUser[]> {
+    const body = await this.#json(get('/containers/json?all=1'), signal);
+    return (Array.isArray(body) ? body : [])
+      .map(readUser)
+      .filter(({ mounts }) => mounts.length > 0);
+  }
+
+  async storage(signal: AbortSignal): Promise<EngineStorage> {
+    const info = await this.#json(get('/info'), signal);
+    return {
+      root: textOf(info, 'DockerRootDir'),
+      securityOptions: textsOf(info, 'SecurityOptions'),
+    };
+  }
+
+  async #json(call: EngineCall, signal: AbortSignal): Promise<unknown> {
+    return parseEngineJson((await this.#transport.request(call, signal)).text);
+  }
+}
+
+function get(path: string): EngineCall {
+  return { method: 'GET', path, pool: 'call', limitMs: limits.engineAnswerMs };
+}
+
+function volumePath(name: string): string {
+  return `/volumes/${encodeURIComponent(name)}`;
+}
+
+function readVolume(value: unknown): EngineVolume {
+  return {
+    name: textOf(value, 'Name'),
+    driver: textOf(value, 'Driver'),
+    mountpoint: textOf(value, 'Mountpoint'),
+    labels: textMapOf(value, 'Labels'),
+    options: textMapOf(value, 'Options'),
+  };
+}
+
+function readUser(value: unknown): VolumeUser {
+  const state = textOf(value, 'State');
+  // A container that others link to also has names such as `/web/db`.
+  const name = textsOf(value, 'Names').find((each) => each.lastIndexOf('/') === 0);
+  return {
+    containerId: textOf(value, 'Id'),
+    containerName: name?.slice(1) ?? textOf(value, 'Id'),
+    mounts: listOf(value, 'Mounts')
+      .map((mount) => textOf(mount, textOf(mount, 'Type') === 'bind' ? 'Source' : 'Name'))
+      .filter((source) => source !== ''),
+    labels: textMapOf(value, 'Labels'),
+    isRunning: ['running', 'paused', 'restarting'].includes(state),
+    isCreated: state === 'created',
+  };
+}

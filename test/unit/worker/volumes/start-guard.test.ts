@@ -1,0 +1,216 @@
+// Runs tasks with volumes through the task runner and the Docker executor.
+import { expect, test } from 'vitest';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { newAssignedVolume, type Assignment } from '../../../../proto/gen/dispatcher.ts';
+import { TaskState, type TaskStatus } from '../../../../proto/gen/objects.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
+import { TaskSet } from '../../../../worker/agent/task-set.ts';
+import type { CopyRepair } from '../../../../worker/volumes/local-copies.ts';
+import { StartGuard } from '../../../../worker/volumes/start-guard.ts';
+import { assignmentOf, signal } from '../../../lib/executor-world.ts';
+import { KeptLog } from '../../../lib/kept-log.ts';
+import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { dbTask, incoming, live, recordOf, sealed, VolumeRig } from './volume-rig.ts';
+
+class Rig extends VolumeRig {
+  readonly statuses = new Map<string, TaskStatus>();
+  readonly #tasks: TaskSet;
+
+  constructor(repair?: CopyRepair) {
+    super();
+    const { executor } = this.world;
+    const log = new KeptLog();
+    const node = () => executor.node;
+    this.#tasks = new TaskSet({
+      executor,
+      guard: new StartGuard({ copies: this.copies, repair, node, log }),
+      secrets: new TaskSecrets(new MemoryFiles(), log, node),
+      routed: async () => undefined,
+      drained: async () => undefined,
+      isServed: () => true,
+      activity: async () => 'idle',
+      clock: this.clock,
+      log,
+      group: this.group,
+      report: (taskId, status) => void this.statuses.set(taskId, status),
+      forget: () => undefined,
+    });
+  }
+
+  async assign(...assignments: readonly Assignment[]): Promise<void> {
+    for (const assignment of assignments) this.#tasks.assign(assignment, undefined);
+    await this.clock.advance(500);
+  }
+
+  state(taskId: string): TaskState | undefined {
+    return this.statuses.get(taskId)?.state;
+  }
+}
+
+const shared = [newAssignedVolume({ name: 'db', lineage: 'l', generation: 2 })];
+
+test("creates a missing volume with the mount's labels, and records the home before the start", async () => {
+  await using rig = new Rig();
+  const seen: unknown[] = [];
+  rig.engine.observe(() => seen.push(rig.host.record('db')));
+  await rig.assign(dbTask('a'));
+  expect(seen).toEqual([recordOf(live, 2)]);
+  expect((await rig.world.run(rig.host.find('db', signal)))?.labels).toEqual({ owner: 'web' });
+});
+
+test.for([
+  ['no record', undefined],
+  ['an older home', recordOf(live, 1)],
+  ['the source of a failed move', recordOf(sealed, 1)],
+  ['the destination of a committed move', recordOf(incoming, 1)],
+  ['another lineage', recordOf(sealed, 9, 'other')],
+] as const)('starts on a copy with %s, and keeps its data', async ([, record]) => {
+  await using rig = new Rig();
+  rig.host.write('db', 'rows', 'kept');
+  rig.host.setRecord('db', record);
+  await rig.assign(dbTask('a'));
+  expect(rig.state('a')).toBe(TaskState.running);
+  expect(rig.host.record('db')).toEqual(recordOf(live, 2));
+  expect(rig.host.files('db')?.get('rows')).toBe('kept');
+});
+
+test.for([
+  ['belongs to a newer home', recordOf(live, 3)],
+  ['was given up by a move', recordOf(sealed, 2)],
+  ['is incomplete', recordOf(incoming, 2)],
+] as const)('rejects a task whose copy %s, and disturbs no job', async ([text, record]) => {
+  await using rig = new Rig();
+  rig.host.setRecord('db', record);
+  const job = await rig.holdDb((hold) => hold.excludeContainers());
+  await rig.assign(dbTask('a'));
+  expect(rig.state('a')).toBe(TaskState.rejected);
+  expect(rig.statuses.get('a')?.error).toContain(`the copy of volume db on this node ${text}`);
+  expect([rig.engine.containers(), rig.host.record('db'), job.state]).toEqual([
+    [],
+    record,
+    'holds',
+  ]);
+});
+
+test('checks a prepared task again before its start', async () => {
+  await using rig = new Rig();
+  await rig.assign(dbTask('a', { desiredState: TaskState.ready }));
+  expect(rig.state('a')).toBe(TaskState.ready);
+  rig.host.setRecord('db', recordOf(sealed, 2));
+  await rig.assign(dbTask('a'));
+  expect([rig.state('a'), rig.engine.callCount('start')]).toEqual([TaskState.rejected, 0]);
+});
+
+test('never touches a running container', async () => {
+  await using rig = new Rig();
+  await rig.assign(dbTask('a'));
+  rig.host.setRecord('db', recordOf(live, 3));
+  await rig.assign(dbTask('a'));
+  expect([rig.state('a'), rig.engine.callCount('stop')]).toEqual([TaskState.running, 0]);
+});
+
+test('rejects a task if the record cannot be written, but waits for a lost engine', async () => {
+  await using rig = new Rig();
+  let error = new ShoalError('engineUnavailable', 'no engine');
+  rig.host.writeRecord = () => Promise.reject(error);
+  await rig.assign(dbTask('a'));
+  expect(rig.state('a')).toBe(TaskState.preparing);
+  error = new ShoalError('diskFull', 'no space left');
+  await rig.clock.advance(1000);
+  expect(rig.statuses.get('a')).toMatchObject({ state: TaskState.rejected, error: error.message });
+});
+
+test('starts without a record where the daemon cannot keep one', async () => {
+  await using rig = new Rig();
+  const hidden = { name: 'db', directory: '', labels: {}, isEmpty: false, isHidden: true };
+  rig.host.find = rig.host.create = async () => ({ ...hidden, record: undefined });
+  await rig.assign(dbTask('a'));
+  rig.host.find = () => Promise.reject(new ShoalError('failedPrecondition', 'mounts a device'));
+  await rig.assign(dbTask('b', { slot: 2 }));
+  expect([rig.state('a'), rig.state('b')]).toEqual([TaskState.running, TaskState.running]);
+  expect(rig.host.record('db')).toBeUndefined();
+});
+
+test('starts beside a backup when the record is right', async () => {
+  await using rig = new Rig();
+  rig.host.setRecord('db', recordOf(live, 2));
+  const job = await rig.holdDb();
+  await rig.assign(dbTask('a'));
+  expect([rig.state('a'), job.state]).toEqual([TaskState.running, 'holds']);
+});
+
+test.for([
+  ['the record is outdated', recordOf(sealed, 1), false],
+  ['the job overwrites the copy', recordOf(live, 2), true],
+] as const)('aborts a job and waits for its end when %s', async ([, record, excludes]) => {
+  await using rig = new Rig();
+  rig.host.setRecord('db', record);
+  const job = await rig.holdDb(
+    async (hold) => (excludes ? await hold.excludeContainers() : undefined),
+    700,
+  );
+  await rig.assign(dbTask('a', { volumes: shared }), dbTask('b', { volumes: shared, slot: 2 }));
+  expect([job.state, rig.engine.containers()]).toEqual(['aborted', []]);
+  await rig.clock.advance(500);
+  expect([rig.state('a'), rig.state('b')]).toEqual([TaskState.running, TaskState.running]);
+});
+
+test('lets no job take over a copy on which a container is being started', async () => {
+  await using rig = new Rig();
+  const start = Promise.withResolvers<void>();
+  rig.engine.startContainer = () => start.promise;
+  await rig.assign(dbTask('a'));
+  const options = { activity: 'sealing', preempt: true };
+  const seal = rig.copies.hold('db', options, signal, (hold) => hold.excludeContainers());
+  await expect(rig.world.run(seal)).rejects.toThrow('a task is starting on volume db');
+  start.reject(new ShoalError('engineRefused', 'the test is over'));
+});
+
+test('repairs an interrupted restore before the container is created', async () => {
+  await using rig: Rig = new Rig({
+    isNeeded: async () => rig.host.files('db')?.has('half') === true,
+    run: async () => rig.host.replace('db', new Map([['at', `${rig.engine.containers().length}`]])),
+  });
+  rig.host.write('db', 'half', '');
+  rig.host.setRecord('db', recordOf(live, 2));
+  await rig.assign(dbTask('a'));
+  expect([rig.state('a'), rig.host.files('db')]).toEqual([
+    TaskState.running,
+    new Map([['at', '0']]),
+  ]);
+});
+
+test.for([
+  ['of its service', 'service1'],
+  ['of a removed service of the same name', 'service2'],
+] as const)('an exclusive task waits for the last container %s', async ([, serviceId]) => {
+  await using rig = new Rig();
+  await rig.assign(dbTask('old'));
+  await rig.assign(dbTask('new', { serviceId }));
+  expect(rig.statuses.get('new')).toMatchObject({
+    state: TaskState.starting,
+    message: 'waiting for container web.1.old to end, because its volume is exclusive',
+  });
+  rig.engine.exitContainer('web.1.old', 0);
+  await rig.clock.advance(1000);
+  expect(rig.state('new')).toBe(TaskState.running);
+});
+
+test('of many exclusive tasks of a slot one starts, and the others hold no launch permit', async () => {
+  await using rig = new Rig();
+  const rivals = Array.from({ length: limits.launchTurns + 2 }, (_, index) => dbTask(`t${index}`));
+  await rig.assign(...rivals);
+  await rig.assign(assignmentOf('other', {}, { slot: 2, desiredState: TaskState.running }));
+  expect(rig.state('other')).toBe(TaskState.running);
+  await rig.clock.advance(3000);
+  expect(rivals.filter(({ taskId }) => rig.state(taskId) === TaskState.running)).toHaveLength(1);
+});
+
+test('tasks overlap in other slots and on a shared volume', async () => {
+  await using rig = new Rig();
+  await rig.assign(dbTask('a', { slot: 11 }));
+  await rig.assign(dbTask('b'));
+  await rig.assign(dbTask('c', { volumes: shared }));
+  expect(rig.engine.containers().map(({ status }) => status)).toEqual(Array(3).fill('running'));
+});

@@ -1,0 +1,266 @@
+import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { constants } from 'node:fs';
+import { access, opendir, readdir, stat, statfs } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type {
+  EngineStorage,
+  EngineVolume,
+  EngineVolumeClient,
+} from '../../../common/platform/engine/volume-client.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { EngineApi, StringMap } from '../../../common/ports/engine-api.ts';
+import type {
+  HostVolume,
+  StoredRecord,
+  TreeUsage,
+  VolumeHost,
+  VolumeUser,
+} from '../../../common/ports/volume-host.ts';
+import { backoffMs } from '../../../common/pure/backoff.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isHostPath } from '../users.ts';
+import { explained, unless } from './file-errors.ts';
+import { measureTree } from './measure-tree.ts';
+import {
+  makeRecordDirectory,
+  readRecordFile,
+  removeRecordFile,
+  writeRecordFile,
+} from './record-file.ts';
+
+const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
+const anonymousName = /^[0-9a-f]{64}$/;
+/** The errors of a daemon that is not root, or whose engine runs on another host. */
+const outOfReach = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'];
+const reconnectBackoff = { firstMs: 250, maxMs: 2_000 };
+/** Past events that are replayed, because the engine starts a subscription only after it has responded. */
+const overlapMs = 2_000;
+
+export interface EngineVolumeHostParts {
+  readonly engine: Pick<EngineApi, 'events'>;
+  readonly volumes: EngineVolumeClient;
+  readonly clock: Clock;
+}
+
+/**
+ * The volumes of the node's Docker Engine. A volume's record is the file `shoal.json` beside its
+ * `_data` directory. The records of host paths are in the directory `shoal` of the engine's root.
+ */
+export class EngineVolumeHost implements VolumeHost {
+  readonly #parts: EngineVolumeHostParts;
+  /** Cached while the event stream lasts, because `/info` is slow. */
+  #storage: EngineStorage | undefined;
+
+  constructor(parts: EngineVolumeHostParts) {
+    this.#parts = parts;
+  }
+
+  async list(signal: AbortSignal): Promise<readonly HostVolume[]> {
+    const found: HostVolume[] = [];
+    for (const volume of await this.#parts.volumes.listLocal(signal)) {
+      signal.throwIfAborted();
+      const { name, mountpoint: directory, labels } = volume;
+      if (!isPlain(volume) || anonymousName.test(name)) continue;
+      const unread = { name, directory, labels, record: undefined, isEmpty: false };
+      found.push(await describe(volume).catch(ifUnreadable(unread)));
+    }
+    const directory = await this.#pathDirectory(signal);
+    for (const [name, record] of await explained(`read ${directory}`, pathRecords(directory))) {
+      const unread = { name, directory: name, labels: {}, record, isEmpty: false };
+      const path = await this.#findPath(name, signal).catch(ifUnreadable(unread));
+      if (path?.record !== undefined) found.push(path);
+    }
+    return found;
+  }
+
+  async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
+    if (isHostPath(name)) return await this.#findPath(name, signal);
+    if (!volumeName.test(name)) return undefined;
+    const volume = await this.#parts.volumes.find(name, signal);
+    return volume && (await describe(volume));
+  }
+
+  async create(
+    name: string,
+    labels: StringMap,
+    signal: AbortSignal,
+    options: StringMap = {},
+  ): Promise<HostVolume> {
+    const existing = await this.find(name, signal);
+    if (existing !== undefined) return existing;
+    if (isHostPath(name)) throw new ShoalError('notFound', `the host path ${name} does not exist`);
+    if (!volumeName.test(name)) {
+      const rule = 'it may contain only letters, digits, "_", "." and "-"';
+      throw new ShoalError('invalidArgument', `"${name}" is not a valid volume name: ${rule}`);
+    }
+    return await describe(await this.#parts.volumes.create({ name, labels, options }, signal));
+  }
+
+  async remove(name: string, signal: AbortSignal): Promise<void> {
+    if (isHostPath(name)) {
+      const path = await this.#pathRecord(name, signal);
+      await explained(`remove the record of ${name}`, removeRecordFile(path));
+    } else if ((await this.find(name, signal)) !== undefined)
+      await this.#parts.volumes.remove(name, signal);
+  }
+
+  async writeRecord(volume: HostVolume, record: StoredRecord, signal: AbortSignal): Promise<void> {
+    const { name, directory } = requireVisible(volume);
+    const path = isHostPath(name) ? await this.#pathRecord(name, signal) : recordBeside(directory);
+    const action = `write the record of volume ${name} to ${path}`;
+    signal.throwIfAborted();
+    if (isHostPath(name)) await explained(action, makeRecordDirectory(path));
+    await explained(action, writeRecordFile(path, { name, record }));
+  }
+
+  async users(signal: AbortSignal): Promise<readonly VolumeUser[]> {
+    const prefix = join((await this.#engineStorage(signal)).root, 'volumes/');
+    // A bind mount of a volume's directory uses that volume.
+    const names = (source: string): readonly string[] =>
+      source.startsWith(prefix) ? [source, source.slice(prefix.length)] : [source];
+    const users = await this.#parts.volumes.users(signal);
+    return users.map((user) => ({ ...user, mounts: user.mounts.flatMap(names) }));
+  }
+
+  async measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage> {
+    const { name, directory } = requireVisible(volume);
+    return await explained(`read volume ${name}`, measureTree(directory, signal));
+  }
+
+  async flush(volume: HostVolume, signal: AbortSignal): Promise<void> {
+    const { name, directory } = requireVisible(volume);
+    try {
+      // Node.js has no `syncfs`.
+      await promisify(execFile)('sync', ['-f', directory], { signal });
+    } catch (cause) {
+      signal.throwIfAborted();
+      const reason = cause instanceof Error ? cause.message.trim().split('\n').at(-1) : '';
+      throw new ShoalError('storageFailed', `cannot flush volume ${name}: ${reason}`, { cause });
+    }
+  }
+
+  async storage(signal: AbortSignal): Promise<{ freeBytes: number; idMapping: string }> {
+    const { root, securityOptions } = await this.#engineStorage(signal);
+    const directory = join(root, 'volumes');
+    const space = await explained(`read ${directory}`, unless(outOfReach, statfs(directory)));
+    const freeBytes = space === undefined ? 0 : space.bavail * space.bsize;
+    // With `userns-remap`, the engine names its root after the first mapped user and group.
+    if (securityOptions.includes('name=userns')) return { freeBytes, idMapping: basename(root) };
+    if (!securityOptions.includes('name=rootless')) return { freeBytes, idMapping: '' };
+    const owner = await explained(`read ${root}`, unless(outOfReach, stat(root)));
+    return { freeBytes, idMapping: `rootless ${owner?.uid ?? ''}` };
+  }
+
+  async watch(changed: () => void, signal: AbortSignal): Promise<void> {
+    const { engine, clock } = this.#parts;
+    const filters = { type: ['volume'] };
+    for (let failures = 0; !signal.aborted; failures += 1) {
+      try {
+        const sinceMs = clock.wallMs() - overlapMs;
+        const events = await engine.events({ sinceMs, filters }, signal);
+        failures = 0;
+        changed();
+        for await (const _ of events) changed();
+      } catch (error) {
+        if (signal.aborted) return;
+        if (!isShoalError(error)) throw error;
+        this.#storage = undefined;
+        if (failures === 0) changed();
+      }
+      await clock.sleep(backoffMs(reconnectBackoff, failures), signal).catch(() => undefined);
+    }
+  }
+
+  async #findPath(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
+    const recordPath = await this.#pathRecord(name, signal);
+    const read = async (): Promise<HostVolume | undefined> => {
+      if ((await unless(outOfReach, stat(name))) === undefined) return undefined;
+      const isHidden = !(await isWritable(dirname(dirname(recordPath))));
+      return { labels: {}, isHidden, ...(await readCopy(name, name, recordPath)) };
+    };
+    return await explained(`read ${name}`, read());
+  }
+
+  async #pathRecord(name: string, signal: AbortSignal): Promise<string> {
+    return join(await this.#pathDirectory(signal), `${hash('sha256', name)}.json`);
+  }
+
+  async #pathDirectory(signal: AbortSignal): Promise<string> {
+    return join((await this.#engineStorage(signal)).root, 'shoal');
+  }
+
+  async #engineStorage(signal: AbortSignal): Promise<EngineStorage> {
+    const storage = this.#storage ?? (await this.#parts.volumes.storage(signal));
+    this.#storage = storage;
+    return storage;
+  }
+}
+
+function isPlain({ driver, options }: EngineVolume): boolean {
+  return driver === 'local' && options['device'] === undefined;
+}
+
+async function describe(volume: EngineVolume): Promise<HostVolume> {
+  const { name, driver, labels, mountpoint } = volume;
+  if (!isPlain(volume)) {
+    const kind = driver === 'local' ? 'mounts a device' : `belongs to the driver ${driver}`;
+    throw new ShoalError('failedPrecondition', `volume ${name} on this node ${kind}`);
+  }
+  const read = async (): Promise<HostVolume> => {
+    const copy = await readCopy(name, mountpoint, recordBeside(mountpoint));
+    return { ...copy, labels, isHidden: !(await isWritable(dirname(mountpoint))) };
+  };
+  return await explained(`read volume ${name}`, read());
+}
+
+async function readCopy(
+  name: string,
+  directory: string,
+  recordPath: string,
+): Promise<Omit<HostVolume, 'labels'>> {
+  const file = await readRecordFile(recordPath);
+  const record = file?.name === name ? file.record : undefined;
+  const isEmpty = await hasNoEntry(directory).catch(() => false);
+  return { name, directory, record, isEmpty };
+}
+
+async function hasNoEntry(path: string): Promise<boolean> {
+  await using directory = await opendir(path, { bufferSize: 1 });
+  return (await directory.read()) === null;
+}
+
+/** True also on a read-only file system, so that a failing disk is not mistaken for a remote engine. */
+async function isWritable(directory: string): Promise<boolean> {
+  const check = unless(['EROFS'], access(directory, constants.W_OK)).then(() => true);
+  return (await unless(outOfReach, check)) ?? false;
+}
+
+async function pathRecords(directory: string): Promise<ReadonlyMap<string, StoredRecord>> {
+  const paths = new Map<string, StoredRecord>();
+  for (const entry of (await unless(outOfReach, readdir(directory))) ?? []) {
+    const file = entry.endsWith('.json') ? await readRecordFile(join(directory, entry)) : undefined;
+    if (file !== undefined && isHostPath(file.name)) paths.set(file.name, file.record);
+  }
+  return paths;
+}
+
+/** One copy on a failing disk must not hide the others. */
+function ifUnreadable(unread: HostVolume): (error: unknown) => HostVolume {
+  return (error) => {
+    if (isShoalError(error, 'storageFailed')) return unread;
+    throw error;
+  };
+}
+
+function recordBeside(directory: string): string {
+  return join(dirname(directory), 'shoal.json');
+}
+
+function requireVisible(volume: HostVolume): HostVolume {
+  if (volume.isHidden !== true) return volume;
+  const advice = "run the daemon as root on the engine's host";
+  const text = `the daemon has no access to the engine's files for volume ${volume.name}: ${advice}`;
+  throw new ShoalError('failedPrecondition', text);
+}

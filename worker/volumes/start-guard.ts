@@ -1,0 +1,148 @@
+import type { Log } from '../../common/ports/log.ts';
+import type { HostVolume, VolumeUser } from '../../common/ports/volume-host.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { taskLabels } from '../../common/pure/task-labels.ts';
+import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
+import type { TemplateNode } from '../../common/pure/template/task-context.ts';
+import type { AssignedVolume, Assignment } from '../../proto/gen/dispatcher.ts';
+import { MountType } from '../../proto/gen/specs.ts';
+import { isLiveAt, liveRecord, type CopyRepair, type LocalCopies } from './local-copies.ts';
+import { isHostPath, mounts } from './users.ts';
+
+export interface StartGuardParts {
+  readonly copies: LocalCopies;
+  readonly repair?: CopyRepair | undefined;
+  /** The node's values for templates. */
+  readonly node: () => TemplateNode;
+  readonly log: Log;
+}
+
+/** Why a launch did not happen. A task that must `wait` tries again. */
+export interface Obstacle {
+  readonly kind: 'wait' | 'refuse';
+  readonly message: string;
+}
+
+/** Lets a task's container be created and started only on the current copy of each of its volumes. */
+export class StartGuard {
+  readonly #parts: StartGuardParts;
+  /** The slots in which an exclusive task is starting, which the engine does not yet list as running. */
+  readonly #starting = new Set<string>();
+
+  constructor(parts: StartGuardParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs `work`, which creates or starts the container, unless there is an obstacle. */
+  async launch(
+    assignment: Assignment,
+    step: 'prepare' | 'start',
+    work: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<Obstacle | undefined> {
+    const { volumes, serviceName, slot } = assignment;
+    using scope = new DisposableStack();
+    if (step === 'start' && volumes.some(({ exclusive }) => exclusive)) {
+      const key = `${serviceName}.${slot}`;
+      if (this.#starting.has(key))
+        return { kind: 'wait', message: 'waiting for another task of this slot to end' };
+      this.#starting.add(key);
+      scope.defer(() => void this.#starting.delete(key));
+      const obstacle = await this.#predecessor(assignment, signal);
+      if (obstacle !== undefined) return obstacle;
+    }
+    try {
+      for (const volume of volumes) {
+        scope.use(this.#parts.copies.noteLaunch(volume.name));
+        await this.#makeLive(volume, assignment, signal);
+      }
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      return { kind: 'refuse', message: error.message };
+    }
+    await work();
+    return undefined;
+  }
+
+  async #predecessor(assignment: Assignment, signal: AbortSignal): Promise<Obstacle | undefined> {
+    const users = await this.#parts.copies.host.users(signal);
+    const { nodeId } = this.#parts.node();
+    const other = users.find((user) => user.isRunning && sharesSlot(user, assignment, nodeId));
+    if (other === undefined) return undefined;
+    const message = `waiting for container ${other.containerName} to end, because its volume is exclusive`;
+    return { kind: 'wait', message };
+  }
+
+  async #makeLive(
+    home: AssignedVolume,
+    assignment: Assignment,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, repair, log } = this.#parts;
+    const { name } = home;
+    // The launch is already noted, so no job can exclude containers after this line.
+    const isExcluded = copies.excludesContainers(name);
+    const found = await this.#find(name, signal);
+    if (found === 'unrecorded') return;
+    // An outdated task is refused here, before it can preempt anything.
+    const isLive = found !== undefined && isLiveAt(found, home);
+    if (isLive && !isExcluded && (await repair?.isNeeded(found, signal)) !== true) return;
+    // The job ignores its hold's signal, so that tasks which start together do not abort each other.
+    await copies.hold(name, { activity: 'starting a task', preempt: true }, signal, async () => {
+      const { labels, options } = settingsOf(name, assignment, this.#parts.node());
+      const volume = await copies.host.create(name, labels, signal, options);
+      const isRecorded = isLiveAt(volume, home);
+      if (volume.isHidden === true) {
+        log.at('warn', "no access to the engine's files; a volume gets no record", { name });
+        return;
+      }
+      if ((await repair?.isNeeded(volume, signal)) === true) await repair?.run(volume, signal);
+      if (!isRecorded) await copies.host.writeRecord(volume, liveRecord(home), signal);
+    });
+  }
+
+  /**
+   * `unrecorded` stands for what cannot have a record and is left to the engine: a missing host path,
+   * and a volume that a person has created with another driver or a device.
+   */
+  async #find(name: string, signal: AbortSignal): Promise<HostVolume | 'unrecorded' | undefined> {
+    try {
+      const volume = await this.#parts.copies.host.find(name, signal);
+      return volume === undefined && isHostPath(name) ? 'unrecorded' : volume;
+    } catch (error) {
+      if (isShoalError(error, 'failedPrecondition')) return 'unrecorded';
+      throw error;
+    }
+  }
+}
+
+/**
+ * True for the container of another task in the same slot. A service that was removed and created
+ * again has a new id while its old container may still be stopping, so the name counts as well.
+ */
+function sharesSlot(user: VolumeUser, assignment: Assignment, nodeId: string): boolean {
+  const { taskId, serviceId, serviceName, slot, volumes } = assignment;
+  const prefix = `${serviceName}.${slot === 0 ? nodeId : slot}.`;
+  if (user.labels[taskLabels.taskId] === taskId) return false;
+  if (user.labels[taskLabels.taskName]?.startsWith(prefix) !== true) return false;
+  return (
+    user.labels[taskLabels.serviceId] === serviceId ||
+    volumes.some(({ name, exclusive }) => exclusive && mounts(user, name))
+  );
+}
+
+/** The labels and driver options with which the engine would create the volume for the task. */
+function settingsOf(
+  name: string,
+  assignment: Assignment,
+  node: TemplateNode,
+): Readonly<Record<'labels' | 'options', HostVolume['labels']>> {
+  const templates = new SpecTemplates(assignment, node);
+  const expand = (text: string): string => templates.expand(text, 'mounts');
+  const expandAll = (map: ReadonlyMap<string, string> = new Map()): HostVolume['labels'] =>
+    Object.fromEntries([...map].map(([key, value]) => [key, expand(value)]));
+  const mount = assignment.spec?.container?.mounts.find(
+    ({ type, source }) => type === MountType.volume && expand(source) === name,
+  );
+  return { labels: expandAll(mount?.volumeLabels), options: expandAll(mount?.volumeDriverOptions) };
+}

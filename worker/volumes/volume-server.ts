@@ -1,0 +1,217 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { ServerCall } from '../../common/ports/rpc.ts';
+import type { HostVolume, TreeUsage } from '../../common/ports/volume-host.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { RecentResults } from '../../common/run/recent-results.ts';
+import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
+import {
+  newCopyDetails,
+  newCopyUsage,
+  newInspectVolumesResponse,
+  newMarkVolumeResponse,
+  newRemoveVolumeResponse,
+  type CopyUsage,
+  type InspectVolumesRequest,
+  type InspectVolumesResponse,
+  type MarkVolumeRequest,
+  type MarkVolumeResponse,
+  type RemoveVolumeRequest,
+  type RemoveVolumeResponse,
+} from '../../proto/gen/volumes.ts';
+import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
+import { bounded, describeCopies } from './inventory.ts';
+import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
+import { isHostPath, isTaskOf, mounts } from './users.ts';
+
+/** How long a measurement is reused. */
+const usageKeepMs = 2_000;
+/** Walks that one call runs at once, so that one large volume does not hide the sizes of the others. */
+const walkWidth = 2;
+/** Encoded size of the copies in one response. The rest of `limits.nodeCallBytes` is for their usage. */
+const listedBytes = limits.nodeCallBytes / 8;
+
+export interface VolumeServerParts {
+  readonly nodeId: string;
+  readonly copies: LocalCopies;
+  readonly engine: Pick<EngineApi, 'removeContainer'>;
+  readonly clock: Clock;
+}
+
+/** Serves the managers' calls that inspect, mark and remove this node's copies. */
+export class VolumeServer implements NodeVolumesServer {
+  readonly #parts: VolumeServerParts;
+  readonly #recent: RecentResults<TreeUsage>;
+
+  constructor(parts: VolumeServerParts) {
+    this.#parts = parts;
+    this.#recent = new RecentResults(() => parts.clock.nowMs(), usageKeepMs);
+  }
+
+  async inspectVolumes(
+    { names, measure }: InspectVolumesRequest,
+    { signal }: ServerCall,
+  ): Promise<InspectVolumesResponse> {
+    const { copies, nodeId } = this.#parts;
+    const { host } = copies;
+    const volumes = names.length === 0 ? await host.list(signal) : await this.#find(names, signal);
+    const { kept } = bounded(await describeCopies({ host, nodeId }, volumes, signal), listedBytes);
+    const usages = await this.#usages(measure ? volumes : [], signal);
+    return newInspectVolumesResponse({
+      ...(await host.storage(signal)),
+      copies: kept.map((copy) =>
+        newCopyDetails({
+          copy,
+          usage: usages.get(copy.name),
+          activity: copies.activityOf(copy.name),
+        }),
+      ),
+    });
+  }
+
+  async markVolume(home: MarkVolumeRequest, { signal }: ServerCall): Promise<MarkVolumeResponse> {
+    const { copies } = this.#parts;
+    const { name } = home;
+    const unmarked = async (): Promise<HostVolume | undefined> => {
+      const volume = await copies.host.find(name, signal);
+      if (volume === undefined) throw new ShoalError('notFound', `this node has no volume ${name}`);
+      return isLiveAt(volume, home) ? undefined : volume;
+    };
+    if ((await unmarked()) !== undefined)
+      await copies.hold(name, { activity: 'marking', preempt: false }, signal, async () => {
+        const volume = await unmarked();
+        if (volume !== undefined) await copies.host.writeRecord(volume, liveRecord(home), signal);
+      });
+    return newMarkVolumeResponse({});
+  }
+
+  /** A copy that is already gone is not an error, so a request can be repeated. */
+  async removeVolume(
+    { name, onlyStale }: RemoveVolumeRequest,
+    { signal }: ServerCall,
+  ): Promise<RemoveVolumeResponse> {
+    const { copies } = this.#parts;
+    const activity = copies.activityOf(name);
+    if (activity !== undefined)
+      throw new ShoalError('failedPrecondition', `volume ${name} is busy: ${activity.text}`);
+    const options = { activity: 'removing', preempt: false };
+    return await copies.hold(name, options, signal, async (hold) => {
+      const volume = await copies.host.find(name, hold.signal);
+      if (volume === undefined && (onlyStale || !isHostPath(name)))
+        return newRemoveVolumeResponse({});
+      // An outdated request is refused before it can disturb a starting task.
+      if (volume && onlyStale) requireStale(volume, onlyStale);
+      await hold.excludeContainers();
+      const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
+      const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
+      for (const containerId of leftovers) await this.#removeContainer(containerId, hold.signal);
+      hold.signal.throwIfAborted();
+      // The engine cannot cancel a removal, so a task that preempts this job waits for its end.
+      await copies.host.remove(name, signal);
+      return newRemoveVolumeResponse({ freedBytes: isHostPath(name) ? 0 : (freedBytes ?? 0) });
+    });
+  }
+
+  async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {
+    const found: HostVolume[] = [];
+    for (const name of new Set(names)) {
+      try {
+        const volume = await this.#parts.copies.host.find(name, signal);
+        if (volume !== undefined) found.push(volume);
+      } catch (error) {
+        // A volume of another kind is no copy.
+        if (!isShoalError(error, 'failedPrecondition')) throw error;
+      }
+    }
+    return found;
+  }
+
+  /** Measures the volumes, and leaves out those whose walk fails or does not end in time. */
+  async #usages(
+    volumes: readonly HostVolume[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, CopyUsage>> {
+    const { copies, clock } = this.#parts;
+    const usages = new Map<string, CopyUsage>();
+    const waiting = volumes.values();
+    const walk = async (inner: AbortSignal): Promise<void> => {
+      for (const volume of waiting) {
+        const key = JSON.stringify([volume.name, volume.isEmpty, volume.record]);
+        try {
+          const usage = await this.#recent.run(
+            key,
+            (own) => copies.host.measure(volume, own),
+            inner,
+          );
+          usages.set(volume.name, usageOf(volume, usage));
+        } catch (error) {
+          if (inner.aborted) return;
+          if (!isShoalError(error)) throw error;
+        }
+      }
+    };
+    await withDeadline({ clock, durationMs: limits.volumeMeasureMs, signal }, (inner) =>
+      Promise.all(Array.from({ length: walkWidth }, () => walk(inner))),
+    );
+    signal.throwIfAborted();
+    return usages;
+  }
+
+  /** The size of a copy that is about to be removed. @throws ShoalError if it must be stale and has diverged */
+  async #sizeOf(
+    volume: HostVolume,
+    onlyStale: CopyRecord | undefined,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    if (onlyStale === undefined || volume.record?.state !== CopyState.copySealed)
+      return (await this.#usages([volume], signal)).get(volume.name)?.sizeBytes;
+    const usage = usageOf(volume, await this.#parts.copies.host.measure(volume, signal));
+    if (usage.changedSinceSeal) throw notStale(volume, 'it has changed since the move');
+    return usage.sizeBytes;
+  }
+
+  /**
+   * The ids of the ended tasks' containers, which keep the engine from removing the volume.
+   * @throws ShoalError `failedPrecondition` if any other container mounts it
+   */
+  async #endedTasks(name: string, signal: AbortSignal): Promise<readonly string[]> {
+    const { copies, nodeId } = this.#parts;
+    const users = (await copies.host.users(signal)).filter((user) => mounts(user, name));
+    const other = users.find((user) => user.isRunning || user.isCreated || !isTaskOf(user, nodeId));
+    if (other !== undefined) throw usedBy(name, other.containerName);
+    return users.map(({ containerId }) => containerId);
+  }
+
+  async #removeContainer(containerId: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#parts.engine.removeContainer(
+        containerId,
+        { force: false, volumes: true },
+        signal,
+      );
+    } catch (error) {
+      if (!isShoalError(error, 'notFound')) throw error;
+    }
+  }
+}
+
+function usageOf({ record }: HostVolume, usage: TreeUsage): CopyUsage {
+  const { sizeBytes, files, changedAtMs, fingerprint } = usage;
+  const changedSinceSeal =
+    record?.state === CopyState.copySealed && record.sealedFingerprint !== fingerprint;
+  return newCopyUsage({ sizeBytes, files, changedAtMs, changedSinceSeal });
+}
+
+function requireStale(volume: HostVolume, { lineage, generation }: CopyRecord): void {
+  const { record } = volume;
+  if (record?.lineage !== lineage) throw notStale(volume, 'no move of this volume has left it');
+  if (record.state === CopyState.copyLive) throw notStale(volume, 'tasks may have written to it');
+  if (record.generation > generation) throw notStale(volume, 'it is newer than the request');
+}
+
+function notStale({ name }: HostVolume, reason: string): ShoalError {
+  const text = `the copy of volume ${name} on this node is not stale: ${reason}`;
+  return new ShoalError('failedPrecondition', text);
+}
