@@ -21,7 +21,6 @@ import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { imageDirectoryHandlers } from '../proto/rpc/images.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
-import { Allocator } from './allocator/allocator.ts';
 import { StreamBroker } from './calls/stream-broker.ts';
 import { attachmentHandlers } from './cluster/attachment-handlers.ts';
 import { takeBackup } from './backup/take.ts';
@@ -29,13 +28,13 @@ import { JoinService } from './ca/join-service.ts';
 import type { NodeSigner } from './ca/port.ts';
 import { UnlockKeySync, type UnlockKeyFile } from './ca/unlock-key.ts';
 import { CallBroker } from './calls/call-broker.ts';
-import { RootRotationDecider } from './ca/rotation-decider.ts';
 import { clusterHandlers } from './cluster/cluster-handlers.ts';
 import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
 import { ManagerMetrics } from './cluster/manager-metrics.ts';
 import type { ConsensusPort, Leadership } from './consensus/port.ts';
 import { clusterEvents } from './controlapi/cluster-events.ts';
 import { ControlApi } from './controlapi/control-api.ts';
+import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { EventBroker } from './events/port.ts';
 import { EventPublisher } from './events/publisher.ts';
@@ -53,29 +52,18 @@ import { renumber } from './membership/roles.ts';
 import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
-import { GlobalDecider } from './orchestrator/global/global.ts';
 import { CronDecider } from './orchestrator/job/cron.ts';
-import { JobDecider } from './orchestrator/job/job.ts';
-import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
-import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
-import { RestartDecider } from './orchestrator/restart/restart.ts';
-import { UpdateDecider } from './orchestrator/update/update.ts';
-import { hasRoom } from './scheduler/has-room.ts';
 import { managersOf, PeerManagers } from './cluster/peer-managers.ts';
 import type { SetRequest } from './proposer/port.ts';
 import { Proposer, type GroupMessage } from './proposer/proposer.ts';
 import { recoverySet } from './cluster/recovery.ts';
-import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import type { StoreEvent } from './store/events.ts';
 import { newestLevel } from './store/levels.ts';
 import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
-import { MoveDecider } from './orchestrator/move/move.ts';
-import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
 import { ClusterVolumes } from './volumes/cluster-volumes.ts';
-import { spreadPlanner } from './plan/rebalance-plan.ts';
 
 export interface ManagerParts {
   readonly nodeId: NodeId;
@@ -714,26 +702,6 @@ export class Manager implements AsyncDisposable {
       watcher.close();
     };
   }
-}
-
-/**
- * Creates the deciders for one leader term, in the order in which they receive each store event.
- */
-export function standardDeciders(): readonly Decider[] {
-  const scheduler = new Scheduler();
-  return [
-    new ReplicatedDecider(),
-    new GlobalDecider(),
-    new JobDecider(),
-    new UpdateDecider(hasRoom),
-    new Allocator(),
-    scheduler,
-    new RestartDecider(),
-    new MoveDecider(),
-    new RebalanceDecider(hasRoom, spreadPlanner(scheduler.derivedIndex)),
-    new ReaperDecider(),
-    new RootRotationDecider(),
-  ];
 }
 
 function newPublisher(parts: ManagerParts, store: Store): EventPublisher | undefined {

@@ -55,6 +55,7 @@ import {
   updateNodeChange,
   type ManagersSeen,
 } from './node.ts';
+import { withVolumeSettings } from './service-volumes.ts';
 import {
   createServiceChange,
   filterServices,
@@ -72,6 +73,7 @@ import { TaskContainers } from './task-containers.ts';
 import { taskView } from './task-view.ts';
 import { timelineReport } from './timeline.ts';
 import { filterTasks, findTask } from './task.ts';
+import { volumeWarnings } from './validate/volume-labels.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -237,7 +239,7 @@ export class ControlApi implements ClusterApi {
     spec: ServiceSpec,
   ): Promise<{ readonly id: string; readonly warnings: readonly string[] }> {
     const serviceId = this.#parts.newServiceId();
-    const id = await submitChange(this.#parts, context, (view) => {
+    const warnings = await submitChange(this.#parts, context, (view) => {
       checkCron(spec, {
         calendar: this.#parts.calendar,
         nowMs: view.clusterMs,
@@ -245,9 +247,12 @@ export class ControlApi implements ClusterApi {
       });
       const change = createServiceChange(view, serviceId, spec);
       checkRouteSecret(view, this.#parts.certificates?.secrets, spec);
-      return change;
+      return { ...change, result: volumeWarnings(withVolumeSettings(view, spec)) };
     });
-    return { id, warnings: [...serviceLabelWarnings(spec), ...newJobWarnings(spec)] };
+    return {
+      id: serviceId,
+      warnings: [...serviceLabelWarnings(spec), ...newJobWarnings(spec), ...warnings],
+    };
   }
 
   listServices(

@@ -3,8 +3,9 @@ import { asId, type NodeId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
-import { encodeNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
+import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../proto/gen/specs.ts';
+import { keepVolumesLabel } from '../homes/policy.ts';
 import { nodeName } from '../plan/names.ts';
 import { nodeUpdateReason, reasonWith } from '../plan/timeline/reasons.ts';
 import { nodeBucket } from '../store/buckets.ts';
@@ -85,9 +86,19 @@ export function updateNodeChange(
     // other node staying.
     reads: [readOf(facet, version), ...staying.map(specRead)],
     claims: [],
-    ops: [putOp(facet, { kind: 'nodeSpec', value: spec })],
+    ops: [putOp(facet, { kind: 'nodeSpec', value: afterDrain(row.spec, spec) })],
     result: undefined,
     needsFreshView: true,
+  };
+}
+
+/** `--keep-volumes` holds for one drain, so its label goes when the drain ends. */
+function afterDrain(before: NodeSpec, spec: NodeSpec): NodeSpec {
+  const { drain } = NodeAvailability;
+  if (before.availability !== drain || spec.availability === drain) return spec;
+  return {
+    ...spec,
+    labels: new Map([...spec.labels].filter(([name]) => name !== keepVolumesLabel)),
   };
 }
 

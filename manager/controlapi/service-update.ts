@@ -10,6 +10,7 @@ import { deleteFacetOp, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { secretReads } from './secret.ts';
+import { withVolumeSettings } from './service-volumes.ts';
 import { findService } from './service.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './service-labels.ts';
 import { resolveNetworks } from './service-networks.ts';
@@ -25,6 +26,7 @@ import { checkServiceUpdate } from './validate/service-update.ts';
 import { putJob, readJob } from '../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
 import { isPushed, withPushedImage } from './service-image.ts';
+import { volumeWarnings } from './validate/volume-labels.ts';
 
 /** A service update request: a new spec, or a rollback to the previous one. */
 export type ServiceUpdate =
@@ -75,11 +77,16 @@ export function updateServiceChange(
       ...networks.ops,
       ...route.ops,
     ],
-    result: [...serviceLabelWarnings(wanted), ...dormantLabelWarnings(wanted)],
+    result: [
+      ...serviceLabelWarnings(wanted),
+      ...dormantLabelWarnings(wanted),
+      ...volumeWarnings(wanted),
+    ],
     needsFreshView:
       isPushed(wanted) ||
       publishesPorts(wanted) ||
       wanted.route !== undefined ||
+      wanted.volumes !== undefined ||
       hasDependencies(wanted),
   };
 }
@@ -112,7 +119,8 @@ function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSp
   checkServiceUpdate(row.current.spec, spec);
   checkRunnable(view, spec, row.current.spec);
   const pinned = withPushedImage(view, spec);
-  return withRoute(view, withHostOptions(pinned, row.current.spec), row.current.spec);
+  const routed = withRoute(view, withHostOptions(pinned, row.current.spec), row.current.spec);
+  return withVolumeSettings(view, routed, row);
 }
 
 function lifecycleOf(row: ServiceRow): {

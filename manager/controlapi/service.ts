@@ -4,7 +4,9 @@ import type { ServiceId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { localMountsOf } from '../homes/mounts.ts';
 import { reasonWith } from '../plan/timeline/reasons.ts';
+import { hasFeature } from '../store/levels.ts';
 import { createOp, deleteOp, giveBack, readOf, take, type FacetKey } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -16,6 +18,7 @@ import { resolveNetworks } from './service-networks.ts';
 import { secretReads } from './secret.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import { guardRoute, withRoute } from './service-route.ts';
+import { withVolumeSettings } from './service-volumes.ts';
 import type { Change } from './submit.ts';
 import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
@@ -65,7 +68,7 @@ export function createServiceChange(
   checkMoveLabels(given, { level: view.level });
   const { spec, reads: networkReads } = resolveNetworks(
     view,
-    withRoute(view, withHostOptions(withPushedImage(view, given))),
+    withVolumeSettings(view, withRoute(view, withHostOptions(withPushedImage(view, given)))),
   );
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {
@@ -90,7 +93,11 @@ export function createServiceChange(
     ],
     result: id,
     needsFreshView:
-      isPushed(spec) || publishesPorts(spec) || spec.route !== undefined || hasDependencies(spec),
+      isPushed(spec) ||
+      (!hasFeature(view, 'volumes') && localMountsOf(spec).length > 0) ||
+      publishesPorts(spec) ||
+      spec.route !== undefined ||
+      hasDependencies(spec),
   };
 }
 

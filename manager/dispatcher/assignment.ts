@@ -1,11 +1,13 @@
-import { newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
-import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
+import type { AssignedVolume, Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { networkWithId } from '../allocator/predefined-networks.ts';
+import { boundUses } from '../homes/mounts.ts';
+import { volumeRow } from '../homes/users.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
-import { isPlaced } from '../store/task-state.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { shownSlot } from '../store/job.ts';
 import { withLogin } from './task-login.ts';
@@ -30,6 +32,16 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     networks: networksOf(view, task),
     hostPorts: (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === PublishMode.host),
     specVersion: task.revision.version,
+    volumes: isLive(task) ? volumesOf(view, task) : [],
+  });
+}
+
+function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {
+  return boundUses(view, task).flatMap(({ name, bond }) => {
+    const home = volumeRow(view, name)?.home;
+    if (home?.nodeId !== task.nodeId) return [];
+    const { lineage, generation } = home;
+    return [newAssignedVolume({ name, lineage, generation, exclusive: bond === 'exclusive' })];
   });
 }
 

@@ -2,6 +2,7 @@ import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
+import { tasksMounting } from '../homes/users.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
@@ -57,6 +58,10 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
       const registry = (event.after ?? event.before)?.spec.registry;
       for (const task of view().tasksOfNode(nodeId))
         if (registryNeededBy(task) === registry) feed.add(task.id);
+    }
+    if (event.table === Table.volumes && event.after?.home.nodeId === nodeId) {
+      const isNew = event.before?.home.generation !== event.after.home.generation;
+      if (isNew) for (const task of tasksMounting(view(), event.key, nodeId)) feed.add(task.id);
     }
     if (event.table !== Table.tasks) return undefined;
     const before = event.before;

@@ -25,8 +25,10 @@ export interface VolumeUse extends LocalMount {
   readonly bond: 'exclusive' | 'shared' | 'follows' | 'per-node';
 }
 
+const none: readonly VolumeUse[] = [];
+
 /** The spec and slot whose mounts are listed. */
-export interface MountScope {
+interface MountScope {
   readonly serviceId: string;
   readonly spec: ServiceSpec;
   /** The slot as templates see it. */
@@ -37,7 +39,7 @@ export interface MountScope {
  * Lists the local mounts of a slot, each name once. A volume whose name depends on the node or on
  * the task's id is left out, because no later task is meant to find it on another node.
  */
-export function localMounts(scope: MountScope, paths: readonly string[]): readonly LocalMount[] {
+function localMounts(scope: MountScope, paths: readonly string[]): readonly LocalMount[] {
   const found = new Map<string, LocalMount>();
   for (const mount of scope.spec.task?.container?.mounts ?? []) {
     const isPath = mount.type === MountType.bind && paths.length > 0;
@@ -54,9 +56,19 @@ export function localMounts(scope: MountScope, paths: readonly string[]): readon
 /** Lists what a task mounts. The mounts come from the task's spec, and the policy from its service's current spec. */
 export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[] {
   const { serviceId, spec } = task.revision;
-  if ((spec.task?.container?.mounts.length ?? 0) === 0) return [];
-  const current = view.service(serviceId)?.current.spec ?? spec;
+  if ((spec.task?.container?.mounts.length ?? 0) === 0) return none;
+  return usesUnder(task, view.service(serviceId)?.current.spec ?? spec);
+}
+
+/** Lists what a task mounts under the policy of `current`. */
+export function usesUnder(task: TaskRow, current: ServiceSpec): readonly VolumeUse[] {
+  const { serviceId, spec } = task.revision;
   return usesOfSpec({ serviceId, spec, slot: shownSlot(task) }, current);
+}
+
+/** Lists the local mounts of a spec's first slot. */
+export function localMountsOf(spec: ServiceSpec): readonly LocalMount[] {
+  return localMounts({ serviceId: 'ID', spec, slot: 1 }, homedPaths(spec));
 }
 
 /** Lists what a slot of the service's current spec mounts. */
@@ -89,8 +101,7 @@ export function firstSlotOf(spec: ServiceSpec): number | undefined {
 /** True when the service's tasks must not overlap within a slot, whatever its update order says. */
 export function isExclusive(spec: ServiceSpec): boolean {
   if (policyOf(spec) !== VolumePolicy.volumesExclusive) return false;
-  const mounts = localMounts({ serviceId: '', spec, slot: 1 }, homedPaths(spec));
-  return mounts.some(({ isReadOnly }) => !isReadOnly);
+  return localMountsOf(spec).some(({ isReadOnly }) => !isReadOnly);
 }
 
 /** Lists what the scope mounts, with the policy of `current`. */

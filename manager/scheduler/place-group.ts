@@ -18,6 +18,8 @@ export interface Placed {
   readonly task: TaskRow;
   readonly node: NodeRow;
   readonly genericResources: readonly GenericResource[];
+  /** Only for a task with local volumes: those whose home the node becomes. */
+  readonly homes?: readonly string[];
 }
 
 /** The result of scheduling one group of tasks. */
@@ -68,12 +70,12 @@ export function placeGroup(
   return { placed, explanation: '' };
 }
 
-/** Confirms a task on its preassigned node, or explains why the node cannot run it. */
-export function confirm(nodes: Nodes, task: TaskRow): GroupPlacement {
-  const score = nodes.scoreOf(task.nodeId);
+/** Confirms a task on one node, by default its preassigned one, or explains why the node cannot run it. */
+export function confirm(nodes: Nodes, task: TaskRow, nodeId: string = task.nodeId): GroupPlacement {
+  const score = nodes.scoreOf(nodeId);
   const demand = demandOf(nodes.view, task.serviceId, task.revision.spec);
   const pipeline = new FilterPipeline(demand);
-  const candidate = score && new Candidate(score, nodes.loadOf(task.nodeId), demand);
+  const candidate = score && new Candidate(score, nodes.loadOf(nodeId), demand);
   if (candidate === undefined || !pipeline.admits(candidate))
     return { placed: [], explanation: pipeline.explain() };
   candidate.place();

@@ -1,9 +1,11 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
+import { needsHome, usesOfTask } from '../homes/mounts.ts';
 import type { Budget } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { withTasks, type NodeIndex } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
+import { placeWithVolumes } from './place-with-volumes.ts';
 import type { Failing } from './recent-failures.ts';
 import { isBetter, type NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
@@ -49,6 +51,12 @@ export function placeService(
   const explained: Explained[] = [];
   const unplaced: UnplacedTasks[] = [];
   for (const group of waiting) {
+    const [first] = group.tasks.rows();
+    if (first !== undefined && usesOfTask(service.view, first).length > 0) {
+      if (!placeEach(nodes, group, { explained, unplaced, budget }))
+        return { placed, explained, unplaced: undefined };
+      continue;
+    }
     if (group.nodeId !== '') {
       if (!confirmGroup(nodes, group, { explained, budget }))
         return { placed, explained, unplaced: undefined };
@@ -61,6 +69,33 @@ export function placeService(
     unplaced.push(newUnplacedTasks({ specVersion: group.specVersion, explanation }));
   }
   return { placed, explained, unplaced };
+}
+
+/**
+ * Schedules tasks with local volumes one by one. Returns false if the decision must end early: the
+ * budget ran out, or a placement at a home may change what the next task is allowed to do.
+ */
+function placeEach(
+  nodes: PlacedOn,
+  { tasks, nodeId, specVersion }: UnplacedGroup,
+  results: {
+    readonly explained: Explained[];
+    readonly unplaced: UnplacedTasks[];
+    readonly budget: Budget;
+  },
+): boolean {
+  let firstReason = '';
+  for (const task of tasks.rows()) {
+    const { placed, explanation } = placeWithVolumes(nodes, task);
+    nodes.add(placed);
+    if (placed.length > 0) {
+      if (!results.budget.spend(1) || usesOfTask(nodes.view, task).some(needsHome)) return false;
+    } else if (nodeId === '') firstReason ||= explanation;
+    else if (explanation !== task.explanation) results.explained.push({ task, explanation });
+  }
+  if (firstReason !== '')
+    results.unplaced.push(newUnplacedTasks({ specVersion, explanation: firstReason }));
+  return true;
 }
 
 /** Confirms a group of preassigned tasks. Returns false if the budget ran out. */

@@ -10,6 +10,8 @@ import {
   type UnplacedTasks,
 } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
+import { readVolume, setHome } from '../homes/changes.ts';
+import { usesOfTask } from '../homes/mounts.ts';
 import {
   noDecision,
   type Budget,
@@ -19,8 +21,9 @@ import {
   type Draft,
 } from '../store/decider.ts';
 import { dependentsAffectedBy, placementHold } from '../store/dependencies.ts';
-import { taskOf, type StoreEvent } from '../store/events.ts';
+import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
+import { hasFeature } from '../store/levels.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
@@ -34,7 +37,8 @@ import { placeService, type ServicePlacement } from './place-service.ts';
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
  * A preassigned task is only confirmed on its node. Tasks that wait for a dependency stay unassigned.
  *
- * It writes only placement facets. Each change set requires the spec and status of its target nodes
+ * It writes placement facets, and creates the home of a new volume together with the placement of
+ * its first task. Each change set requires the spec and status of its target nodes
  * to be unchanged, so no task lands on a node that was drained or lost in the meantime.
  */
 export class Scheduler implements Decider {
@@ -48,7 +52,10 @@ export class Scheduler implements Decider {
 
   /** Services whose tasks began to wait, or may fit after the event. */
   #keysOfCapacity(event: StoreEvent, view: StoreView): readonly string[] {
-    if (event.table === Table.nodes) return [...this.allKeys(view)].flat();
+    if (event.table === Table.nodes || event.table === Table.volumes)
+      return [...this.allKeys(view)].flat();
+    if (event.table === Table.services)
+      return changesVolumes(event) ? [`service/${event.key}`] : [];
     const task = taskOf(event);
     if (task === undefined) return [];
     if (!isPlaced(task)) return isUnplaced(task) ? [`service/${task.serviceId}`] : [];
@@ -74,7 +81,7 @@ export class Scheduler implements Decider {
     const hold = placementHold(view, service, now.clusterMs);
     if (hold !== undefined) {
       const held = holdService(waiting, hold.reason, budget);
-      const drafts = [...draftsOf(held, now), ...explanationOf(service, held.unplaced)];
+      const drafts = [...draftsOf(view, held, now), ...explanationOf(service, held.unplaced)];
       return {
         sets: drafts.map(({ reads, claims, ops }) => ({ reason: hold.reason, reads, claims, ops })),
         wakeAtMs: hold.restMs === undefined ? undefined : now.nowMs + hold.restMs,
@@ -83,13 +90,18 @@ export class Scheduler implements Decider {
     }
     budget.spend(index.nodeCount >> 4);
     const placement = placeService({ id, view, index, clusterMs: now.clusterMs }, waiting, budget);
-    const sets = [...draftsOf(placement, now), ...explanationOf(service, placement.unplaced)];
+    const sets = [...draftsOf(view, placement, now), ...explanationOf(service, placement.unplaced)];
     return { sets, wakeAtMs: undefined, more: placement.unplaced === undefined };
   }
 
   #indexOf(view: StoreView): NodeIndex {
     return this.derivedIndex.covers(view) ? this.derivedIndex : NodeIndex.of(view);
   }
+}
+
+/** A new volume policy applies to the tasks that already wait. */
+function changesVolumes({ before, after }: ServiceEvent): boolean {
+  return before !== undefined && before.current.spec.volumes !== after?.current.spec.volumes;
 }
 
 function idOf({ id }: { readonly id: string }): string {
@@ -105,20 +117,21 @@ function freesSomething(event: StoreEvent, task: TaskRow): boolean {
   return event.kind === 'update' && (isTerminal(task) || task.desiredState > TaskState.running);
 }
 
-function draftsOf(placement: ServicePlacement, now: DecideTime): Draft[] {
+function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime): Draft[] {
   const drafts: Draft[] = [];
   for (const placed of chunksOf(placement.placed)) {
     drafts.push({
       reason: 'tasks placed',
-      reads: readsOf(placed),
+      reads: [...readsOf(placed), ...volumeReadsOf(view, placed)],
       claims: [],
-      ops: placed.map(({ task, node, genericResources }) =>
+      ops: placed.flatMap(({ task, node, genericResources, homes = [] }) => [
         putPlacement(task, {
           nodeId: node.id,
           placedAtMs: Math.max(1, now.clusterMs),
           genericResources,
         }),
-      ),
+        ...homes.map((name) => setHome(view, name, node, now.clusterMs)),
+      ]),
     });
   }
   for (const explained of chunksOf(placement.explained)) {
@@ -170,6 +183,13 @@ function readsOf(placed: readonly Placed[]): Read[] {
       ...(isRoleRead ? [readOf({ ...home, facet: Facet.lifecycle }, node.lifecycleVersion)] : []),
     ];
   });
+}
+
+/** Preconditions: no volume of the tasks has got a new home or operation. */
+function volumeReadsOf(view: StoreView, placed: readonly Placed[]): Read[] {
+  if (!hasFeature(view, 'volumes')) return [];
+  const uses = placed.flatMap(({ task, homes }) => (homes ? usesOfTask(view, task) : []));
+  return [...new Set(uses.map(({ name }) => name))].flatMap((name) => readVolume(view, name));
 }
 
 function isConstrained({ task }: Placed): boolean {

@@ -15,13 +15,14 @@ export interface ServiceExplanation {
 }
 
 /**
- * What tasks wait for: a node, an address, another service, the restart delay, the stop of the task
+ * What tasks wait for: a node, an address, another service, a volume, the restart delay, the stop of the task
  * that they replace, or their container. `ended` tasks are not replaced.
  */
 export type WaitCause =
   | 'placement'
   | 'allocation'
   | 'dependency'
+  | 'volume'
   | 'restart'
   | 'predecessor'
   | 'starting'

@@ -1,7 +1,7 @@
 import type { ClusterApi } from '../../common/ports/cluster-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import type { ConsensusPort, FromConsensus } from '../../manager/consensus/port.ts';
-import { standardDeciders } from '../../manager/manager.ts';
+import { standardDeciders } from '../../manager/deciders.ts';
 import { createTask, putDesired } from '../../manager/orchestrator/slot/drafts.ts';
 import { slotIdOf, slotIn } from '../../manager/orchestrator/slot/slot.ts';
 import { placeholderId, type Decider, type Draft } from '../../manager/store/decider.ts';

@@ -2,7 +2,7 @@ import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { CallOptions, RpcChannel, RpcMethod } from '../../common/ports/rpc.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import { placeholderId, type Decider, type Draft } from '../../manager/store/decider.ts';
-import { standardDeciders } from '../../manager/manager.ts';
+import { standardDeciders } from '../../manager/deciders.ts';
 import { createOp } from '../../manager/store/ops.ts';
 import type { NodeRow, TaskRow } from '../../manager/store/rows.ts';
 import type { StoreView } from '../../manager/store/view.ts';

@@ -6,6 +6,8 @@ import {
   type Mount,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
+import { isExclusive } from '../../homes/mounts.ts';
+import { tieOf } from '../../homes/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { asksToStopFirst, drainLabel } from '../../store/move-labels.ts';
@@ -31,7 +33,7 @@ export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string
   if (asksToStopFirst(spec)) return `label ${drainLabel}=stop-first`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
-  if (spec.update?.order === UpdateOrder.startFirst) return undefined;
+  if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;
   return storageOf(spec) ?? (mode.value.replicas > 1 ? undefined : 'single replica');
 }
 
@@ -51,6 +53,7 @@ export function whyStopsFirst(view: StoreView, task: TaskRow): string | undefine
   if (service === undefined) return 'service removed';
   const why = whyNoExtraTask(view, service);
   if (why !== undefined) return why;
+  if (tieOf(view, task) !== 'free') return storageOf(task.revision.spec);
   if (task.reportedState !== TaskState.running) return 'not running';
   const isStopFirst =
     settingsOf(service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;

@@ -1,4 +1,5 @@
 import { Facet, Table, TaskState } from '../../../proto/gen/objects.ts';
+import { firstSlotOf } from '../../homes/mounts.ts';
 import {
   noDecision,
   placeholderId,
@@ -59,7 +60,9 @@ export class ReplicatedDecider implements Decider {
     const missing = mode.value.replicas - occupied.size;
     if (missing === 0) return noDecision;
     const count = spendUpTo(budget, Math.abs(missing));
-    const numbers = missing > 0 ? occupied.lowestFree(count) : occupied.surplus(count);
+    const first = firstSlotOf(service.current.spec);
+    const numbers =
+      missing > 0 ? occupied.lowestFree(count, first) : occupied.surplus(count, first);
     const slots = numbers.map((number) => slotIn(view, serviceId, { number, nodeId: noNode }));
     const steps =
       missing > 0

@@ -56,22 +56,29 @@ export class ServiceSlots {
     if (this.#onNode !== undefined) groupOf(this.#onNode, after).put(number);
   }
 
-  /** Returns the lowest `count` free slot numbers, ascending. */
-  lowestFree(count: number): readonly number[] {
+  /** Returns the lowest `count` free slot numbers, ascending. The slot `first` is among them if it is free. */
+  lowestFree(count: number, first?: number): readonly number[] {
     while (this.#nodes.has(this.#firstFree)) this.#firstFree += 1;
     const free: number[] = [];
     for (let number = this.#firstFree; free.length < count; number += 1) {
       if (!this.#nodes.has(number)) free.push(number);
     }
-    return free;
+    const isLeftOut = first !== undefined && !this.#nodes.has(first) && !free.includes(first);
+    return isLeftOut && count > 0 ? free.with(-1, first) : free;
   }
 
   /**
    * Picks `count` slots to remove on scale-down and returns them in ascending order. Slots without
    * a running task go first, then slots on the nodes with the most replicas. Ties go to the higher
-   * slot number.
+   * slot number. The slot `first` goes last.
    */
-  surplus(count: number): readonly number[] {
+  surplus(count: number, first?: number): readonly number[] {
+    const picked = this.#leastNeeded(count);
+    if (first === undefined || count >= this.size || !picked.includes(first)) return picked;
+    return this.#leastNeeded(count + 1).filter((number) => number !== first);
+  }
+
+  #leastNeeded(count: number): readonly number[] {
     const onNode = this.#grouped();
     const idle = onNode.get(noNode)?.last(count) ?? [];
     const running = [...onNode].filter(([nodeId]) => nodeId !== noNode).map(([, group]) => group);

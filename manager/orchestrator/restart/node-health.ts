@@ -1,25 +1,31 @@
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { tieOf } from '../../homes/tie.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readNode } from '../slot/drafts.ts';
-import { isUnfit } from './fitness.ts';
+import { isExcludedBy, isUnfit } from './fitness.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
- * meets the constraints.
+ * meets the constraints; or a volume of the task is being moved or restored, or has another home.
  */
-export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit';
+export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume';
 
 /** Returns why the task must leave its node, or undefined if it may stay or is unassigned. */
 export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   if (task.nodeId === '') return undefined;
   const node = view.node(task.nodeId);
   if (node === undefined) return 'gone';
-  if (isSilent(node)) return 'down';
+  const tie = tieOf(view, task);
+  if (tie === 'displaced') return 'volume';
+  if (tie === 'anchored') return undefined;
+  if (isSilent(node)) return tie === 'free' ? 'down' : undefined;
   if (node.spec.availability === NodeAvailability.drain) return 'drained';
+  const current = tie === 'stranded' ? view.service(task.serviceId)?.current : undefined;
+  if (current !== undefined && isExcludedBy(current, node)) return 'unfit';
   return isUnfit(view, task, node) ? 'unfit' : undefined;
 }
 

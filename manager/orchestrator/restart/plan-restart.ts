@@ -142,7 +142,7 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
   const loss = isTerminal(task) ? undefined : nodeLoss(view, task);
   // A global service's task cannot move to another node. The global decider decides whether it
   // stays.
-  if (loss !== undefined && slot.nodeId !== '') return [];
+  if (loss !== undefined && loss !== 'volume' && slot.nodeId !== '') return [];
   if (loss === undefined && !isTerminal(task)) {
     if (task.desiredState !== TaskState.ready) return [];
     const isNeedless = hasJobSlotCompleted(slot);
@@ -153,8 +153,9 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
     ];
   }
   const endedAtMs = loss === undefined ? task.appliedAtMs : now.clusterMs;
-  const isReplaced =
-    !isTakenOver(input, task) && canHold(view, slot) && shouldRestart(slot, task, endedAtMs);
+  // A task that stops for the sake of its volume has not failed, so the restart policy does not apply.
+  const isOwed = loss === 'volume' || shouldRestart(slot, task, endedAtMs);
+  const isReplaced = !isTakenOver(input, task) && canHold(view, slot) && isOwed;
   const replacement = isReplaced ? replacementOf(input, task, now) : undefined;
   return [{ kind: 'restart', task, loss, replacement }];
 }

@@ -1,5 +1,8 @@
-import { Table, TaskState } from '../../../proto/gen/objects.ts';
+import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import { readVolume } from '../../homes/changes.ts';
+import { usesOfTask } from '../../homes/mounts.ts';
+import { slotsBoundTo, tasksMounting } from '../../homes/users.ts';
 import {
   noDecision,
   placeholderId,
@@ -9,7 +12,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import type { NodeEvent, StoreEvent } from '../../store/events.ts';
+import type { NodeEvent, ServiceEvent, StoreEvent, TableEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPages } from '../../store/task-pages.ts';
 import { isTerminal } from '../../store/task-state.ts';
@@ -44,6 +47,8 @@ export class RestartDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
+    if (event.table === Table.volumes) return slotsOfVolume(event, view);
+    if (event.table === Table.services) return slotsWithVolumes(event, view);
     if (event.table !== Table.tasks) return [];
     const task = event.after ?? event.before;
     return task !== undefined && concernsRestart(event, task) ? [slotKeyOf(task)] : [];
@@ -94,12 +99,35 @@ function isHealthChange({ before, after }: NodeEvent): boolean {
 
 /**
  * Returns the slots affected by a node change. A change of label, role or description affects only
- * tasks whose constraints it breaks.
+ * tasks that it makes leave.
  */
 function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
   const tasks = view.tasksOfNode(event.key as NodeRow['id']).filter((task) => !isTerminal(task));
   if (isHealthChange(event)) return slotKeysOf(tasks);
-  return slotKeysOf(tasks.filter((task) => isWanted(task) && nodeLoss(view, task) === 'unfit'));
+  return leavingSlots(view, tasks);
+}
+
+function slotsOfVolume(
+  { key, after }: TableEvent<typeof Table.volumes>,
+  view: StoreView,
+): readonly string[] {
+  const services = new Set(slotsBoundTo(view, key).map(({ service }) => service.id));
+  const bound = [...services].flatMap((id) => view.tasksOfService(id));
+  return leavingSlots(view, [...bound, ...tasksMounting(view, key, after?.home.nodeId ?? '')]);
+}
+
+/** A service's volume policy and constraints apply to its running tasks. */
+function slotsWithVolumes(
+  { before, after, facets }: ServiceEvent,
+  view: StoreView,
+): readonly string[] {
+  const hasSettings = [before, after].some((row) => row?.current.spec.volumes !== undefined);
+  if (after === undefined || !hasSettings || !facets.includes(Facet.spec)) return [];
+  return leavingSlots(view, view.tasksOfService(after.id));
+}
+
+function leavingSlots(view: StoreView, tasks: readonly TaskRow[]): readonly string[] {
+  return slotKeysOf(tasks.filter((task) => isWanted(task) && nodeLoss(view, task) !== undefined));
 }
 
 /**
@@ -131,6 +159,8 @@ function draftOf(input: DraftInput): Draft {
     return { reason: 'replacement starts', reads, claims: [], ops: [op] };
   }
   const { task } = step;
+  // A task that is marked as moved does not count as a restart attempt.
+  const moved = step.loss === 'volume' && { move: newTaskMove({ sinceMs: input.now.clusterMs }) };
   return {
     reason: reasonOf(step),
     reads: [
@@ -141,7 +171,7 @@ function draftOf(input: DraftInput): Draft {
       ...(step.replacement === undefined ? [] : readSlotNode(view, slot)),
     ],
     claims: [],
-    ops: [putDesired(task, { state: TaskState.shutdown }), ...replacementOf(input)],
+    ops: [putDesired(task, { state: TaskState.shutdown, ...moved }), ...replacementOf(input)],
   };
 }
 
@@ -155,7 +185,15 @@ function readPlace(view: StoreView, task: TaskRow): readonly Read[] {
   if (loss === undefined) return [];
   const node = view.node(task.nodeId);
   const role = loss === 'unfit' ? [readNodeRole(task.nodeId, node)] : [];
-  return [readPlacement(task), readStatus(task), ...readNode(task.nodeId, node), ...role];
+  const uses = loss === 'volume' ? usesOfTask(view, task) : [];
+  const volumes = uses.flatMap(({ name }) => readVolume(view, name));
+  return [
+    readPlacement(task),
+    readStatus(task),
+    ...readNode(task.nodeId, node),
+    ...role,
+    ...volumes,
+  ];
 }
 
 function replacementOf({ service, slot, step, placeholder, now }: DraftInput): Op[] {
@@ -177,6 +215,7 @@ function replacementOf({ service, slot, step, placeholder, now }: DraftInput): O
 
 function reasonOf(step: Extract<RestartStep, { kind: 'restart' }>): string {
   if (step.loss === 'drained') return 'node is drained';
+  if (step.loss === 'volume') return 'volume is moved, restored or backed up';
   if (step.loss === 'down') return 'node is down';
   if (step.loss === 'gone') return 'node is gone';
   if (step.loss === 'unfit') return 'node no longer meets constraints';

@@ -9,6 +9,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
+import { tieOf } from '../../homes/tie.ts';
 import { nodeMatcher } from '../../store/constraint.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isSameContainer } from '../../store/shared-task.ts';
@@ -50,7 +51,9 @@ export class Freshness {
     return difference.isLogin && !hasImage(task);
   }
 
+  /** A task at its volume's home keeps running while new constraints move the volume. */
   #isWhereItMayBe(task: TaskRow): boolean {
+    if (tieOf(this.#view, task) !== 'free') return true;
     const node = this.#view.node(task.nodeId);
     this.#matches ??= nodeMatcher(this.#current.spec.task?.placement?.constraints ?? []);
     return node !== undefined && (!isDescribed(node) || this.#matches(node));

@@ -1,4 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
+import { volumeHoldOf } from '../../homes/gate.ts';
+import { holdText } from '../../homes/holds.ts';
 import { placementHold } from '../../store/dependencies.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
@@ -19,9 +21,10 @@ export function holdReason(view: StoreView, task: TaskRow, clusterMs: number): s
   return hold?.reason ?? backoffReason(task) ?? heldUpdateOf(view, task);
 }
 
-/** The text of the ERROR column of `docker service ps`. It takes constant time. */
+/** The text of the ERROR column of `docker service ps`. It takes constant time unless the task waits for a volume. */
 export function shownError(task: TaskRow, view: StoreView): string {
-  const error = taskError(task, view);
+  const hold = volumeHoldOf(view, task);
+  const error = hold === undefined ? taskError(task, view) : holdText(hold);
   const held = backoffReason(task) ?? heldUpdateOf(view, task);
   if (held === undefined) return error;
   return error === '' ? held : `${error}; ${held}`;

@@ -52,8 +52,8 @@ export class ProgressMemo implements DerivedIndex {
 
   follow(event: StoreEvent): void {
     this.globals.follow(event);
-    // A node change can affect whether any task is stale and whether its slot can be updated.
-    if (event.table === Table.nodes) this.#services.clear();
+    // A node or a home can affect whether any task is stale and whether its slot can be updated.
+    if (event.table === Table.nodes || event.table === Table.volumes) this.#services.clear();
     if (event.table === Table.services && event.kind === 'delete') this.forget(event.key);
     if (event.table !== Table.tasks) return;
     for (const row of [event.before, event.after]) {

@@ -5,6 +5,7 @@ import {
   type ServiceSpec,
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
+import { isExclusive } from '../../homes/mounts.ts';
 import { isRollback } from './update-status.ts';
 
 /** The effective update or rollback settings, with defaults filled in. */
@@ -25,7 +26,7 @@ const monitorMsDefault = 5000;
 
 /**
  * Returns the spec's update settings, or its rollback settings if `status` is a rollback. The
- * defaults are swarm mode's.
+ * defaults are swarm mode's. A service with an exclusive volume always stops first.
  */
 export function settingsOf(
   spec: ServiceSpec,
@@ -36,7 +37,9 @@ export function settingsOf(
   // An update that completed on all other nodes is not rolled back because it fails on a node that
   // returns later.
   const wasComplete = status !== undefined && status.completedAtMs > 0;
-  return { ...timing(config), failureAction: failureActionOf(config, !isBack && !wasComplete) };
+  const failureAction = failureActionOf(config, !isBack && !wasComplete);
+  const exclusive = isExclusive(spec) && { order: UpdateOrder.stopFirst };
+  return { ...timing(config), failureAction, ...exclusive };
 }
 
 function timing(config: UpdateConfig | undefined): Omit<UpdateSettings, 'failureAction'> {

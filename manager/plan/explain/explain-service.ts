@@ -11,8 +11,16 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { counted, taskName } from '../names.ts';
+import { dataPlaceOf, homeNotes } from './data-place.ts';
 import { explainPlacement } from './placement.ts';
-import { crashLoopWait, endedWait, waitOf, type Wait, type WaitScope } from './waits.ts';
+import {
+  crashLoopWait,
+  endedWait,
+  volumeWait,
+  waitOf,
+  type Wait,
+  type WaitScope,
+} from './waits.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 interface Waiting {
@@ -33,7 +41,7 @@ export function explainService(
   const groups = (isNowhere ? [withoutNodes(scope)] : groupsOf(scope, waiting)).toSorted(
     (left, right) => Number(right.Blocked) - Number(left.Blocked),
   );
-  const { isDone, text } = progressOf(service, slots);
+  const { isDone, text } = progressOf(scope, slots);
   const { updateState, message = '' } = service.lifecycle ?? {};
   const isPaused = updateState === UpdateState.paused || updateState === UpdateState.rollbackPaused;
   const isUpdating = isInProgress(service.lifecycle);
@@ -54,6 +62,7 @@ export function explainService(
     Notes: [
       isPaused || isUpdating || hasRolledBack ? message : '',
       endpointError,
+      ...homeNotes(view, service),
       omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
     ].filter(Boolean),
     Waiting: groups.slice(0, limits.explainGroups),
@@ -82,7 +91,7 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
     return tasks.filter(isWanted).flatMap((task) => {
       if (isComplete(task) && isJobSpec(task.revision.spec)) return [];
       if (!isRunning(task)) return [{ task, wait: waitOf(scope, task, tasks) }];
-      const wait = crashLoopWait(scope, task, tasks);
+      const wait = volumeWait(scope.view, task) ?? crashLoopWait(scope, task, tasks);
       return wait === undefined ? [] : [{ task, wait }];
     });
   }
@@ -95,7 +104,8 @@ function groupsOf(scope: WaitScope, waiting: readonly Waiting[]): readonly Waiti
   const { view, service } = scope;
   const freshness = new Freshness(view, service);
   const keyOf = ({ task, wait }: Waiting): string =>
-    wait?.Message ?? `${freshness.isStale(task) ? task.revision.version : 0}/${task.nodeId === ''}`;
+    wait?.Message ??
+    `${freshness.isStale(task) ? task.revision.version : 0}/${task.nodeId === ''}/${dataPlaceOf(view, task).nodeIds.join()}`;
   return [...Map.groupBy(waiting, keyOf).values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
@@ -109,9 +119,13 @@ function groupsOf(scope: WaitScope, waiting: readonly Waiting[]): readonly Waiti
     if (first.wait !== undefined) return [{ ...first.wait, ...members, Nodes: [], Changes: [] }];
     const { revision, nodeId } = first.task;
     const own = new Set(tasks.map((task) => task.nodeId));
-    const nodes = view.nodes().filter(({ id }) => nodeId === '' || own.has(id));
+    const data = dataPlaceOf(view, first.task);
+    const nodes = view
+      .nodes()
+      .filter(({ id }) => nodeId === '' || own.has(id))
+      .filter(({ id }) => data.home === undefined || data.nodeIds.includes(id));
     const isStale = freshness.isStale(first.task);
-    return [{ ...explainPlacement(view, { revision, isStale, nodes }), ...members }];
+    return [{ ...explainPlacement(view, { revision, isStale, nodes, data }), ...members }];
   });
 }
 
@@ -122,7 +136,7 @@ function withoutNodes({ view, service }: WaitScope): WaitingTasks {
 }
 
 function progressOf(
-  service: ServiceRow,
+  { view, service }: WaitScope,
   slots: readonly Slot[],
 ): { readonly isDone: boolean; readonly text: string } {
   const { spec } = service.current;
@@ -131,7 +145,7 @@ function progressOf(
     slots.filter(({ tasks }) => tasks.some(test)).length;
   if (!isJobSpec(spec)) {
     const wanted = mode?.kind === 'replicated' ? mode.value.replicas : slots.length;
-    const running = count(isRunning);
+    const running = count((task) => isRunning(task) && volumeWait(view, task) === undefined);
     return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
   }
   const run = latestRun(service);

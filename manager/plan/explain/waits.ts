@@ -1,6 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
+import { volumeHoldOf } from '../../homes/gate.ts';
+import { holdText } from '../../homes/holds.ts';
 import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
@@ -37,6 +39,8 @@ export function waitOf(
   }
   if (task.allocatedAtMs === 0) return allocationWait(scope, task);
   const { view, clusterMs, hold } = scope;
+  const forVolume = volumeWait(view, task);
+  if (forVolume !== undefined) return forVolume;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
   const earlier = slot.filter((other) => other !== task);
   if (task.desiredState === TaskState.ready) {
@@ -50,6 +54,17 @@ export function waitOf(
   const remark = task.error || (startingRemarks[state] ?? '');
   const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
   return { Cause: 'starting', Blocked: false, Message };
+}
+
+/** Describes a task that a volume keeps from being placed, or that is stuck on its volume's lost home. */
+export function volumeWait(view: StoreView, task: TaskRow): Wait | undefined {
+  const hold = volumeHoldOf(view, task);
+  if (hold === undefined) return undefined;
+  return {
+    Cause: 'volume',
+    Blocked: hold.kind !== 'transient',
+    Message: `waits: ${holdText(hold)}`,
+  };
 }
 
 /** A task in a crash loop runs for a moment each time. Undefined for any other running task. */

@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
+import { slotsUsing } from '../../homes/users.ts';
 import { isPlaced } from '../../store/task-state.ts';
 import { taskName } from '../names.ts';
 import { writesServiceSpec, type History } from './history.ts';
@@ -55,12 +56,20 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
   if (action === 'status report') return rows.flatMap(({ id }) => reportFact(history, record, id));
   const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
   if (access !== undefined) return [{ ...blank, kind: 'access', ...access }];
+  const volume = rows.find(({ table }) => table === 'volumes');
+  if (volume !== undefined) return [volumeFact(history, record, volume)];
   const [subject] = subjectTables.flatMap((name) => rows.find(({ table }) => table === name) ?? []);
   if (subject === undefined || action.startsWith('cluster'))
     return [{ ...blank, text: line.reason }];
   return [
     subject.table === 'tasks' ? taskFact(history, record) : rowFact(history, record, subject),
   ];
+}
+
+/** The fact counts for the first service that mounts the volume, so that its timeline shows it. */
+function volumeFact({ view }: History, { line }: TimelineRecord, { id }: RowNote): Fact {
+  const serviceId = slotsUsing(view, id)[0]?.service.id ?? '';
+  return { ...blank, kind: 'volume', serviceId, text: line.reason };
 }
 
 function rowFact(history: History, record: TimelineRecord, row: RowNote): Fact {

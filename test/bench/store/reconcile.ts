@@ -7,7 +7,7 @@ import { newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import { ControlLoop } from '../../../manager/loop/control-loop.ts';
 import { loopMetrics } from '../../../manager/loop/metrics.ts';
-import { standardDeciders } from '../../../manager/manager.ts';
+import { standardDeciders } from '../../../manager/deciders.ts';
 import type { ProposerPort, SetOutcome, SetRequest } from '../../../manager/proposer/port.ts';
 import { homeOf, putOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';

@@ -8,7 +8,7 @@ import { noMetrics } from '../../../common/ports/metrics.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { ControlLoop } from '../../../manager/loop/control-loop.ts';
 import { loopMetrics } from '../../../manager/loop/metrics.ts';
-import { standardDeciders } from '../../../manager/manager.ts';
+import { standardDeciders } from '../../../manager/deciders.ts';
 import type { ProposerPort, SetOutcome, SetRequest } from '../../../manager/proposer/port.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';

@@ -1,0 +1,36 @@
+import { Allocator } from './allocator/allocator.ts';
+import { RootRotationDecider } from './ca/rotation-decider.ts';
+import { GlobalDecider } from './orchestrator/global/global.ts';
+import { JobDecider } from './orchestrator/job/job.ts';
+import { MoveDecider } from './orchestrator/move/move.ts';
+import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
+import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
+import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
+import { RestartDecider } from './orchestrator/restart/restart.ts';
+import { UpdateDecider } from './orchestrator/update/update.ts';
+import { spreadPlanner } from './plan/rebalance-plan.ts';
+import { VolumeDecider } from './plan/volumes/volume-decider.ts';
+import { hasRoom } from './scheduler/has-room.ts';
+import { Scheduler } from './scheduler/scheduler.ts';
+import type { Decider } from './store/decider.ts';
+
+/**
+ * Creates the deciders for one leader term, in the order in which they receive each store event.
+ */
+export function standardDeciders(): readonly Decider[] {
+  const scheduler = new Scheduler();
+  return [
+    new ReplicatedDecider(),
+    new GlobalDecider(),
+    new JobDecider(),
+    new VolumeDecider(),
+    new UpdateDecider(hasRoom),
+    new Allocator(),
+    scheduler,
+    new RestartDecider(),
+    new MoveDecider(),
+    new RebalanceDecider(hasRoom, spreadPlanner(scheduler.derivedIndex)),
+    new ReaperDecider(),
+    new RootRotationDecider(),
+  ];
+}

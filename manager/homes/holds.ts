@@ -1,0 +1,159 @@
+import { asId } from '../../common/pure/ids.ts';
+import {
+  CopyState,
+  NodeState,
+  VolumeOperationKind,
+  VolumeOperationState,
+  type VolumeOperation,
+} from '../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../proto/gen/specs.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+import type { StoreView } from '../store/view.ts';
+import { newerCopy, type Adoption } from './adoption.ts';
+import { activeOperation } from './changes.ts';
+import { copyOn, homeName, homeNode, isReporting, nodeName } from './copies.ts';
+import { describeVolume, isHostPath, keepVolumesLabel } from './policy.ts';
+
+/** Why a volume keeps a task from running. */
+export interface VolumeHold {
+  readonly volume: string;
+  /** `transient` ends by itself. The other kinds need a person or a node's return. */
+  readonly kind: 'transient' | 'home-unavailable' | 'needs-adoption' | 'waiting';
+  /** Names the volume and the node. */
+  readonly reason: string;
+  /** The ways out; empty for a transient hold. */
+  readonly remedy: string;
+}
+
+/** The hold as one text, for `service ps` and `explain`. */
+export function holdText({ reason, remedy }: VolumeHold): string {
+  return remedy === '' ? reason : `${reason}: ${remedy}`;
+}
+
+export function transientHold(volume: string, predicate: string): VolumeHold {
+  const reason = `${describeVolume(volume)} ${predicate}`;
+  return { volume, kind: 'transient', reason, remedy: '' };
+}
+
+/** Returns why a volume without a home cannot get one from the scheduler. */
+export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | undefined {
+  const subject = describeVolume(volume);
+  switch (adoption.kind) {
+    case 'new':
+      return undefined;
+    case 'adopt':
+      return transientHold(volume, `is being adopted on ${nodeName(adoption.node)}`);
+    case 'choose': {
+      const remedy = `choose the copy to use with "shoal volume adopt ${volume} NODE"`;
+      return { volume, kind: 'needs-adoption', reason: `${subject} ${adoption.why}`, remedy };
+    }
+    case 'busy':
+      return busyHold(volume, adoption.node, adoption.container);
+  }
+}
+
+/** Returns why the volume's home is out of reach, or is no longer its newest copy. */
+export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const { id: volume, home } = row;
+  const newer = newerCopy(view, row);
+  if (newer !== undefined && newer.copy.foreignContainer !== '')
+    return busyHold(volume, newer.node, newer.copy.foreignContainer);
+  if (newer !== undefined)
+    return transientHold(volume, `has its newest copy on ${nodeName(newer.node)}`);
+  const [node, name] = [homeNode(view, row), homeName(view, row)];
+  const hold = (state: string, wait: string): VolumeHold => ({
+    volume,
+    kind: 'home-unavailable',
+    reason: `${describeVolume(volume)} is on ${name}, ${state}`,
+    remedy: `${wait}, or give up its data with "${recoverCommand(volume)}"`,
+  });
+  if (node === undefined) return hold('which was removed', `join ${name} again`);
+  if (node.status.state !== NodeState.nodeReady) {
+    const isDown = node.status.state === NodeState.nodeDown;
+    return hold(isDown ? 'which is down' : 'which is not connected', `bring back ${name}`);
+  }
+  if (node.status.description?.engineAvailable !== true)
+    return hold('whose Docker Engine does not respond', 'start the engine');
+  const record = copyOn(node, volume)?.record;
+  const isLeft = record?.lineage === home.lineage && record.state !== CopyState.copyLive;
+  return isLeft && record.generation >= home.generation && activeOperation(row) === undefined
+    ? hold('but was moved away from there', 'bring back the node that it was moved to')
+    : undefined;
+}
+
+/** Returns why a home that responds takes no new task. */
+export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const node = homeNode(view, row);
+  if (!isReporting(node) || node.spec.availability === NodeAvailability.active) return undefined;
+  const [name, isPaused] = [nodeName(node), node.spec.availability === NodeAvailability.pause];
+  if (!isPaused && !keepsVolumes(node))
+    return evictionHold(view, row) ?? transientHold(row.id, `is about to leave ${name}`);
+  return {
+    volume: row.id,
+    kind: 'waiting',
+    reason: `${describeVolume(row.id)} is on ${name}, which is ${isPaused ? 'paused' : 'drained'}`,
+    remedy: `run "shoal node update --availability active ${name}"${orMove(row.id)}`,
+  };
+}
+
+/** Describes the move, or the failed move, of a volume that has to leave its home. */
+export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const { id: volume, operation } = row;
+  if (operation === undefined || !isStranded(row)) return operationHold(view, row);
+  const name = homeName(view, row);
+  const isDrained = homeNode(view, row)?.spec.availability === NodeAvailability.drain;
+  const back = isDrained
+    ? `run "shoal node update --availability active ${name}"`
+    : `let the constraints allow ${name}`;
+  return {
+    volume,
+    kind: 'waiting',
+    reason: `${describeVolume(volume)} cannot leave ${name} (${operation.error})`,
+    remedy: `${back}${orMove(volume)}`,
+  };
+}
+
+/** Describes the volume's active operation. */
+export function operationHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const operation = activeOperation(row);
+  return operation && transientHold(row.id, `is being ${participleOf(view, operation)}`);
+}
+
+/** True when the automatic move off a drained or unsuitable home has failed, so its tasks stop and wait. */
+export function isStranded({ operation }: VolumeRow): boolean {
+  return operation?.automatic === true && operation.state === VolumeOperationState.operationFailed;
+}
+
+/** True when the node is drained with `--keep-volumes`. */
+export function keepsVolumes({ spec }: NodeRow): boolean {
+  const isAsked = spec.labels.get(keepVolumesLabel)?.trim().toLowerCase() === 'true';
+  return isAsked && spec.availability === NodeAvailability.drain;
+}
+
+/** The way out that moves the volume; empty for a host path, which never moves. */
+export function orMove(volume: string): string {
+  return isHostPath(volume) ? '' : `, or "shoal volume move ${volume} NODE"`;
+}
+
+function busyHold(volume: string, node: NodeRow, container: string): VolumeHold {
+  return {
+    volume,
+    kind: 'waiting',
+    reason: `${describeVolume(volume)} is mounted on ${nodeName(node)} by the container ${container}, which is not a task`,
+    remedy: 'stop that container',
+  };
+}
+
+function recoverCommand(volume: string): string {
+  return isHostPath(volume)
+    ? `shoal volume adopt ${volume} NODE`
+    : `shoal volume recover ${volume} --to NODE --from backup|stale|empty`;
+}
+
+function participleOf(view: StoreView, { kind, toNodeId }: VolumeOperation): string {
+  if (kind === VolumeOperationKind.operationBackup) return 'backed up';
+  const node = view.node(asId<'node'>(toNodeId));
+  const verb = kind === VolumeOperationKind.operationMove ? 'moved to' : 'restored on';
+  return `${verb} ${node === undefined ? 'a removed node' : nodeName(node)}`;
+}

@@ -1,0 +1,67 @@
+import { TaskState } from '../../proto/gen/objects.ts';
+import { homeName, isReporting } from '../homes/copies.ts';
+import { gateOf, homedRows, type Gate } from '../homes/gate.ts';
+import { holdText } from '../homes/holds.ts';
+import { firstSlotOf, usesOfTask } from '../homes/mounts.ts';
+import { describeVolume } from '../homes/policy.ts';
+import type { NodeRow, TaskRow } from '../store/rows.ts';
+import { isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { confirm, placeGroup, type GroupPlacement, type Nodes } from './place-group.ts';
+
+/**
+ * Schedules one task that mounts local volumes: at their home if they have one, and otherwise
+ * preferably where its slot last ran. The result's placement names the homes to claim.
+ */
+export function placeWithVolumes(nodes: Nodes, task: TaskRow): GroupPlacement {
+  const gate = gateOf(nodes.view, task);
+  if (gate.hold !== undefined) return { placed: [], explanation: holdText(gate.hold) };
+  const { placed, explanation } = placeAt(nodes, task, gate);
+  return { placed: placed.map((one) => ({ ...one, homes: gate.claims })), explanation };
+}
+
+function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): GroupPlacement {
+  const { view } = nodes;
+  if (anchor !== undefined) {
+    const atHome = confirm(nodes, task, anchor.home.nodeId);
+    if (atHome.placed.length > 0) return atHome;
+    const where = `${describeVolume(anchor.id)} is on ${homeName(view, anchor)}`;
+    return { placed: [], explanation: `${where}: ${atHome.explanation}` };
+  }
+  if (task.nodeId !== '') return confirm(nodes, task);
+  const avoided = avoidedNodes(view, task);
+  if (preferred !== undefined && !avoided.has(preferred.id)) {
+    const there = confirm(nodes, task, preferred.id);
+    // The old task may still hold the port or the memory that this one needs.
+    if (there.placed.length > 0 || isStoppingOn(view, task, preferred)) return there;
+  }
+  const alone = { rows: () => [task].values(), size: 1 };
+  const unlimited = { spend: () => true };
+  const elsewhere = placeGroup(without(nodes, avoided), alone, unlimited);
+  return elsewhere.placed.length > 0 || avoided.size === 0
+    ? elsewhere
+    : placeGroup(nodes, alone, unlimited);
+}
+
+/** The further replicas of a service that is exclusive by default keep off the first one's home. */
+function avoidedNodes(view: StoreView, task: TaskRow): ReadonlySet<string> {
+  const spec = view.service(task.serviceId)?.current.spec;
+  if (spec === undefined || firstSlotOf(spec) === undefined) return new Set();
+  return new Set(homedRows(view, usesOfTask(view, task)).map(({ home }) => home.nodeId));
+}
+
+function isStoppingOn(view: StoreView, { serviceId, slot }: TaskRow, node: NodeRow): boolean {
+  const isStopping = (task: TaskRow): boolean =>
+    task.nodeId === node.id && task.desiredState > TaskState.running && !isTerminal(task);
+  return isReporting(node) && view.tasksOfSlot(serviceId, slot).some(isStopping);
+}
+
+function without(nodes: Nodes, avoided: ReadonlySet<string>): Nodes {
+  return {
+    view: nodes.view,
+    inOrder: (version) =>
+      Iterator.from(nodes.inOrder(version)).filter(({ row }) => !avoided.has(row.id)),
+    scoreOf: (id) => nodes.scoreOf(id),
+    loadOf: (id) => nodes.loadOf(id),
+  };
+}
