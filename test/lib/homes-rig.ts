@@ -66,8 +66,8 @@ export function volumeSpec(name, options = {}) {
 export class HomesRig extends DeciderRig {
   /** Nodes that start tasks but do not report that one has stopped. */
   slowToStop = new Set();
-  #deciders = standardDeciders();
-  #watcher = this.fixture.store.watch(undefined, () => undefined);
+  readonly #deciders = standardDeciders();
+  readonly #watcher = this.fixture.store.watch(undefined, () => undefined);
   #timers = [];
   #count = 0;
 
