@@ -4,7 +4,7 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
 import { newCopyActivity, type CopyActivity } from '../../proto/gen/volumes.ts';
-import { foreignUsers, mounts } from './users.ts';
+import { foreignUsers, isTaskOf, mounts } from './users.ts';
 
 export interface LocalCopiesParts {
   readonly nodeId: string;
@@ -107,6 +107,23 @@ export class LocalCopies {
   async foreignUser(name: string, signal: AbortSignal): Promise<string | undefined> {
     const foreign = foreignUsers(await this.host.users(signal), this.#parts.nodeId);
     return foreign.find((user) => mounts(user, name))?.containerName;
+  }
+
+  /**
+   * The container that must stop before the copy first becomes a home, such as one left by Compose.
+   * The managers cannot tell for a host path, which is in the inventory only once it has a record.
+   * A copy on which a task already runs has no such container.
+   */
+  async formerOwner(
+    { name, record, isHidden }: HostVolume,
+    home: Generation,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    if (record?.lineage === home.lineage || isHidden === true) return undefined;
+    const all = await this.host.users(signal);
+    const users = all.filter((user) => user.isRunning && mounts(user, name));
+    if (users.some((user) => isTaskOf(user, this.#parts.nodeId))) return undefined;
+    return users[0]?.containerName;
   }
 
   /** True while the job that holds the copy has called `excludeContainers`. */

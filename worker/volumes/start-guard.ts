@@ -54,7 +54,8 @@ export class StartGuard {
     try {
       for (const volume of volumes) {
         scope.use(this.#parts.copies.noteLaunch(volume.name));
-        await this.#makeLive(volume, assignment, signal);
+        const obstacle = await this.#makeLive(volume, assignment, signal);
+        if (obstacle !== undefined) return obstacle;
       }
     } catch (error) {
       if (signal.aborted || !isShoalError(error) || error.code === 'engineUnavailable') throw error;
@@ -77,16 +78,33 @@ export class StartGuard {
     home: AssignedVolume,
     assignment: Assignment,
     signal: AbortSignal,
-  ): Promise<void> {
-    const { copies, repair, log } = this.#parts;
+  ): Promise<Obstacle | undefined> {
+    const { copies, repair } = this.#parts;
     const { name } = home;
     // The launch is already noted, so no job can exclude containers after this line.
     const isExcluded = copies.excludesContainers(name);
     const found = await this.#find(name, signal);
-    if (found === 'unrecorded') return;
+    if (found === 'unrecorded') return undefined;
     // An outdated task is refused here, before it can preempt anything.
     const isLive = found !== undefined && isLiveAt(found, home);
-    if (isLive && !isExcluded && (await repair?.isNeeded(found, signal)) !== true) return;
+    if (isLive && !isExcluded && (await repair?.isNeeded(found, signal)) !== true) return undefined;
+    const owner = found && (await copies.formerOwner(found, home, signal));
+    if (owner !== undefined) {
+      const message = `waiting for container ${owner} to stop: it uses volume ${name} and is not a task`;
+      return { kind: 'wait', message };
+    }
+    await this.#takeOver(home, assignment, signal);
+    return undefined;
+  }
+
+  /** Creates the volume if it is missing, repairs it and records the home. */
+  async #takeOver(
+    home: AssignedVolume,
+    assignment: Assignment,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, repair, log } = this.#parts;
+    const { name } = home;
     // The job ignores its hold's signal, so that tasks which start together do not abort each other.
     await copies.hold(name, { activity: 'starting a task', preempt: true }, signal, async () => {
       const { labels, options } = settingsOf(name, assignment, this.#parts.node());

@@ -6,7 +6,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { RecentResults } from '../../common/run/recent-results.ts';
-import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
+import { CopyState, newCopyRecord, type CopyRecord } from '../../proto/gen/objects.ts';
 import {
   newCopyDetails,
   newCopyUsage,
@@ -77,6 +77,8 @@ export class VolumeServer implements NodeVolumesServer {
     const unmarked = async (): Promise<HostVolume | undefined> => {
       const volume = await copies.host.find(name, signal);
       if (volume === undefined) throw new ShoalError('notFound', `this node has no volume ${name}`);
+      const owner = await copies.formerOwner(volume, home, signal);
+      if (owner !== undefined) throw usedBy(name, owner);
       return isLiveAt(volume, home) ? undefined : volume;
     };
     if ((await unmarked()) !== undefined)
@@ -89,7 +91,7 @@ export class VolumeServer implements NodeVolumesServer {
 
   /** A copy that is already gone is not an error, so a request can be repeated. */
   async removeVolume(
-    { name, onlyStale }: RemoveVolumeRequest,
+    { name, onlyStale, onlyRecord }: RemoveVolumeRequest,
     { signal }: ServerCall,
   ): Promise<RemoveVolumeResponse> {
     const { copies } = this.#parts;
@@ -103,6 +105,7 @@ export class VolumeServer implements NodeVolumesServer {
         return newRemoveVolumeResponse({});
       // An outdated request is refused before it can disturb a starting task.
       if (volume && onlyStale) requireStale(volume, onlyStale);
+      if (volume && onlyRecord) requireRecord(volume, onlyRecord);
       await hold.excludeContainers();
       const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
       const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
@@ -209,6 +212,18 @@ function requireStale(volume: HostVolume, { lineage, generation }: CopyRecord): 
   if (record?.lineage !== lineage) throw notStale(volume, 'no move of this volume has left it');
   if (record.state === CopyState.copyLive) throw notStale(volume, 'tasks may have written to it');
   if (record.generation > generation) throw notStale(volume, 'it is newer than the request');
+}
+
+function requireRecord({ name, record }: HostVolume, expected: CopyRecord): void {
+  const { lineage, generation, state } = record ?? newCopyRecord();
+  if (
+    lineage === expected.lineage &&
+    generation === expected.generation &&
+    state === expected.state
+  )
+    return;
+  const text = `the copy of volume ${name} on this node has changed its role since it was listed`;
+  throw new ShoalError('failedPrecondition', text);
 }
 
 function notStale({ name }: HostVolume, reason: string): ShoalError {

@@ -39,6 +39,9 @@ import { Agent } from '../../../../worker/agent/agent.ts';
 import type { EndpointServer } from '../../../../worker/agent/port-sink.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
+import { nodeVolumes, type NodeVolumes } from '../../../../worker/volumes/node-volumes.ts';
+import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
+import { MemoryVolumeHost } from '../../../lib/memory-volume-host.ts';
 import { FakeExecutor } from '../../../lib/fake-executor.ts';
 import { KeptLog } from '../../../lib/kept-log.ts';
 import { MemoryDisk } from '../../../lib/memory-disk.ts';
@@ -137,7 +140,7 @@ class Rig {
     fixture.service('web', { spec, network: newServiceEndpoint({ ports }) });
   }
 
-  async startAgent(): Promise<Agent> {
+  async startAgent(volumes?: NodeVolumes): Promise<Agent> {
     const journal = await Journal.open(this.disk, '/journal', this.log);
     const deadBackends = new DeadBackends({
       nodeId: 'one',
@@ -152,6 +155,7 @@ class Rig {
     const agent = new Agent({
       nodeId: 'one',
       networkSinks: [],
+      volumes,
       executor: this.executor,
       secrets: new TaskSecrets(this.files, this.log, () => ({ nodeId: 'n1', hostname: 'host' })),
       endpointServer: this.endpoints,
@@ -168,7 +172,11 @@ class Rig {
         this.channels.push(channel);
         return channel;
       },
-      describe: (description) => ({ ...description, levelMax: 1 }),
+      describe: (description) => ({
+        ...description,
+        levelMax: 1,
+        volumes: volumes?.inventory.current,
+      }),
     });
     agent.start();
     await this.clock.settle();
@@ -278,6 +286,38 @@ describe('an agent', () => {
     expect(rig.taskState('a')).toBe(TaskState.new);
     await rig.clock.advance(1_000);
     expect(rig.taskState('a')).toBe(TaskState.running);
+  });
+
+  test('is ready only with its volumes, and reports a new one at once', async () => {
+    const { clock, log } = rig;
+    const engine = new FakeEngine({ clock, random: seededRandom(1) });
+    const volumeHost = new MemoryVolumeHost(engine, clock);
+    volumeHost.write('db', 'rows', 'x');
+    engine.hang();
+    const agent: Agent = await rig.startAgent(
+      nodeVolumes({
+        nodeId: 'one',
+        engine,
+        volumeHost,
+        cluster: { openStream: () => Promise.reject(new Error('no stream is expected')) },
+        node: () => ({ nodeId: 'one', hostname: 'one' }),
+        inventoryChanged: () => agent.describeAgain(),
+        clock,
+        log,
+      }),
+    );
+    const names = () =>
+      rig.proposer.view.node(one)?.status.description?.volumes?.copies.map(({ name }) => name);
+    await clock.advance(500);
+    expect(agent.hasSession).toBe(false);
+    engine.resume();
+    await clock.advance(200);
+    expect([agent.hasSession, names()]).toEqual([true, ['db']]);
+    // The inventory pauses for as long as its slow listing took.
+    await clock.advance(500);
+    volumeHost.write('uploads', 'file', 'x');
+    await clock.advance(200);
+    expect(names()).toEqual(['db', 'uploads']);
   });
 
   test('tells at once when its engine goes and when it comes back', async () => {

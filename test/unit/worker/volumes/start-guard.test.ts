@@ -207,6 +207,20 @@ test('of many exclusive tasks of a slot one starts, and the others hold no launc
   expect(rivals.filter(({ taskId }) => rig.state(taskId) === TaskState.running)).toHaveLength(1);
 });
 
+test('waits for a container that is not a task only before the copy first becomes the home', async () => {
+  await using rig = new Rig();
+  rig.host.write('/srv/pg', 'rows', 'x');
+  await rig.runForeign('compose-db-1', '/srv/pg');
+  const volumes = [newAssignedVolume({ name: '/srv/pg', lineage: 'l', generation: 1 })];
+  await rig.assign(dbTask('a', { volumes }));
+  expect(rig.statuses.get('a')?.message).toContain('waiting for container compose-db-1 to stop');
+  rig.engine.exitContainer('compose-db-1', 0);
+  await rig.clock.advance(1000);
+  await rig.runForeign('log-reader', '/srv/pg');
+  await rig.assign(dbTask('b', { volumes }));
+  expect([rig.state('a'), rig.state('b')]).toEqual([TaskState.running, TaskState.running]);
+});
+
 test('tasks overlap in other slots and on a shared volume', async () => {
   await using rig = new Rig();
   await rig.assign(dbTask('a', { slot: 11 }));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import type { CopyRecord } from '../../../../proto/gen/objects.ts';
+import { newCopyRecord, type CopyRecord } from '../../../../proto/gen/objects.ts';
 import { VolumeServer } from '../../../../worker/volumes/volume-server.ts';
 import { signal, silent } from '../../../lib/executor-world.ts';
 import { dbTask, incoming, live, recordOf, sealed, VolumeRig } from './volume-rig.ts';
@@ -93,6 +93,15 @@ test('marking only moves a record forward, and creates no volume', async () => {
   expect([rig.host.record('db'), job.state]).toEqual([recordOf(live, 3), 'holds']);
 });
 
+test('marking waits for the container that had the copy before, unless a task already runs beside it', async () => {
+  await using rig = new Rig();
+  await rig.runForeign('compose-db-1', 'db');
+  await expect(rig.mark(2)).rejects.toThrow('container compose-db-1 uses volume db');
+  await rig.world.launch(dbTask('a'));
+  await rig.mark(2);
+  expect(rig.host.record('db')).toEqual(recordOf(live, 2));
+});
+
 describe('removing', () => {
   test('takes the containers of ended tasks along, and can be repeated', async () => {
     await using rig = new Rig();
@@ -142,6 +151,18 @@ describe('removing', () => {
     await rig.remove(recordOf(sealed, 2));
     await rig.remove(recordOf(sealed, 2), 'partial');
     expect(rig.host.names()).toEqual([]);
+  });
+
+  test('keeps a named copy that has become the home since it was listed', async () => {
+    await using rig = new Rig();
+    const remove = (onlyRecord: CopyRecord) =>
+      rig.world.run(rig.server.removeVolume({ name: 'db', onlyRecord }, call));
+    await rig.mark(3);
+    for (const listed of [newCopyRecord(), recordOf(live, 2), recordOf(incoming, 3)])
+      await expect(remove(listed)).rejects.toThrow('has changed its role');
+    expect(await remove(recordOf(live, 3))).toEqual({ freedBytes: 5 });
+    rig.host.write('db', 'rows', '1');
+    expect(await remove(newCopyRecord())).toEqual({ freedBytes: 1 });
   });
 
   test('of a host path removes only the record', async () => {
