@@ -1,6 +1,7 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 
 import type { RecoverFlags } from './commands/volume-home.ts';
+import type { VolumeMoveFlags } from './commands/volume-move.ts';
 import { choiceOption, jsonOption, type RunBody, type VerbPorts, yesOption } from './verbs.ts';
 
 /** Adds `volume`. */
@@ -8,9 +9,26 @@ export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void
   const group = program.command('volume').description('manage the local volumes of all nodes');
   lazy.add(program, group, () => {
     addListVerbs(group, run);
+    addMoveVerb(group, run);
     addRemovalVerbs(group, run);
     addHomeVerbs(group, run);
   });
+}
+
+function addMoveVerb(group: Command, run: RunBody): void {
+  group
+    .command('move')
+    .description('move a volume and its services to another node, with a short stop')
+    .argument('<volume>')
+    .argument('[node]', 'the destination')
+    .option('--overwrite', "replace the destination's copy even if it is not stale")
+    .option('-d, --detach', 'do not wait for the move')
+    .addOption(new Option('--cancel', 'cancel the move that is under way').conflicts('overwrite'))
+    .addOption(yesOption())
+    .action(async (name: string, node: string | undefined, flags: VolumeMoveFlags) => {
+      const { runVolumeMove } = await import('./commands/volume-move.ts');
+      await run((context, signal) => runVolumeMove(context, { name, node, flags }, signal));
+    });
 }
 
 function addListVerbs(group: Command, run: RunBody): void {

@@ -30,6 +30,7 @@ import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
+import type { VolumeMoveApi } from './volume-move-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
@@ -226,6 +227,7 @@ export interface ClusterApi {
   readonly routes: RouteApi;
   readonly usage: UsageApi;
   readonly volumes: VolumeApi;
+  readonly volumeMoves: VolumeMoveApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

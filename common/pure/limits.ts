@@ -343,6 +343,11 @@ export const limits = {
   nodeDescriptionBytes: 65_536,
   /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
   volumeOperations: 4,
+  /** How long a move retries while a node or a stream is down, and how many such outages it survives. */
+  moveOutageMs: 60_000,
+  moveOutages: 10,
+  /** Directories that a move's source remembers in order to notice renames. Beyond that it compares more files by content. */
+  moveDirectories: 200_000,
   /** Encoded size of the list of volumes in a node's description. */
   volumeInventoryBytes: 32_000,
   /** How long a node walks its volumes for one request. Sizes that take longer are left out. */

@@ -86,6 +86,7 @@ import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
+import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { newJobWarnings, runJobChange } from './job.ts';
 import { checkCron } from './validate/cron.ts';
 import { ImageControl } from './image-control.ts';
@@ -133,6 +134,7 @@ export class ControlApi implements ClusterApi {
   readonly routes: RouteControl;
   readonly usage: UsageControl;
   readonly volumes: VolumeControl;
+  readonly volumeMoves: VolumeMoveControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -149,6 +151,7 @@ export class ControlApi implements ClusterApi {
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
+    this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

@@ -1,6 +1,8 @@
 import type { StreamOpener } from '../../common/ports/streams.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { VolumeOperationKind } from '../../proto/gen/objects.ts';
+import { moveRunner } from './move-runner.ts';
 import type { OperationRunners } from './operation.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 
@@ -21,7 +23,9 @@ export class ClusterVolumes {
   /** Works as the leader of `term`, until `signal` aborts. */
   async lead(term: number, signal: AbortSignal): Promise<void> {
     await this.#catchUp(signal);
-    const runners: OperationRunners = new Map([]);
+    const runners: OperationRunners = new Map([
+      [VolumeOperationKind.operationMove, moveRunner(this.#parts)],
+    ]);
     await using group = new TaskGroup(signal);
     const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
     group.spawn('keeper', (inner) => keeper.run(inner));

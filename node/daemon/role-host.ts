@@ -20,6 +20,7 @@ import type { Agent } from '../../worker/agent/agent.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
+import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { certificateFacts, issuerFacts } from '../identity/certificate.ts';
@@ -107,6 +108,7 @@ export async function startHostWorker(
     engine,
     engineImages: engine.images,
     volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
+    volumeCopier: new RsyncCopier(),
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,

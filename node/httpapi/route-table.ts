@@ -31,6 +31,7 @@ import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
 import { usageRoutes } from './routes/usage.ts';
 import { versionRoutes } from './routes/version.ts';
+import { volumeMoveRoutes } from './routes/volume-moves.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
@@ -70,5 +71,6 @@ export function allRoutes(
     ...registryRoutes(parts),
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
+    ...volumeMoveRoutes(parts),
   ];
 }

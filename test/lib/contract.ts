@@ -11,6 +11,7 @@ import * as diagnosis from '../../proto/gen/diagnosis.ts';
 import * as dispatcher from '../../proto/gen/dispatcher.ts';
 import * as logs from '../../proto/gen/logs.ts';
 import * as managers from '../../proto/gen/managers.ts';
+import * as moves from '../../proto/gen/moves.ts';
 import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
@@ -60,6 +61,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...dispatcher,
   ...logs,
   ...managers,
+  ...moves,
   ...raft,
   ...node,
   ...objects,

@@ -69,6 +69,7 @@ export class FakeCluster implements ClusterApi {
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
   readonly volumes: ClusterApi['volumes'] = new ControlRig().api.volumes;
+  readonly volumeMoves: ClusterApi['volumeMoves'] = new ControlRig().api.volumeMoves;
   readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
   readonly images: ClusterApi['images'] = new ControlRig().api.images;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;

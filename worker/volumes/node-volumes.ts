@@ -3,11 +3,14 @@ import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { StreamHandler, StreamOpener } from '../../common/ports/streams.ts';
+import type { VolumeCopier } from '../../common/ports/volume-copier.ts';
 import type { VolumeHost } from '../../common/ports/volume-host.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import { nodeVolumesHandlers } from '../../proto/rpc/volumes.ts';
 import { Inventory } from './inventory.ts';
 import { LocalCopies } from './local-copies.ts';
+import { moveDestination } from './move/move-destination.ts';
+import { moveSource } from './move/move-source.ts';
 import { StartGuard } from './start-guard.ts';
 import { VolumeServer } from './volume-server.ts';
 
@@ -15,6 +18,8 @@ import { VolumeServer } from './volume-server.ts';
 export interface VolumePorts {
   /** Without it, the node lacks the capability `volumes`. */
   readonly volumeHost?: VolumeHost | undefined;
+  /** Without it, the node takes no part in moves. */
+  readonly volumeCopier?: VolumeCopier | undefined;
 }
 
 export interface NodeVolumesParts extends VolumePorts {
@@ -50,5 +55,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const calls = [...nodeVolumesHandlers(new VolumeServer({ ...parts, copies }))];
   const streams: StreamHandler[] = [];
   const jobs = [(signal: AbortSignal) => inventory.run(signal)];
+  const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, clock };
+  if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   return { inventory, guard, calls, streams, jobs };
 }

@@ -1,0 +1,142 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { MoveOrder, VolumeMoveApi } from '../../../common/ports/volume-move-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
+import { activeOperation, beginOperation, failOperation, readVolume } from '../../homes/changes.ts';
+import { copiesOf, copyOn, homeName, homeNode, isReporting, nodeName } from '../../homes/copies.ts';
+import { cleanPath, describeVolume, isHostPath } from '../../homes/policy.ts';
+import { volumeGroup, volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { whyNotDestination } from '../../plan/volumes/destination.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../node.ts';
+import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+
+/** The use cases of `shoal volume move`. */
+export class VolumeMoveControl implements VolumeMoveApi {
+  readonly #parts: SubmitParts;
+  readonly #newId: () => string;
+  readonly #wallMs: () => number;
+
+  constructor(parts: SubmitParts, newId: () => string, wallMs: () => number) {
+    this.#parts = parts;
+    this.#newId = newId;
+    this.#wallMs = wallMs;
+  }
+
+  async begin(context: RequestContext, order: MoveOrder): Promise<VolumeMove> {
+    const { proposer } = this.#parts;
+    const id = order.isDryRun ? '' : this.#newId();
+    const compute = (view: StoreView): Change<VolumeMove> =>
+      beginChange(view, order, { id, startedAtMs: this.#nowMs(view) });
+    await proposer.barrier(context.signal);
+    const { ops, result } = compute(proposer.view);
+    if (order.isDryRun || ops.length === 0) return result;
+    return await submitChange(this.#parts, context, compute);
+  }
+
+  cancel(context: RequestContext, name: string): Promise<VolumeMove> {
+    return submitAnyway(this.#parts, context, (view) => {
+      const volume = findVolume(view, name);
+      const operation = activeOperation(volume);
+      if (operation?.kind !== VolumeOperationKind.operationMove)
+        throw new ShoalError('failedPrecondition', `${describeVolume(volume.id)} is not moving`);
+      const volumes = volumesOf(view, operation.id);
+      return {
+        reason: reasonWith('volume move cancelled', namesOf(volumes).join(', ')),
+        reads: volumes.flatMap(({ id }) => readVolume(view, id)),
+        claims: [],
+        ops: volumes.flatMap((row) => failOperation(row, 'it was cancelled', this.#nowMs(view))),
+        result: describeMove(view, volumes, operation),
+      };
+    });
+  }
+
+  #nowMs(view: StoreView): number {
+    return Math.max(view.clusterMs, Math.floor(this.#wallMs()));
+  }
+}
+
+function beginChange(
+  view: StoreView,
+  { name, nodeRef, overwrite }: MoveOrder,
+  start: { readonly id: string; readonly startedAtMs: number },
+): Change<VolumeMove> {
+  const volume = findVolume(view, name);
+  const node = findNode(view, nodeRef);
+  const kind = VolumeOperationKind.operationMove;
+  const volumes = volumeGroup(view, volume);
+  const change = {
+    reason: reasonWith('volume move', `${namesOf(volumes).join(', ')} to ${nodeName(node)}`),
+    reads: volumes.flatMap(({ id }) => readVolume(view, id)),
+    claims: [],
+  };
+  const active = activeOperation(volume);
+  if (active?.kind === kind && active.toNodeId === node.id && active.overwrite === overwrite)
+    return { ...change, ops: [], result: describeMove(view, volumesOf(view, active.id), active) };
+  const obstacle = whyNotMovable(view, volume, volumes, node);
+  if (obstacle !== undefined) {
+    const what = `${describeVolume(volume.id)} to node ${nodeName(node)}`;
+    throw new ShoalError('failedPrecondition', `cannot move ${what}: ${obstacle}`);
+  }
+  const operation = { ...start, kind, toNodeId: node.id, overwrite };
+  const result = describeMove(view, volumes, operation);
+  return { ...change, ops: beginOperation(volumes, operation), result };
+}
+
+function whyNotMovable(
+  view: StoreView,
+  volume: VolumeRow,
+  group: readonly VolumeRow[],
+  node: NodeRow,
+): string | undefined {
+  if (volume.home.nodeId === node.id) return 'that node is its home already';
+  if (isHostPath(volume.id)) return 'copy it yourself, then use shoal volume adopt';
+  const path = namesOf(group).find(isHostPath);
+  if (path !== undefined) return `a service ties it to host path ${path}, which Shoal never moves`;
+  const busy = group.find((row) => activeOperation(row) !== undefined);
+  if (busy !== undefined)
+    return `a move, restore or backup of volume ${busy.id} is under way; wait for it, or end a move with --cancel`;
+  if (!isReporting(homeNode(view, volume)))
+    return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal volume recover`;
+  return whyNotDestination(view, group, node);
+}
+
+function findVolume(view: StoreView, given: string): VolumeRow {
+  const name = cleanPath(given);
+  const volume = volumeRow(view, name);
+  if (volume !== undefined) return volume;
+  if (copiesOf(view, name).length === 0)
+    throw new ShoalError('notFound', `${describeVolume(name)} not found`);
+  const advice =
+    'give it one with the service label shoal.volumes=exclusive or with shoal volume adopt';
+  throw new ShoalError('failedPrecondition', `${describeVolume(name)} has no home: ${advice}`);
+}
+
+function volumesOf(view: StoreView, operationId: string): readonly VolumeRow[] {
+  return view.rows(Table.volumes).filter((row) => activeOperation(row)?.id === operationId);
+}
+
+function namesOf(volumes: readonly VolumeRow[]): readonly string[] {
+  return volumes.map(({ id }) => id);
+}
+
+function describeMove(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  { id, toNodeId }: { readonly id: string; readonly toNodeId: string },
+): VolumeMove {
+  const [first] = volumes;
+  const node = view.node(asId<'node'>(toNodeId));
+  return {
+    OperationID: id,
+    Volumes: namesOf(volumes),
+    From: first === undefined ? '' : homeName(view, first),
+    To: node === undefined ? toNodeId : nodeName(node),
+    Replaces: namesOf(volumes).filter((name) => copyOn(node, name)?.empty === false),
+  };
+}

@@ -1,0 +1,137 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { ByteStream } from '../../../common/ports/streams.ts';
+import type { CopyLink, VolumeCopier } from '../../../common/ports/volume-copier.ts';
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { MoveChannel } from '../../../common/run/streams/move-channel.ts';
+import {
+  decodeMovePass,
+  encodeMoveReady,
+  newMoveReady,
+  type MovePass,
+  type MoveEndRequest,
+} from '../../../proto/gen/moves.ts';
+import type { Hold, LocalCopies } from '../local-copies.ts';
+
+const foreignPollMs = 2000;
+
+export interface MoveParts {
+  readonly copies: LocalCopies;
+  readonly copier: VolumeCopier;
+  readonly clock: Clock;
+}
+
+/** What the source and the destination of a move have in common: the held copy and the stream to the leader. */
+export class MoveEnd {
+  readonly request: MoveEndRequest;
+  readonly hold: Hold;
+  readonly #parts: MoveParts;
+  readonly #channel: MoveChannel;
+
+  private constructor(parts: MoveParts, request: MoveEndRequest, stream: ByteStream, hold: Hold) {
+    this.request = request;
+    this.hold = hold;
+    this.#parts = parts;
+    this.#channel = new MoveChannel(stream);
+  }
+
+  /** Holds the requested copy while `job` runs. The stream closes if another job preempts this one. */
+  static async serve(
+    parts: MoveParts,
+    { request, stream }: { readonly request: MoveEndRequest; readonly stream: ByteStream },
+    job: (end: MoveEnd) => Promise<void>,
+  ): Promise<void> {
+    if (request.name.includes('/'))
+      throw new ShoalError('invalidArgument', 'Shoal does not move host paths');
+    // A late request must not preempt the work of the newer home.
+    refuseIfLate(await parts.copies.host.find(request.name, stream.signal), request);
+    const options = { activity: 'preparing a move', preempt: request.urgent };
+    await parts.copies.hold(request.name, options, stream.signal, async (hold) => {
+      const close = (): void => {
+        stream.close(hold.signal.reason);
+      };
+      hold.signal.addEventListener('abort', close);
+      try {
+        await job(new MoveEnd(parts, request, stream, hold));
+      } finally {
+        hold.signal.removeEventListener('abort', close);
+      }
+    });
+  }
+
+  /** Returns the node's copy. @throws ShoalError `failedPrecondition` if its record is newer than the request */
+  async find(): Promise<HostVolume | undefined> {
+    const volume = await this.#parts.copies.host.find(this.request.name, this.hold.signal);
+    refuseIfLate(volume, this.request);
+    return volume;
+  }
+
+  /** Waits while a container that is not a task mounts the copy. Stopped tasks are not kept waiting for that. */
+  async waitForForeignUsers(): Promise<void> {
+    const { copies, clock } = this.#parts;
+    const { signal } = this.hold;
+    for (; !this.request.urgent; await clock.sleep(foreignPollMs, signal)) {
+      const user = await copies.foreignUser(this.request.name, signal);
+      if (user === undefined) return;
+      this.show(`waiting for container ${user}, which is not a task, to stop`);
+    }
+  }
+
+  show(text: string): void {
+    this.hold.report({ text, doneBytes: 0, totalBytes: 0 });
+  }
+
+  async sendReady(volume: HostVolume | undefined, sizeBytes: number): Promise<void> {
+    const ready = newMoveReady({
+      ...(await this.#parts.copies.host.storage(this.hold.signal)),
+      exists: volume !== undefined,
+      empty: volume?.isEmpty ?? true,
+      sizeBytes,
+      labels: new Map(Object.entries(volume?.labels ?? {})),
+    });
+    await this.#channel.sendMessage(encodeMoveReady(ready));
+  }
+
+  /** Runs `copy` for each pass that the leader asks for, up to the last one. */
+  async runPasses(copy: (pass: MovePass, link: CopyLink) => Promise<void>): Promise<void> {
+    for (let isLast = false; !isLast;) {
+      const pass = decodeMovePass(await this.#channel.nextMessage());
+      const link = this.#channel.beginPass();
+      const text = pass.last ? 'copying, last pass' : `copying, pass ${pass.number}`;
+      this.hold.report({ text, doneBytes: 0, totalBytes: pass.totalBytes });
+      await copy(pass, this.#counting(link, pass));
+      await link.end();
+      await link.skipRest();
+      isLast = pass.last;
+      this.show('waiting for the next pass');
+    }
+  }
+
+  /** Reports the bytes that cross the link as the pass's progress. */
+  #counting(link: CopyLink, { totalBytes }: MovePass): CopyLink {
+    let bytes = 0;
+    const count = (chunk: Uint8Array | undefined): void => {
+      bytes += chunk?.length ?? 0;
+      this.hold.report({ doneBytes: totalBytes === 0 ? bytes : Math.min(bytes, totalBytes) });
+    };
+    return {
+      read: async () => {
+        const chunk = await link.read();
+        count(chunk);
+        return chunk;
+      },
+      write: (chunk) => {
+        count(chunk);
+        return link.write(chunk);
+      },
+    };
+  }
+}
+
+function refuseIfLate(volume: HostVolume | undefined, request: MoveEndRequest): void {
+  const record = volume?.record;
+  if (record?.lineage !== request.lineage || record.generation <= request.generation) return;
+  const generations = `generation ${record.generation}, the move ${request.generation}`;
+  const message = `its copy of volume ${request.name} is newer than the move (it has ${generations})`;
+  throw new ShoalError('failedPrecondition', message);
+}
