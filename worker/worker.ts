@@ -194,6 +194,7 @@ function newServers(
   const volumes = nodeVolumes({
     ...parts,
     cluster: { openStream: (target, signal) => streams.openStream(target, signal) },
+    pushedArchive: pushed?.archive,
     ...hooks,
   });
   const handlers = [

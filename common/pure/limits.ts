@@ -348,6 +348,12 @@ export const limits = {
   moveOutages: 10,
   /** Directories that a move's source remembers in order to notice renames. Beyond that it compares more files by content. */
   moveDirectories: 200_000,
+  /** How long a backup may keep containers paused. */
+  backupPauseMs: 120_000,
+  /** How long restic may take to open or create a repository. */
+  backupOpenMs: 45_000,
+  /** A restic that reads and writes next to nothing for this long is stopped. */
+  backupStallMs: 900_000,
   /** Encoded size of the list of volumes in a node's description. */
   volumeInventoryBytes: 32_000,
   /** How long a node walks its volumes for one request. Sizes that take longer are left out. */

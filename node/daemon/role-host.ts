@@ -1,3 +1,4 @@
+import type { EngineConnection } from '../../common/platform/engine/transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
@@ -19,6 +20,7 @@ import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
+import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
 import { startWorker } from '../../worker/worker.ts';
@@ -56,6 +58,7 @@ export interface RoleHostParts {
   readonly engine: EngineApi & {
     readonly images?: EngineImages;
     readonly volumes?: EngineVolumeClient;
+    readonly connection?: EngineConnection;
   };
   readonly commands: Commands;
   readonly publishedPorts: PublishedPorts;
@@ -107,6 +110,7 @@ export async function startHostWorker(
     hostname: parts.hostname,
     engine,
     engineImages: engine.images,
+    backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
     volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
     volumeCopier: new RsyncCopier(),
     commands: parts.commands,

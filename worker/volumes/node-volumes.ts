@@ -7,6 +7,9 @@ import type { VolumeCopier } from '../../common/ports/volume-copier.ts';
 import type { VolumeHost } from '../../common/ports/volume-host.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import { nodeVolumesHandlers } from '../../proto/rpc/volumes.ts';
+import { BackupServer, type BackupServerParts } from './backup/backup-server.ts';
+import type { BackupPorts } from './backup/port.ts';
+import { swapRepair } from './backup/volume-restore.ts';
 import { Inventory } from './inventory.ts';
 import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './move/move-destination.ts';
@@ -20,6 +23,8 @@ export interface VolumePorts {
   readonly volumeHost?: VolumeHost | undefined;
   /** Without it, the node takes no part in moves. */
   readonly volumeCopier?: VolumeCopier | undefined;
+  /** Without them, the node refuses backup jobs. */
+  readonly backupPorts?: BackupPorts | undefined;
 }
 
 export interface NodeVolumesParts extends VolumePorts {
@@ -27,6 +32,7 @@ export interface NodeVolumesParts extends VolumePorts {
   readonly engine: EngineApi;
   /** Opens streams to other nodes. */
   readonly cluster: StreamOpener;
+  readonly pushedArchive: BackupServerParts['pushedArchive'];
   readonly clock: Clock;
   readonly log: Log;
   /** The node's values for templates. */
@@ -47,15 +53,21 @@ export interface NodeVolumes {
 
 /** Wires the node's side of volume homes, moves and backups. */
 export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
-  const { volumeHost: host, nodeId, clock, log } = parts;
+  const { volumeHost: host, backupPorts, nodeId, clock, log } = parts;
   if (host === undefined) return undefined;
   const inventory = new Inventory({ nodeId, host, clock, log, changed: parts.inventoryChanged });
   const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
-  const guard = new StartGuard({ copies, node: parts.node, log });
+  const repair = backupPorts && swapRepair(backupPorts.files);
+  const guard = new StartGuard({ copies, repair, node: parts.node, log });
   const calls = [...nodeVolumesHandlers(new VolumeServer({ ...parts, copies }))];
   const streams: StreamHandler[] = [];
   const jobs = [(signal: AbortSignal) => inventory.run(signal)];
   const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
+  if (backupPorts !== undefined) {
+    const backups = new BackupServer({ ...parts, ...backupPorts, copies });
+    streams.push(backups);
+    jobs.push((signal) => backups.resumeLeftovers(signal));
+  }
   return { inventory, guard, calls, streams, jobs };
 }

@@ -46,7 +46,12 @@ import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
 import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
 import { readContainerStats } from './stats.ts';
-import { EngineTransport, engineError, type EngineCall } from './transport.ts';
+import {
+  EngineTransport,
+  engineError,
+  type EngineCall,
+  type EngineConnection,
+} from './transport.ts';
 import { EngineImageClient } from './image-client.ts';
 import { EngineVolumeClient } from './volume-client.ts';
 
@@ -57,12 +62,15 @@ import { EngineVolumeClient } from './volume-client.ts';
 export class EngineClient implements EngineApi, AsyncDisposable {
   readonly images: EngineImageClient;
   readonly volumes: EngineVolumeClient;
+  /** For clients of further calls. It closes with this client. */
+  readonly connection: EngineConnection;
   readonly #transport: EngineTransport;
   #apiVersion: string | undefined;
 
   /** @param socketPath path of the socket, without `unix://`. Connects when first used. */
   constructor(socketPath: string) {
     this.#transport = new EngineTransport(socketPath);
+    this.connection = { transport: this.#transport, socketPath };
     this.images = new EngineImageClient(this.#transport);
     this.volumes = new EngineVolumeClient(this.#transport);
   }

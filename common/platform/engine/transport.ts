@@ -35,6 +35,11 @@ export interface EngineTextResponse {
   readonly text: string;
 }
 
+export interface EngineConnection {
+  readonly transport: EngineTransport;
+  readonly socketPath: string;
+}
+
 type Response = Dispatcher.ResponseData;
 
 /**

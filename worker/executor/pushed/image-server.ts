@@ -14,6 +14,8 @@ export interface ImageServer {
   readonly images: PushedImages;
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
+  /** Streams what `docker save` writes for a pushed image. */
+  readonly archive: (imageId: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
 }
 
 export function imageServer(parts: PushedImagesParts): ImageServer {
@@ -32,11 +34,16 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
       return newDropImageResponse();
     },
   });
+  const archive: ImageServer['archive'] = (imageId, signal) =>
+    archiveOf({ engine, images }, imageId, signal);
   const streams: readonly StreamHandler[] = [
     {
       name: imageStreams.send,
       roles: ['manager', 'worker'],
-      serve: (stream, request) => send({ engine, images }, decodeUtf8(request), stream),
+      serve: async (stream, request) => {
+        for await (const chunk of archive(decodeUtf8(request), stream.signal))
+          await stream.write(chunk);
+      },
     },
     {
       name: imageStreams.fetch,
@@ -44,16 +51,15 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
       serve: (stream, request) => fetch(images, decodeUtf8(request), stream),
     },
   ];
-  return { images, calls, streams };
+  return { images, calls, streams, archive };
 }
 
-/** Sends only images that have the keeper tag, so that no node can read the engine's other images. */
-async function send(
+/** Reads only images that have the keeper tag, so that no node can read the engine's other images. */
+async function* archiveOf(
   { engine, images }: { readonly engine: EngineImages; readonly images: PushedImages },
   imageId: string,
-  stream: ByteStream,
-): Promise<void> {
-  const { signal } = stream;
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
   if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
     throw new ShoalError('invalidArgument', 'the request names no image id');
   try {
@@ -61,7 +67,7 @@ async function send(
       await images.report(imageId, false, signal);
       throw new ShoalError('notFound', 'the image was removed from its engine');
     }
-    for await (const chunk of await engine.save(imageId, signal)) await stream.write(chunk);
+    yield* await engine.save(imageId, signal);
   } catch (cause) {
     // The receiver must not take this for an error of its own engine.
     throw isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;

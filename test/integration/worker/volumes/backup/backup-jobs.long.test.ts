@@ -1,0 +1,444 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { NodeClock } from '../../../../../common/platform/clock.ts';
+import { EngineClient } from '../../../../../common/platform/engine/client.ts';
+import type { StreamOpener } from '../../../../../common/ports/streams.ts';
+import type { HostVolume } from '../../../../../common/ports/volume-host.ts';
+import { taskLabels } from '../../../../../common/pure/task-labels.ts';
+import { FramedStream } from '../../../../../common/run/streams/framed-stream.ts';
+import { memoryConnection } from '../../../../../common/run/streams/memory-connection.ts';
+import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
+import { BackupPass, newResticRepository } from '../../../../../proto/gen/backups.ts';
+import { CopyState } from '../../../../../proto/gen/objects.ts';
+import {
+  BackupServer,
+  type BackupServerParts,
+} from '../../../../../worker/volumes/backup/backup-server.ts';
+import type { BackupPorts, Repository } from '../../../../../worker/volumes/backup/port.ts';
+import { LocalCopies } from '../../../../../worker/volumes/local-copies.ts';
+import { hostBackupPorts } from '../../../../../worker/volumes/platform/backup/backup-ports.ts';
+import { EngineVolumeHost } from '../../../../../worker/volumes/platform/engine-volume-host.ts';
+import { KeptLog } from '../../../../lib/kept-log.ts';
+import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
+import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
+import { killIfAlive, processesNaming } from '../../../lib/processes.ts';
+
+// Tests the node's backup jobs through the managers' client, with a real engine and the real restic.
+
+const run = promisify(execFile);
+const { signal } = new AbortController();
+const clock = new NodeClock();
+const password = 'the-password';
+const home = { lineage: 'lineage', generation: 2 };
+const slowly = { timeout: 30_000, interval: 100 };
+
+let dockerd: Dockerd;
+let engine: EngineClient;
+let host: EngineVolumeHost;
+let ports: BackupPorts;
+let root: string;
+
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), 'shoal-backups-'));
+  dockerd = await startDockerd();
+  await loadBusyboxImage(dockerd.socketPath);
+  engine = new EngineClient(dockerd.socketPath);
+  host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
+  ports = hostBackupPorts(engine.connection, join(root, 'node'));
+  // Creating a repository takes seconds, so the tests copy this one.
+  await client('empty').check({ create: true }, signal);
+}, 120_000);
+
+afterAll(async () => {
+  await engine.close();
+  await dockerd.stop();
+  await rm(root, { recursive: true });
+}, 60_000);
+
+function newServer(parts: Partial<BackupServerParts> = {}): BackupServer {
+  return new BackupServer({
+    ...ports,
+    copies: new LocalCopies({ nodeId: 'node', host, changed: () => undefined }),
+    pushedArchive: async function* (imageId, inner) {
+      yield* await engine.images.save(imageId, inner);
+    },
+    engine,
+    clock,
+    log: new KeptLog(),
+    ...parts,
+  });
+}
+
+function client(name: string, server = newServer(), secret = password): NodeBackupClient {
+  const streams: StreamOpener = {
+    openStream: async ({ request }, inner) => {
+      const [near, far] = memoryConnection(signal);
+      const served = new FramedStream(far, clock, signal);
+      void server.serve(served, request).then(
+        () => (served.end(), served.close()),
+        (error: unknown) => served.close(error),
+      );
+      return new FramedStream(near, clock, inner);
+    },
+  };
+  const access = newResticRepository({ location: join(root, name), password: secret });
+  return new NodeBackupClient(streams, 'node', access);
+}
+
+/** A server that calls `before` and `after` around each pass of restic, with the number of the pass. */
+function aroundPasses(
+  hooks: Partial<
+    Record<'before' | 'after', (pass: number, inner: AbortSignal) => Promise<unknown>>
+  >,
+  parts: Partial<BackupServerParts> = {},
+): BackupServer {
+  let pass = 0;
+  const repository: BackupPorts['repository'] = (access) => {
+    const real = ports.repository(access);
+    const saveTree = real.saveTree.bind(real);
+    return Object.assign(real, {
+      saveTree: async (source, inner) => {
+        pass += 1;
+        await hooks.before?.(pass, inner);
+        const saved = await saveTree(source, inner);
+        await hooks.after?.(pass, inner);
+        return saved;
+      },
+    } satisfies Partial<Repository>);
+  };
+  return newServer({ repository, ...parts });
+}
+
+async function docker(...args: readonly string[]): Promise<string> {
+  return (await run('docker', ['-H', `unix://${dockerd.socketPath}`, ...args])).stdout.trim();
+}
+
+async function restic(name: string, ...args: readonly string[]): Promise<string> {
+  const env = { ...process.env, RESTIC_PASSWORD: password };
+  return (await run('restic', ['--no-cache', '-r', join(root, name), ...args], { env })).stdout;
+}
+
+const newRepository = (name: string): Promise<void> =>
+  cp(join(root, 'empty'), join(root, name), { recursive: true });
+
+/** A home that holds `file`, with an empty repository of the same name. */
+async function newVolume(name: string): Promise<HostVolume> {
+  await newRepository(name);
+  const volume = await host.create(name, {}, signal);
+  await writeFile(join(volume.directory, 'file'), 'first');
+  await mark(volume, CopyState.copyLive);
+  return volume;
+}
+
+async function mark(volume: HostVolume, state: CopyState, generation = 2): Promise<void> {
+  const isSealed = state === CopyState.copySealed;
+  const sealedFingerprint = isSealed ? (await host.measure(volume, signal)).fingerprint : '';
+  await host.writeRecord(volume, { ...home, generation, state, sealedFingerprint }, signal);
+}
+
+async function startContainer(name: string, isTask = true): Promise<string> {
+  const labels = [`-l${taskLabels.nodeId}=node`, `-l${taskLabels.taskId}=task-${name}`];
+  const options = ['-d', '--network=none', `-v${name}:/data`, ...(isTask ? labels : [])];
+  const id = await docker('run', ...options, busyboxImage, 'sleep', '600');
+  onTestFinished(async () => void (await docker('rm', '-f', id)));
+  return id;
+}
+
+const statusOf = async (id: string): Promise<string> =>
+  (await engine.inspectContainer(id, signal)).State.Status;
+const contentOf = ({ directory }: HostVolume): Promise<string> =>
+  readFile(join(directory, 'file'), 'utf8');
+const storedIn = (name: string, folder = 'snapshots'): Promise<string[]> =>
+  readdir(join(root, name, folder));
+
+describe('a backup', { timeout: 120_000 }, () => {
+  it('pauses for the second pass only, which alone counts and which restic alone restores', async () => {
+    const volume = await newVolume('paused');
+    const id = await startContainer('paused');
+    const seen: string[] = [];
+    const server = aroundPasses({
+      before: async () => seen.push(await statusOf(id)),
+      after: (pass) => writeFile(join(volume.directory, 'file'), `after ${pass}`),
+    });
+    const result = await client('paused', server).backUp({ name: 'paused', ...home }, signal);
+    expect([...seen, await statusOf(id)]).toEqual(['running', 'paused', 'running']);
+    expect(result.pausedMs).toBeGreaterThan(0);
+    expect(result.snapshots).toMatchObject([{ sizeBytes: 7, fileName: '' }]);
+    expect(await storedIn('paused')).toEqual([result.snapshots[0]?.id]);
+    expect(await restic('paused', 'dump', '--tag=shoal', 'latest', '/_data/file')).toBe('after 1');
+    await expect.poll(() => processesNaming(join(root, 'node/paused')), slowly).toEqual([]);
+  });
+
+  it('holds a write through mmap to a page that was already dirty in the first pass', async () => {
+    const volume = await newVolume('mapped');
+    const script = `import mmap, sys
+file = open(sys.argv[1], 'r+b'); page = mmap.mmap(file.fileno(), 0)
+for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
+    const writer = spawn('python3', ['-c', script, join(volume.directory, 'file')]);
+    onTestFinished(() => void writer.kill());
+    const write = (word: string): Promise<unknown> => {
+      writer.stdin.write(`${word}\n`);
+      return once(writer.stdout, 'data');
+    };
+    const server = aroundPasses({
+      before: async (pass) => pass === 1 && (await write('early')),
+      after: async (pass) => pass === 1 && (await write('later')),
+    });
+    await client('mapped', server).backUp({ name: 'mapped', ...home }, signal);
+    expect(await restic('mapped', 'dump', 'latest', '/_data/file')).toBe('later');
+  });
+
+  it('does not count if a container ran during the second pass, even one that is gone', async () => {
+    await newVolume('disturbed');
+    const visit = ['run', '--rm', '--network=none', '-vdisturbed:/data', busyboxImage, 'true'];
+    const server = aroundPasses({ after: async (pass) => pass === 2 && (await docker(...visit)) });
+    const backUp = client('disturbed', server).backUp({ name: 'disturbed', ...home }, signal);
+    await expect(backUp).rejects.toThrow('mounted the volume during the second pass');
+    expect(await storedIn('disturbed')).toEqual([]);
+  });
+
+  it('does not count if its pause was ended early', async () => {
+    await newVolume('resumed');
+    const id = await startContainer('resumed');
+    const server = aroundPasses({
+      after: async (pass) => pass === 2 && (await docker('unpause', id)),
+    });
+    const backUp = client('resumed', server).backUp({ name: 'resumed', ...home }, signal);
+    await expect(backUp).rejects.toThrow('started or stopped during the second pass');
+  });
+
+  it('does not count if restic could not read a file', async () => {
+    await newRepository('gaps');
+    // A host path, where a file that even root cannot read is easy to mount.
+    const name = join(root, 'path');
+    await mkdir(name);
+    await writeFile(join(name, 'file'), 'readable');
+    await writeFile(join(name, 'broken'), '');
+    await run('mount', ['--bind', `/proc/${process.pid}/clear_refs`, join(name, 'broken')]);
+    onTestFinished(async () => void (await run('umount', [join(name, 'broken')])));
+    await expect(client('gaps').backUp({ name, ...home }, signal)).rejects.toThrow(
+      /restic could not read every file: .*broken/,
+    );
+    expect(await storedIn('gaps')).toEqual([]);
+  });
+
+  it('ends its pause at the time limit', async () => {
+    await newVolume('slow');
+    const id = await startContainer('slow');
+    const before = async (pass: number, inner: AbortSignal): Promise<unknown> =>
+      pass === 2 && (await clock.sleep(60_000, inner));
+    const server = aroundPasses({ before }, { pauseLimitMs: 1000 });
+    await expect(client('slow', server).backUp({ name: 'slow', ...home }, signal)).rejects.toThrow(
+      'longer than a pause may last (1 s)',
+    );
+    expect(await statusOf(id)).toBe('running');
+  });
+
+  it('in the mode stop refuses the final pass until the task has stopped', async () => {
+    await newVolume('stopped');
+    const id = await startContainer('stopped');
+    const node = client('stopped');
+    const job = { name: 'stopped', ...home };
+    const { warmSnapshotId } = await node.backUp({ ...job, pass: BackupPass.passWarm }, signal);
+    expect(await node.snapshots(signal)).toEqual([]);
+    const final = { ...job, pass: BackupPass.passStopped, warmSnapshotId };
+    await expect(node.backUp(final, signal)).rejects.toThrow('uses volume stopped');
+    await docker('kill', id);
+    const { snapshots } = await node.backUp(final, signal);
+    expect(await node.snapshots(signal)).toEqual(snapshots);
+    expect(snapshots).toHaveLength(1);
+  });
+
+  it("stores a command's output, which is dumped and not restored", async () => {
+    const volume = await newVolume('command');
+    await startContainer('command');
+    const node = client('command');
+    const job = { name: 'command', ...home, pass: BackupPass.passCommand, taskId: 'task-command' };
+    const failing = { ...job, command: 'echo half; echo no database >&2; false' };
+    await expect(node.backUp(failing, signal)).rejects.toThrow('exited with code 1: no database');
+    await expect(node.backUp({ ...job, command: 'true' }, signal)).rejects.toThrow('wrote nothing');
+    expect(await node.snapshots(signal)).toEqual([]);
+    await node.backUp({ ...job, command: 'echo noise >&2; seq 1000000' }, signal);
+    const expected = Array.from({ length: 1_000_000 }, (_, index) => `${index + 1}\n`).join('');
+    expect((await text(node.dump('latest', signal))) === expected).toBe(true);
+    await expect(node.restore('stage', { name: 'command', ...home }, signal)).rejects.toThrow(
+      /output of a backup command.*restic dump \w{8} dump/,
+    );
+    expect(await contentOf(volume)).toBe('first');
+  });
+
+  it('says that the password is wrong, and that the storage is full', async () => {
+    const volume = await newVolume('full');
+    await expect(
+      client('full', newServer(), 'other').check({ create: true }, signal),
+    ).rejects.toMatchObject({ code: 'permissionDenied' });
+    const data = join(root, 'full/data');
+    await run('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', data]);
+    onTestFinished(async () => void (await run('umount', [data])));
+    await run('dd', ['if=/dev/urandom', `of=${volume.directory}/large`, 'bs=1M', 'count=1']);
+    await expect(client('full').backUp({ name: 'full', ...home }, signal)).rejects.toMatchObject({
+      code: 'diskFull',
+    });
+  });
+
+  it('keeps one series of snapshots across paths, and leaves those of other people', async () => {
+    await newVolume('kept');
+    const elsewhere = await newVolume('elsewhere');
+    await restic('kept', 'backup', elsewhere.directory);
+    const node = client('kept');
+    const job = { ...home, pass: BackupPass.passStopped };
+    await node.backUp({ ...job, name: 'elsewhere' }, signal);
+    const { snapshots } = await node.backUp({ ...job, name: 'kept' }, signal);
+    await expect(node.forget('kept', {}, signal)).rejects.toThrow('keeps no snapshot');
+    expect(await node.forget('kept', { last: 1 }, signal)).toEqual(snapshots);
+    expect(await storedIn('kept')).toHaveLength(2);
+  });
+
+  it('stores an image once, in a form that docker loads', async () => {
+    await newRepository('images');
+    const image = { imageId: await docker('inspect', '-f{{.Id}}', busyboxImage), reference: 'a:1' };
+    const { snapshots } = await client('images').storeImage(image, signal);
+    expect((await client('images').storeImage(image, signal)).snapshots).toEqual(snapshots);
+    const script = 'restic --no-cache -r "$1" dump "$2" "$3" | docker -H "unix://$4" load';
+    const args = [join(root, 'images'), snapshots[0]?.id ?? '', snapshots[0]?.fileName ?? ''];
+    const env = { ...process.env, RESTIC_PASSWORD: password };
+    const { stdout } = await run('sh', ['-c', script, '-', ...args, dockerd.socketPath], { env });
+    expect(stdout).toContain(`Loaded image ID: ${image.imageId}`);
+  });
+});
+
+describe('a killed daemon', { timeout: 120_000 }, () => {
+  /** Returns the daemon's process, and those of its watchdog and its restic. */
+  async function startDaemon(
+    name: string,
+    id: string,
+  ): Promise<Record<'daemon' | 'watchdog' | 'restic', number>> {
+    const directory = join(root, `daemon-${name}`);
+    const args = [dockerd.socketPath, directory, id, join(root, name)];
+    const daemon = spawn(process.execPath, [join(import.meta.dirname, 'dying-daemon.ts'), ...args]);
+    onTestFinished(() => void daemon.kill('SIGKILL'));
+    await once(daemon.stdout, 'data');
+    const [watchdog] = await processesNaming(join(directory, 'paused'));
+    const [restic] = await processesNaming(directory.replaceAll('/', '-'));
+    if (daemon.pid === undefined || watchdog === undefined || restic === undefined)
+      throw new Error('a process is missing');
+    expect(await readFile(`/proc/${restic}/cmdline`, 'utf8')).not.toContain(password);
+    expect(await statusOf(id)).toBe('paused');
+    return { daemon: daemon.pid, watchdog, restic };
+  }
+
+  it('leaves no pause, no restic and no snapshot that counts', async () => {
+    await newVolume('killed');
+    const id = await startContainer('killed');
+    killIfAlive((await startDaemon('killed', id)).daemon);
+    await expect.poll(() => statusOf(id), slowly).toBe('running');
+    await expect.poll(() => processesNaming('daemon-killed'), slowly).toEqual([]);
+    expect(await client('killed').snapshots(signal)).toEqual([]);
+  });
+
+  it('whose helpers were killed too leaves a pause and a lock that the next one clears', async () => {
+    await newVolume('wiped');
+    const id = await startContainer('wiped');
+    const pids = await startDaemon('wiped', id);
+    process.kill(pids.daemon, 'SIGSTOP');
+    for (const pid of [pids.watchdog, pids.restic, pids.daemon]) killIfAlive(pid);
+    expect(await storedIn('wiped', 'locks')).toHaveLength(1);
+    expect(await statusOf(id)).toBe('paused');
+    const server = newServer(hostBackupPorts(engine.connection, join(root, 'daemon-wiped')));
+    await server.resumeLeftovers(signal);
+    expect(await statusOf(id)).toBe('running');
+    const { snapshots } = await client('wiped', server).backUp({ name: 'wiped', ...home }, signal);
+    expect(snapshots).toHaveLength(1);
+  });
+});
+
+describe('a restore', { timeout: 120_000 }, () => {
+  let original: HostVolume;
+  const node = (): NodeBackupClient => client('original');
+  const describeTree = async ({ directory }: HostVolume): Promise<string[]> => {
+    const { stdout } = await run('find', [directory, '-printf', '%P %y %m %U:%G %n %l %T@\\n']);
+    return stdout.split('\n').toSorted();
+  };
+
+  beforeAll(async () => {
+    original = await newVolume('original');
+    const script = 'ln file hard; ln -s file soft; mkdir "a b"; chown -R 999:998 .; chmod 700 .';
+    await run('sh', ['-ec', script], { cwd: original.directory });
+    await node().backUp({ name: 'original', ...home, pass: BackupPass.passStopped }, signal);
+  }, 120_000);
+
+  it('replaces the content only at the swap, and each step can be repeated', async () => {
+    const volume = await newVolume('restored');
+    await writeFile(join(volume.directory, 'file'), 'second');
+    const id = await startContainer('restored');
+    const job = { name: 'restored', ...home, operationId: 'op' };
+    const staged = await node().restore('stage', job, signal);
+    await expect(node().restore('swap', job, signal)).rejects.toThrow('uses volume restored');
+    await docker('kill', id);
+    const other = { ...job, operationId: 'other' };
+    await expect(node().restore('swap', other, signal)).rejects.toThrow('no longer on the node');
+    await node().restore('discard', other, signal);
+    expect(await contentOf(volume)).toBe('second');
+    for (const _ of [1, 2]) {
+      await node().restore('swap', job, signal);
+      expect(await node().restore('stage', job, signal)).toEqual(staged);
+    }
+    expect(await contentOf(volume)).toBe('first');
+    expect(await describeTree(volume)).toEqual(await describeTree(original));
+    await node().restore('discard', job, signal);
+    expect(await readdir(dirname(volume.directory))).toEqual(['_data', 'shoal.json']);
+  });
+
+  it('refuses a host path, an old generation, a foreign container, a wrong id and a full disk', async () => {
+    const volume = await newVolume('refused');
+    const job = { name: 'refused', ...home, operationId: 'op' };
+    const stage = (change: object, target = node()): Promise<unknown> =>
+      target.restore('stage', { ...job, ...change }, signal);
+    await expect(stage({ name: root })).rejects.toThrow('never overwrites a host path');
+    await expect(stage({ generation: 1 })).rejects.toThrow('newer than this restore');
+    await expect(stage({ snapshot: '--help' })).rejects.toThrow('has no snapshot --help');
+    const small = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
+    small.storage = async () => ({ freeBytes: 1, idMapping: '' });
+    const copies = new LocalCopies({ nodeId: 'node', host: small, changed: () => undefined });
+    await expect(stage({}, client('original', newServer({ copies })))).rejects.toThrow(
+      'has 1B free',
+    );
+    await startContainer('refused', false);
+    await expect(stage({})).rejects.toThrow('uses volume refused');
+    expect(await readdir(dirname(volume.directory))).toEqual(['_data', 'shoal.json']);
+  });
+
+  it('on another node creates the volume as incoming', async () => {
+    const labels = new Map([['stack', 'app']]);
+    const job = { name: 'recovered', ...home, operationId: 'op', recover: true, labels };
+    await node().restore('stage', job, signal);
+    await node().restore('swap', job, signal);
+    expect(await host.find('recovered', signal)).toMatchObject({
+      labels: { stack: 'app' },
+      record: { ...home, state: CopyState.copyIncoming },
+      isEmpty: false,
+    });
+  });
+
+  it('on another node replaces a stale copy and never a diverged one', async () => {
+    const volume = await newVolume('stale');
+    const job = { name: 'stale', ...home, operationId: 'op', recover: true };
+    await mark(volume, CopyState.copyLive, 1);
+    await expect(node().restore('stage', job, signal)).rejects.toThrow('diverged copy');
+    await mark(volume, CopyState.copySealed, 1);
+    await node().restore('stage', job, signal);
+    await writeFile(join(volume.directory, 'file'), 'written since');
+    await expect(node().restore('swap', job, signal)).rejects.toThrow('diverged copy');
+    expect(await contentOf(volume)).toBe('written since');
+    await mark(volume, CopyState.copySealed, 1);
+    await node().restore('swap', job, signal);
+    expect(await contentOf(volume)).toBe('first');
+    expect((await host.find('stale', signal))?.record?.state).toBe(CopyState.copyIncoming);
+  });
+});

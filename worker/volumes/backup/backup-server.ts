@@ -1,0 +1,170 @@
+import { backupStream, imageFileName } from '../../../common/ports/backup-stream.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import {
+  decodeBackupJob,
+  encodeBackupResult,
+  newBackupResult,
+  type BackupJob,
+  type BackupResult,
+  type BackupSnapshot,
+  type ForgetSnapshotsJob,
+  type StoreImageJob,
+} from '../../../proto/gen/backups.ts';
+import type { Repository } from './port.ts';
+import {
+  asTagValue,
+  describeSnapshot,
+  factOf,
+  findSnapshot,
+  openOrCreate,
+  storeFile,
+  validOnly,
+  validTag,
+} from './snapshots.ts';
+import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
+import { VolumeRestore } from './volume-restore.ts';
+
+const resumeRetryMs = 2000;
+
+export interface BackupServerParts extends VolumeBackupParts {
+  /** Streams what `docker save` writes for a pushed image, and throws for any other image. */
+  readonly pushedArchive:
+    | ((imageId: string, signal: AbortSignal) => AsyncIterable<Uint8Array>)
+    | undefined;
+  readonly log: Log;
+}
+
+/** Runs the jobs of `proto/backups.proto`. */
+export class BackupServer implements StreamHandler {
+  readonly name: string = backupStream;
+  readonly roles = ['manager'] as const;
+  readonly #parts: BackupServerParts;
+  readonly #backup: VolumeBackup;
+  readonly #restore: VolumeRestore;
+
+  constructor(parts: BackupServerParts) {
+    this.#parts = parts;
+    this.#backup = new VolumeBackup(parts);
+    this.#restore = new VolumeRestore(parts);
+  }
+
+  /** Ends the pauses of an earlier daemon. Tries until the engine responds. */
+  async resumeLeftovers(signal: AbortSignal): Promise<void> {
+    const { containers, clock, log } = this.#parts;
+    for (let attempt = 0; ; attempt += 1) {
+      try {
+        return await containers.resumeLeftovers(signal);
+      } catch (error) {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        if (attempt === 0)
+          log.at('warn', 'cannot resume a container that a backup paused', { error });
+      }
+      await clock.sleep(resumeRetryMs, signal);
+    }
+  }
+
+  async serve(stream: ByteStream, request: Uint8Array): Promise<void> {
+    const { repository: access, job } = decodeBackupJob(request);
+    if (access === undefined || job === undefined)
+      throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
+    const result = await this.#run(this.#parts.repository(access), job, stream);
+    if (result !== undefined) await stream.write(encodeBackupResult(result));
+  }
+
+  async #run(
+    repository: Repository,
+    job: NonNullable<BackupJob['job']>,
+    stream: ByteStream,
+  ): Promise<BackupResult | undefined> {
+    const { signal } = stream;
+    switch (job.kind) {
+      case 'check':
+        if (!job.value.create) return { ...(await list(repository, signal)), snapshots: [] };
+        await openOrCreate(repository, signal);
+        return newBackupResult({ repositoryExists: true });
+      case 'list':
+        return await list(repository, signal);
+      case 'backUp':
+        return await this.#backup.run(repository, job.value, signal);
+      case 'forget':
+        return await this.#forget(repository, job.value, signal);
+      case 'stage':
+        return resultOf(await this.#restore.stage(repository, job.value, signal));
+      case 'swap':
+      case 'discard':
+        await this.#restore[job.kind](job.value, signal);
+        return newBackupResult();
+      case 'dump':
+        await dump(repository, job.value.snapshot, stream);
+        return undefined;
+      case 'storeFile': {
+        await openOrCreate(repository, signal);
+        const source = { fileName: job.value.fileName, content: () => chunksOf(stream) };
+        return resultOf(await storeFile(repository, source, [], signal));
+      }
+      case 'storeImage':
+        return resultOf(await this.#storeImage(repository, job.value, signal));
+    }
+  }
+
+  async #forget(
+    repository: Repository,
+    { name, keep }: ForgetSnapshotsJob,
+    outer: AbortSignal,
+  ): Promise<BackupResult> {
+    if (keep === undefined || Object.values(keep).every((count) => count === 0))
+      throw new ShoalError('invalidArgument', 'the policy keeps no snapshot');
+    const apply = async ({ signal }: { readonly signal: AbortSignal }): Promise<BackupResult> => {
+      await repository.applyPolicy(validTag, keep, signal);
+      return await list(repository, signal);
+    };
+    if (name === '') return await apply({ signal: outer });
+    const options = { activity: 'removing old snapshots', preempt: false };
+    return await this.#parts.copies.hold(name, options, outer, apply);
+  }
+
+  async #storeImage(
+    repository: Repository,
+    { imageId, reference }: StoreImageJob,
+    signal: AbortSignal,
+  ): Promise<BackupSnapshot> {
+    const { pushedArchive } = this.#parts;
+    if (pushedArchive === undefined)
+      throw new ShoalError('notImplemented', 'the node holds no pushed images');
+    const fileName = imageFileName(imageId);
+    const valid = validOnly(await openOrCreate(repository, signal));
+    const stored = valid.find((snapshot) => factOf(snapshot, 'file') === fileName);
+    if (stored !== undefined) return describeSnapshot(stored);
+    const content = (inner: AbortSignal): AsyncIterable<Uint8Array> =>
+      pushedArchive(imageId, inner);
+    const tags = [`image=${asTagValue(reference)}`];
+    return await storeFile(repository, { fileName, content }, tags, signal);
+  }
+}
+
+function resultOf(snapshot: BackupSnapshot): BackupResult {
+  return newBackupResult({ snapshots: [snapshot] });
+}
+
+async function list(repository: Repository, signal: AbortSignal): Promise<BackupResult> {
+  const all = await repository.snapshots(signal);
+  const snapshots = validOnly(all).map(describeSnapshot);
+  return newBackupResult({ snapshots, repositoryExists: all !== undefined });
+}
+
+async function dump(repository: Repository, wanted: string, stream: ByteStream): Promise<void> {
+  const { id, fileName } = describeSnapshot(await findSnapshot(repository, wanted, stream.signal));
+  if (fileName === '')
+    throw new ShoalError(
+      'failedPrecondition',
+      `snapshot ${id.slice(0, 8)} holds a volume's files, not the output of a command: restore it instead`,
+    );
+  for await (const bytes of repository.dump(id, fileName, stream.signal)) await stream.write(bytes);
+}
+
+async function* chunksOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
+  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read())
+    yield bytes;
+}

@@ -1,0 +1,102 @@
+// What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { KeepPolicy, ResticRepository } from '../../../proto/gen/backups.ts';
+
+export interface BackupPorts {
+  /** Nothing is contacted until a method of the result is called. */
+  readonly repository: (access: ResticRepository) => Repository;
+  readonly containers: BackupContainers;
+  readonly files: BackupFiles;
+}
+
+export interface StoredSnapshot {
+  readonly id: string;
+  /** The id that it had before its tags were changed, or empty. */
+  readonly originalId: string;
+  readonly timeMs: number;
+  readonly hostname: string;
+  readonly tags: readonly string[];
+}
+
+export interface SavedSnapshot {
+  /** May be a prefix of the full id. */
+  readonly id: string;
+  readonly sizeBytes: number;
+  /** What restic said about the files that it could not read. Empty if the snapshot is complete. */
+  readonly gaps: string;
+}
+
+export interface TreeSource {
+  readonly directory: string;
+  readonly tag: string;
+  /** Files whose metadata equals that in this snapshot are not read. Empty to read all. */
+  readonly parentId: string;
+  readonly progress: (doneBytes: number, totalBytes: number) => void;
+}
+
+export interface FileSource {
+  readonly fileName: string;
+  readonly tag: string;
+  /** Must end when `signal` aborts. If it throws, so does the call. */
+  readonly content: (signal: AbortSignal) => AsyncIterable<Uint8Array>;
+}
+
+/** One restic repository. */
+export interface Repository {
+  /** All snapshots, oldest first. Undefined only if the storage says that there is no repository. */
+  snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined>;
+  create(signal: AbortSignal): Promise<void>;
+  saveTree(source: TreeSource, signal: AbortSignal): Promise<SavedSnapshot>;
+  saveFile(source: FileSource, signal: AbortSignal): Promise<SavedSnapshot>;
+  /** Replaces the snapshot with one that has these tags and a new id. */
+  setTags(id: string, tags: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Removes snapshots but not their data. */
+  remove(ids: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Applies `keep` to all snapshots with `tag` as one group, and removes unused data. */
+  applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void>;
+  /** Writes the directory that `saveTree` stored into `target`, as its only entry. */
+  restore(id: string, target: string, signal: AbortSignal): Promise<void>;
+  dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
+}
+
+/** The engine calls that only backups make. */
+export interface BackupContainers {
+  /** Pauses running containers until the result is disposed of. They also resume if the daemon dies, or soon after `limitMs`. */
+  pause(ids: readonly string[], limitMs: number, signal: AbortSignal): Promise<AsyncDisposable>;
+  /** Resumes the containers that an earlier daemon has left paused. */
+  resumeLeftovers(signal: AbortSignal): Promise<void>;
+  /** True if the engine has mounted the named volume since that wall time, also for a container that is gone. */
+  wasMounted(name: string, sinceMs: number, signal: AbortSignal): Promise<boolean>;
+  /** Runs `sh -c command` in a container and streams its output. Throws at the end unless it exits with 0. */
+  output(containerId: string, command: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
+}
+
+/** A restore that has filled its directory. */
+export interface StagedRestore {
+  readonly operationId: string;
+  readonly snapshotId: string;
+}
+
+/** The file operations of backups and restores. A restore works in a directory beside the volume's. */
+export interface BackupFiles {
+  /** Gives each file whose ctime is at least `sinceMs` a new one, and returns false if it may have missed any. */
+  renewChangeTimes(volume: HostVolume, sinceMs: number, signal: AbortSignal): Promise<boolean>;
+  /** Also after its swap, until `discard`. */
+  staged(
+    volume: HostVolume,
+  ): Promise<(StagedRestore & { readonly isSwapped: boolean }) | undefined>;
+  /** Lets `fill` write the new content durably. A failure leaves nothing behind. Call `discard` first. */
+  stage(
+    volume: HostVolume,
+    restore: StagedRestore,
+    fill: (target: string) => Promise<void>,
+  ): Promise<void>;
+  /** Makes the staged content the volume's. The old content remains until `settle`. */
+  swap(volume: HostVolume): Promise<void>;
+  /** True from the beginning of a swap until `settle`. */
+  isUnsettled(volume: HostVolume): Promise<boolean>;
+  /** Undoes half a swap, or removes the old content after a whole one. */
+  settle(volume: HostVolume): Promise<void>;
+  /** Settles, and removes whatever a restore has left beside the volume. */
+  discard(volume: HostVolume): Promise<void>;
+}

@@ -1,0 +1,178 @@
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import { CopyState } from '../../../proto/gen/objects.ts';
+import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-copies.ts';
+import { isHostPath } from '../users.ts';
+import type { BackupFiles, Repository, StoredSnapshot } from './port.ts';
+import { asTagValue, describeSnapshot, factOf, findSnapshot } from './snapshots.ts';
+
+export interface VolumeRestoreParts {
+  readonly copies: LocalCopies;
+  readonly files: BackupFiles;
+}
+
+/** Settles a swap that a crash has interrupted, before a task starts on the volume. */
+export function swapRepair(files: BackupFiles): CopyRepair {
+  return {
+    isNeeded: async (volume) => !isHostPath(volume.name) && (await files.isUnsettled(volume)),
+    run: (volume) => files.settle(volume),
+  };
+}
+
+/** The steps of a restore. Each can be repeated, and takes over from the job of an earlier leader. */
+export class VolumeRestore {
+  readonly #parts: VolumeRestoreParts;
+
+  constructor(parts: VolumeRestoreParts) {
+    this.#parts = parts;
+  }
+
+  async stage(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    outer: AbortSignal,
+  ): Promise<BackupSnapshot> {
+    const { copies, files } = this.#parts;
+    // An outdated request must not preempt anything.
+    await this.#target(job, outer);
+    const options = { activity: 'restoring', preempt: true };
+    return await copies.hold(job.name, options, outer, async ({ signal }) => {
+      const existing = await this.#target(job, signal);
+      if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
+      const foreign = await copies.foreignUser(job.name, signal);
+      if (foreign !== undefined) throw usedBy(job.name, foreign);
+      const staged = existing && (await files.staged(existing));
+      if (staged?.operationId === job.operationId)
+        return describeSnapshot(await findSnapshot(repository, staged.snapshotId, signal));
+      const snapshot = await findSnapshot(repository, job.snapshot, signal);
+      if (existing !== undefined) await files.discard(existing);
+      await this.#checkFits(snapshot, signal);
+      const volume = existing ?? (await this.#create(job, signal));
+      const restore = { operationId: job.operationId, snapshotId: snapshot.id };
+      await files.stage(volume, restore, (target) =>
+        repository.restore(snapshot.id, target, signal),
+      );
+      return describeSnapshot(snapshot);
+    });
+  }
+
+  async swap(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    await this.#stagedTarget(job, outer);
+    await copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+      const { volume, isSwapped } = await this.#stagedTarget(job, hold.signal);
+      if (!isSwapped) {
+        await hold.excludeContainers();
+        await this.#checkReplaceable(volume, job, hold.signal);
+        // A stale copy stays a source for `recover --from stale` until here.
+        if (job.recover) await this.#markIncoming(volume, job, hold.signal);
+        hold.signal.throwIfAborted();
+      }
+      try {
+        if (!isSwapped) await files.swap(volume);
+      } finally {
+        await files.settle(volume);
+      }
+    });
+  }
+
+  /** Leaves the directory of another operation alone. */
+  async discard(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    if (isHostPath(job.name)) return;
+    const options = { activity: 'cleaning up after a restore', preempt: false };
+    await copies.hold(job.name, options, outer, async ({ signal }) => {
+      const volume = await copies.host.find(job.name, signal);
+      if (volume === undefined) return;
+      const operationId = (await files.staged(volume))?.operationId ?? job.operationId;
+      if (operationId === job.operationId) await files.discard(volume);
+    });
+  }
+
+  /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */
+  async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
+    const { name, lineage, generation } = job;
+    if (isHostPath(name))
+      throw refusal(`Shoal never overwrites a host path: restore ${name} with restic itself`);
+    const volume = await this.#parts.copies.host.find(name, signal);
+    if (volume?.record === undefined) return volume;
+    const isRelated = volume.record.lineage === lineage;
+    if (isRelated && volume.record.generation > generation)
+      throw refusal(`the copy of volume ${name} on the node is newer than this restore`);
+    if (job.recover) return volume;
+    if (!isRelated) throw refusal(`the copy of volume ${name} on the node is not the home`);
+    isLiveAt(volume, job);
+    return volume;
+  }
+
+  async #stagedTarget(
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<{ readonly volume: HostVolume; readonly isSwapped: boolean }> {
+    const volume = await this.#target(job, signal);
+    const staged = volume && (await this.#parts.files.staged(volume));
+    if (volume === undefined || staged?.operationId !== job.operationId)
+      throw refusal(`the restored files of volume ${job.name} are no longer on the node`);
+    return { volume, isSwapped: staged.isSwapped };
+  }
+
+  /** On a node that is not the home, only an empty, a partial or a stale copy may be replaced. */
+  async #checkReplaceable(
+    volume: HostVolume,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, files } = this.#parts;
+    await files.settle(volume);
+    if (!job.recover) return;
+    const record = volume.record?.lineage === job.lineage ? volume.record : undefined;
+    if (record?.state === CopyState.copyIncoming) return;
+    if (record?.state === CopyState.copySealed) {
+      const { fingerprint } = await copies.host.measure(volume, signal);
+      if (fingerprint === record.sealedFingerprint) return;
+    }
+    // `settle` may have brought the content back.
+    if ((await copies.host.find(job.name, signal))?.isEmpty === true) return;
+    throw refusal(
+      `the node has a diverged copy of volume ${job.name}, which may hold newer data: keep it with shoal volume adopt, or remove it with shoal volume rm --node`,
+    );
+  }
+
+  async #checkFits(snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
+    const { id, fileName, sizeBytes } = describeSnapshot(snapshot);
+    const short = id.slice(0, 8);
+    if (fileName !== '')
+      throw refusal(
+        `snapshot ${short} holds the output of a backup command, not the volume's files: get it with restic dump ${short} ${fileName}, and load it into the service`,
+      );
+    const { freeBytes, idMapping } = await this.#parts.copies.host.storage(signal);
+    if (factOf(snapshot, 'ids') !== asTagValue(idMapping))
+      throw refusal(
+        `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners`,
+      );
+    if (sizeBytes > freeBytes)
+      throw new ShoalError(
+        'diskFull',
+        `the snapshot needs ${humanBytes(sizeBytes)} beside the volume's current content, and the node has ${humanBytes(freeBytes)} free`,
+      );
+  }
+
+  async #create(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume> {
+    const labels = Object.fromEntries(job.labels);
+    const volume = await this.#parts.copies.host.create(job.name, labels, signal);
+    if (job.recover && volume.isEmpty) await this.#markIncoming(volume, job, signal);
+    return volume;
+  }
+
+  #markIncoming(volume: HostVolume, job: RestoreVolumeJob, signal: AbortSignal): Promise<void> {
+    const { lineage, generation } = job;
+    const record = { lineage, generation, state: CopyState.copyIncoming, sealedFingerprint: '' };
+    return this.#parts.copies.host.writeRecord(volume, record, signal);
+  }
+}
+
+function refusal(message: string): ShoalError {
+  return new ShoalError('failedPrecondition', message);
+}

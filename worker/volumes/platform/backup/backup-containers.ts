@@ -1,0 +1,183 @@
+import { once } from 'node:events';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { request, type IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import { NodeClock } from '../../../../common/platform/clock.ts';
+import { member, parseEngineJson, textOf } from '../../../../common/platform/engine/parse.ts';
+import {
+  engineError,
+  type EngineCall,
+  type EngineConnection,
+} from '../../../../common/platform/engine/transport.ts';
+import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { LogFrames } from '../../../../common/pure/log-frames.ts';
+import type { BackupContainers } from '../../backup/port.ts';
+import { explained } from '../file-errors.ts';
+import { startPauseWatchdog } from './pause-watchdog.ts';
+
+const clock = new NodeClock();
+/** The watchdog waits this much longer than the daemon. */
+const watchdogSlackMs = 5000;
+const frameBytesMax = 16_777_216;
+const stderrCharsMax = 300;
+/** The engine records an exit code shortly after the output has ended. */
+const exitPoll = { count: 100, everyMs: 100 };
+
+export interface BackupContainersOptions extends EngineConnection {
+  /** Holds an empty file for each container that a backup has paused. */
+  readonly markerDirectory: string;
+}
+
+/** The calls carry no API version, because they mean the same in all of them. */
+export class EngineBackupContainers implements BackupContainers {
+  readonly #options: BackupContainersOptions;
+  /** The containers that this daemon holds paused. */
+  readonly #paused = new Set<string>();
+
+  constructor(options: BackupContainersOptions) {
+    this.#options = options;
+  }
+
+  async pause(
+    ids: readonly string[],
+    limitMs: number,
+    signal: AbortSignal,
+  ): Promise<AsyncDisposable> {
+    const { socketPath, markerDirectory } = this.#options;
+    const markers = ids.map((id) => join(markerDirectory, id));
+    const watchdog = await startPauseWatchdog(socketPath, limitMs + watchdogSlackMs, markers);
+    let isCertain = false;
+    const resume = async (): Promise<void> => {
+      const results = await Promise.allSettled(ids.map((id) => this.#resume(id, unbounded())));
+      for (const id of ids) this.#paused.delete(id);
+      if (isCertain && results.every(({ status }) => status === 'fulfilled')) watchdog.dismiss();
+      else watchdog.trigger();
+    };
+    try {
+      for (const id of ids) this.#paused.add(id);
+      const action = `record the pause in ${markerDirectory}`;
+      await explained(action, mkdir(markerDirectory, { recursive: true, mode: 0o700 }));
+      for (const marker of markers) await explained(action, writeFile(marker, ''));
+      // A container that has just ended or was just paused needs no pause.
+      for (const id of ids)
+        await this.#call('POST', `/containers/${id}/pause`, signal, { accept: [404, 409] });
+      isCertain = true;
+    } catch (error) {
+      await resume();
+      throw error;
+    }
+    return { [Symbol.asyncDispose]: resume };
+  }
+
+  async resumeLeftovers(signal: AbortSignal): Promise<void> {
+    for (const id of await readdir(this.#options.markerDirectory).catch(() => []))
+      if (!this.#paused.has(id)) await this.#resume(id, signal);
+  }
+
+  async wasMounted(name: string, sinceMs: number, signal: AbortSignal): Promise<boolean> {
+    const query = new URLSearchParams({
+      since: (sinceMs / 1000).toFixed(3),
+      until: (Math.max(sinceMs, clock.wallMs()) / 1000).toFixed(3),
+      filters: JSON.stringify({ type: ['volume'], event: ['mount'] }),
+    });
+    const lines = (await this.#call('GET', `/events?${query.toString()}`, signal)).split('\n');
+    // The engine's own filter also matches longer names.
+    return lines.some(
+      (line) => line !== '' && textOf(member(parseEngineJson(line), 'Actor'), 'ID') === name,
+    );
+  }
+
+  async *output(
+    containerId: string,
+    command: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    const body = { Cmd: ['sh', '-c', command], AttachStdout: true, AttachStderr: true };
+    const created = await this.#call('POST', `/containers/${containerId}/exec`, signal, { body });
+    const execId = textOf(parseEngineJson(created), 'Id');
+    const frames = new LogFrames(frameBytesMax);
+    const decoder = new TextDecoder();
+    let stderr = '';
+    for await (const chunk of this.#startExec(execId, signal)) {
+      const complete = frames.push(chunk);
+      if (complete === undefined) throw brokenOutput();
+      for (const { source, bytes } of complete) {
+        if (source === 'stdout') yield bytes;
+        else stderr = (stderr + decoder.decode(bytes, { stream: true })).slice(-stderrCharsMax);
+      }
+    }
+    if (!frames.isWhole) throw brokenOutput();
+    const code = await this.#exitCode(execId, signal);
+    if (code === 0) return;
+    const hint = code === 126 || code === 127 ? 'the image lacks sh or the program' : '';
+    const detail = stderr.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim() || hint;
+    const message = `the backup command exited with code ${code}${detail && `: ${detail}`}`;
+    throw new ShoalError('failedPrecondition', message);
+  }
+
+  /** The output has no length and may last for hours, so it gets a connection of its own. */
+  async *#startExec(execId: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const call = request({
+      socketPath: this.#options.socketPath,
+      method: 'POST',
+      path: `/exec/${execId}/start`,
+      headers: { 'content-type': 'application/json' },
+      agent: false,
+      signal,
+    });
+    try {
+      call.on('error', () => undefined).end('{"Detach":false,"Tty":false}');
+      const [response] = (await once(call, 'response')) as [IncomingMessage];
+      if (response.statusCode !== 200)
+        throw engineError(response.statusCode ?? 500, (await readText(response)).trim());
+      yield* response as AsyncIterable<Uint8Array>;
+      signal.throwIfAborted();
+    } catch (error) {
+      signal.throwIfAborted();
+      throw isShoalError(error) ? error : brokenOutput();
+    } finally {
+      call.destroy();
+    }
+  }
+
+  async #exitCode(execId: string, signal: AbortSignal): Promise<number> {
+    for (let count = 0; count < exitPoll.count; count += 1) {
+      const state = parseEngineJson(await this.#call('GET', `/exec/${execId}/json`, signal));
+      const code = member(state, 'ExitCode');
+      if (member(state, 'Running') === false && typeof code === 'number') return code;
+      await clock.sleep(exitPoll.everyMs, signal);
+    }
+    throw brokenOutput();
+  }
+
+  async #resume(id: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#call('POST', `/containers/${id}/unpause`, signal, { accept: [404, 409] });
+    } catch (error) {
+      if (!isShoalError(error) || !error.message.includes('is not paused')) throw error;
+    }
+    const marker = join(this.#options.markerDirectory, id);
+    await explained('record the end of the pause', rm(marker, { force: true }));
+  }
+
+  async #call(
+    method: EngineCall['method'],
+    path: string,
+    signal: AbortSignal,
+    more: Pick<EngineCall, 'body' | 'accept'> = {},
+  ): Promise<string> {
+    const call = { method, path, pool: 'call', limitMs: limits.engineWorkMs, ...more } as const;
+    return (await this.#options.transport.request(call, signal)).text;
+  }
+}
+
+/** A pause must end even when its job was aborted. */
+function unbounded(): AbortSignal {
+  return new AbortController().signal;
+}
+
+function brokenOutput(): ShoalError {
+  return new ShoalError('engineUnavailable', 'the output of the backup command broke off');
+}

@@ -1,0 +1,16 @@
+import { join } from 'node:path';
+import type { EngineConnection } from '../../../../common/platform/engine/transport.ts';
+import type { BackupPorts } from '../../backup/port.ts';
+import { EngineBackupContainers } from './backup-containers.ts';
+import { HostBackupFiles } from './backup-files.ts';
+import { Restic } from './restic.ts';
+
+/** The real ports of backups. `directory` is created when first needed, and holds no secret. */
+export function hostBackupPorts(engine: EngineConnection, directory: string): BackupPorts {
+  const markerDirectory = join(directory, 'paused');
+  return {
+    repository: (access) => new Restic(access, { cacheDirectory: join(directory, 'cache') }),
+    containers: new EngineBackupContainers({ ...engine, markerDirectory }),
+    files: new HostBackupFiles(),
+  };
+}

@@ -1,0 +1,120 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import type { Readable, Writable } from 'node:stream';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+
+/** After SIGINT, restic has this long to remove its lock. */
+const interruptGraceMs = 3000;
+const stderrCharsMax = 16_384;
+/** restic's own progress lines and lock refreshes stay below this in `limits.backupStallMs`. */
+const idleBytesMax = 1_048_576;
+
+export interface ResticCommand {
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly directory: string;
+}
+
+export interface ResticExit {
+  /** -1 after a signal. */
+  readonly code: number;
+  /** The end of the error output, which may hold secrets. */
+  readonly stderr: string;
+}
+
+/** One running restic. It ends when `signal` aborts, when it stalls, and when the daemon dies. */
+export class ResticProcess implements AsyncDisposable {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #closed: Promise<number>;
+  #stderr = '';
+  #isOver = false;
+  #stopped: { readonly reason: unknown } | undefined;
+
+  constructor({ program, args, environment, directory }: ResticCommand, signal: AbortSignal) {
+    signal.throwIfAborted();
+    // The kernel sends the signal when the daemon dies. In its own session, ssh finds no terminal to ask on.
+    const child = spawn('setpriv', ['--pdeathsig', 'INT', program, ...args], {
+      env: environment,
+      cwd: directory,
+      detached: true,
+    });
+    this.#child = child;
+    ({ stdin: this.stdin, stdout: this.stdout } = child);
+    child.stdin.on('error', () => undefined);
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-stderrCharsMax);
+    });
+    child.on('error', (error) => {
+      const message = `cannot run restic through setpriv of the package util-linux: ${error.message}`;
+      this.#stopped ??= { reason: new ShoalError('failedPrecondition', message) };
+    });
+    const onAbort = (): void => {
+      this.stop(signal.reason);
+    };
+    signal.addEventListener('abort', onAbort, { once: true });
+    const watch = this.#watchForStall();
+    this.#closed = new Promise((resolve) => {
+      child.on('close', (code) => {
+        this.#isOver = true;
+        clearInterval(watch);
+        signal.removeEventListener('abort', onAbort);
+        resolve(code ?? -1);
+      });
+    });
+  }
+
+  /** The error output so far. */
+  get stderr(): string {
+    return this.#stderr;
+  }
+
+  /** Resolves once restic has ended and its output was read. @throws the reason given to `stop` */
+  async exit(): Promise<ResticExit> {
+    const code = await this.#closed;
+    if (this.#stopped !== undefined) throw this.#stopped.reason;
+    return { code, stderr: this.#stderr };
+  }
+
+  stop(reason: unknown): void {
+    if (this.#stopped !== undefined || this.#isOver) return;
+    this.#stopped = { reason };
+    this.#child.kill('SIGINT');
+    const timer = setTimeout(() => this.#killGroup(), interruptGraceMs);
+    void this.#closed.then(() => clearTimeout(timer));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop(new ShoalError('cancelled', 'restic was stopped'));
+    this.stdout.resume();
+    await this.#closed;
+  }
+
+  #killGroup(): void {
+    try {
+      if (this.#child.pid !== undefined) process.kill(-this.#child.pid, 'SIGKILL');
+    } catch {
+      // The group has ended.
+    }
+    this.#child.stdout.destroy();
+    this.#child.stderr.destroy();
+  }
+
+  /** restic has no timeout of its own for a storage that stops responding, so the kernel's I/O counters are watched. */
+  #watchForStall(): NodeJS.Timeout {
+    let lastBytes = 0;
+    const check = (counters: string): void => {
+      const [, read, written] = /rchar: (\d+)\s+wchar: (\d+)/.exec(counters) ?? [];
+      const bytes = Number(read) + Number(written);
+      const message = `restic has made no progress for ${limits.backupStallMs / 60_000} minutes`;
+      if (bytes - lastBytes < idleBytesMax) this.stop(new ShoalError('timeout', message));
+      lastBytes = bytes;
+    };
+    return setInterval(() => {
+      void readFile(`/proc/${this.#child.pid}/io`, 'utf8').then(check, () => undefined);
+    }, limits.backupStallMs);
+  }
+}
