@@ -49,6 +49,8 @@ export interface TreeUsage {
 export interface VolumeHost {
   /** The engine's volumes except anonymous ones, and the host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
+  /** The names of the `local` driver's volumes that have a `device` option, which `list` leaves out. */
+  deviceVolumes(signal: AbortSignal): Promise<readonly string[]>;
   /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */
   find(name: string, signal: AbortSignal): Promise<HostVolume | undefined>;
   /** Creates a volume unless it exists. Never creates a host path. `options` are the driver's. */

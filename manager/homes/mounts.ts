@@ -1,5 +1,6 @@
 import { isShoalError } from '../../common/pure/errors.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { isJobSpec, shownSlot } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -57,7 +58,7 @@ function localMounts(scope: MountScope, paths: readonly string[]): readonly Loca
 export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[] {
   const { serviceId, spec } = task.revision;
   if ((spec.task?.container?.mounts.length ?? 0) === 0) return none;
-  return usesUnder(task, view.service(serviceId)?.current.spec ?? spec);
+  return withoutDevices(view, usesUnder(task, view.service(serviceId)?.current.spec ?? spec));
 }
 
 /** Lists what a task mounts under the policy of `current`. */
@@ -110,6 +111,14 @@ export function usesOfSpec(scope: MountScope, current: ServiceSpec): readonly Vo
     ...mount,
     bond: bondOf(mount, scope.slot, current),
   }));
+}
+
+/** Drops the volumes that a person has created with a `device` option, which a mount need not repeat. */
+export function withoutDevices(view: StoreView, uses: readonly VolumeUse[]): readonly VolumeUse[] {
+  const isDevice = (name: string): boolean =>
+    view.row(Table.volumes, name) === undefined &&
+    view.nodes().some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name));
+  return uses.filter((use) => !needsHome(use) || !isDevice(use.name));
 }
 
 function bondOf(mount: LocalMount, slot: number, spec: ServiceSpec): VolumeUse['bond'] {

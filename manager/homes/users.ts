@@ -6,7 +6,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isBound, usesOfSlot, usesOfTask, type VolumeUse } from './mounts.ts';
+import { isBound, usesOfSlot, usesOfTask, withoutDevices, type VolumeUse } from './mounts.ts';
 
 /** A slot of a service's current spec, with what it mounts. */
 export interface SlotUses {
@@ -31,13 +31,17 @@ export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
 export function slotUsesOf(view: StoreView, service: ServiceRow): readonly SlotUses[] {
   const { mode, volumes } = service.current.spec;
   const slot = mode?.mode?.kind === 'replicatedJob' ? 0 : (volumes?.firstSlot ?? 1);
-  const first = { service, slot, uses: usesOfSlot(service, slot) };
+  const first = { service, slot, uses: withoutDevices(view, usesOfSlot(service, slot)) };
   if (!first.uses.some(({ isOfSlot }) => isOfSlot)) return [first];
   const slots = new Set(view.tasksOfService(service.id).filter(isLive).map(shownSlot));
   if (slots.size === 0) return [first];
   return [...slots]
     .toSorted((left, right) => left - right)
-    .map((number) => ({ service, slot: number, uses: usesOfSlot(service, number) }));
+    .map((number) => ({
+      service,
+      slot: number,
+      uses: withoutDevices(view, usesOfSlot(service, number)),
+    }));
 }
 
 /** The slots of all services that mount the volume, with any policy. */

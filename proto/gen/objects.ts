@@ -1418,6 +1418,8 @@ export interface VolumeInventory {
   readonly copies: readonly VolumeCopy[];
   /** The node has more copies than its description can hold. Those with a record are listed first. */
   readonly truncated: boolean;
+  /** The node's volumes that mount a device, such as an NFS export. They get no home. */
+  readonly deviceVolumes: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1427,6 +1429,7 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
   const value: VolumeInventory = {
     copies: fields.copies ?? noItems,
     truncated: fields.truncated ?? false,
+    deviceVolumes: fields.deviceVolumes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1450,15 +1453,17 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
     writer.finish(mark);
   }
   if (value.truncated) writer.bool(16, value.truncated);
+  for (const item of value.deviceVolumes) writer.string(26, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2];
+const volumeInventoryFields: readonly number[] = [1, 2, 3];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
     copies: noItems,
     truncated: false,
+    deviceVolumes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1472,6 +1477,9 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
       }
       case 16:
         value.truncated = reader.bool('truncated');
+        break;
+      case 26:
+        value.deviceVolumes = reader.added('deviceVolumes', value.deviceVolumes, reader.string('deviceVolumes'));
         break;
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);

@@ -33,6 +33,7 @@ interface MemoryCopy {
 export class MemoryVolumeHost implements VolumeHost {
   freeBytes = 2 ** 40;
   idMapping = '';
+  devices: string[] = [];
   readonly #engine: FakeEngine;
   readonly #clock: Clock;
   readonly #copies = new Map<string, MemoryCopy>();
@@ -95,6 +96,10 @@ export class MemoryVolumeHost implements VolumeHost {
     return [...this.#all()]
       .filter(([name, { record }]) => !name.startsWith('/') || record !== undefined)
       .map(([name, copy]) => hostVolume(name, copy));
+  }
+
+  async deviceVolumes(): Promise<readonly string[]> {
+    return this.devices;
   }
 
   async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {

@@ -27,6 +27,8 @@ const poll = { firstMs: 1_000, maxMs: 60_000, failingMs: 5_000 };
 const pauseMs = 100;
 /** The most bytes that a copy's tag and length add to the encoded inventory. */
 const entryOverheadBytes = 3;
+/** With names of up to 255 bytes, these still fit into the node's description. */
+const deviceVolumesMax = 100;
 
 export interface InventoryParts {
   readonly nodeId: string;
@@ -89,7 +91,9 @@ export class Inventory {
     try {
       const copies = await describeCopies(this.#parts, await this.#parts.host.list(signal), signal);
       const { kept, truncated } = bounded(copies, limits.volumeInventoryBytes);
-      this.#current = newVolumeInventory({ copies: kept, truncated });
+      const devices = await this.#parts.host.deviceVolumes(signal);
+      const deviceVolumes = devices.toSorted().slice(0, deviceVolumesMax);
+      this.#current = newVolumeInventory({ copies: kept, truncated, deviceVolumes });
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       if ((before !== undefined || !this.#hasTried) && error.code !== 'engineUnavailable')

@@ -75,6 +75,11 @@ export class EngineVolumeHost implements VolumeHost {
     return found;
   }
 
+  async deviceVolumes(signal: AbortSignal): Promise<readonly string[]> {
+    const volumes = await this.#parts.volumes.listLocal(signal);
+    return volumes.filter((volume) => !isPlain(volume)).map(({ name }) => name);
+  }
+
   async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
     if (isHostPath(name)) return await this.#findPath(name, signal);
     if (!volumeName.test(name)) return undefined;

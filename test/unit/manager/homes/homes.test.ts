@@ -2,7 +2,13 @@ import { removeNodeChange } from '../../../../manager/controlapi/node.ts';
 import { describe, expect, test } from 'vitest';
 
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
-import { CopyState, NodeState, Table, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  CopyState,
+  newVolumeInventory,
+  NodeState,
+  Table,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
 import {
   newResourceReservations,
   newRestartPolicy,
@@ -207,6 +213,16 @@ describe('policies', () => {
     expect(rig.live('db').nodeId).toBe('n2');
     expect(rig.volume()).toBeUndefined();
     expect(rig.problems()).toEqual([]);
+  });
+
+  test('a volume that was created by hand on NFS gets no home, and its service fails over', () => {
+    const rig = new HomesRig();
+    rig.nodeDescription('n3', { volumes: newVolumeInventory({ deviceVolumes: ['data'] }) });
+    rig.create('db');
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(1000);
+    expect(rig.live('db')).toMatchObject({ nodeId: 'n2', reportedState: TaskState.running });
+    expect(rig.volume()).toBeUndefined();
   });
 
   test.each([
