@@ -90,10 +90,14 @@ function addUpdate(group: Command, run: RunBody): void {
 function addDrain(group: Command, run: RunBody): void {
   group
     .command('drain')
-    .description('move the tasks of a node to other nodes, and give it no new ones')
+    .description('move the tasks and volumes of a node to other nodes, and give it no new ones')
     .argument('<node>', 'host name or id; self is this node')
-    .option('--wait', 'show progress until the tasks have stopped and their replacements run')
-    .action(async (node: string, flags: { wait?: boolean }) => {
+    .option('--wait', 'show progress until the volumes have moved and the replacements run')
+    .option(
+      '--keep-volumes',
+      'move no volume: its tasks stop and wait for the node, as for a reboot',
+    )
+    .action(async (node: string, flags: { wait?: boolean; keepVolumes?: boolean }) => {
       const { runNodeDrain } = await import('./commands/node-drain.ts');
       await run((context, signal) => runNodeDrain(context, { node, flags }, signal));
     });

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import type { ClusterSummary } from '../proto/http/cluster-summary.ts';
+import type { VolumeProblem } from '../proto/http/volume-problem.ts';
 import { useSession } from './api/session.ts';
 import { useLive } from './api/use-live.ts';
 import { Page } from './components/page.tsx';
@@ -10,6 +11,7 @@ import { Sidebar } from './components/sidebar.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
 import { findProblems } from './model/problems.ts';
 import { parseRoute, type Route } from './model/route.ts';
+import { volumePollMs } from './model/volumes.ts';
 import { MapPage } from './pages/map.tsx';
 import { NodePage } from './pages/node.tsx';
 import { NodesPage } from './pages/nodes.tsx';
@@ -22,7 +24,12 @@ import { TimelinePage } from './pages/timeline.tsx';
 export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
   const { feed } = useSession();
   const { data, error } = useLive<ClusterSummary>('/shoal/summary');
-  const cluster = useMemo(() => data && indexCluster(data), [data]);
+  const { data: ofVolumes } = useLive<readonly VolumeProblem[]>(
+    '/shoal/volumes/problems?size=false',
+    undefined,
+    volumePollMs,
+  );
+  const cluster = useMemo(() => data && indexCluster(data, ofVolumes ?? []), [data, ofVolumes]);
   const fragment = useSignal(location.hash);
   const main = useRef<HTMLElement>(null);
   useEffect(() => feed.start(), [feed]);

@@ -26,7 +26,9 @@ export function followVolumeOperation(
     const { Operation: operation } = volume;
     if (operation?.ID !== operationId)
       throw new CliError(
-        printable(`another operation on ${name} has begun: see "shoal volume inspect ${name}"`),
+        printable(
+          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${name}"`,
+        ),
       );
     if (operation.State === 'failed')
       throw new CliError(printable(`the ${operation.Kind} of ${name} failed: ${operation.Error}`));

@@ -1,8 +1,9 @@
 import type { DrainedTask } from '../../proto/http/moves.ts';
-import { textAt } from '../render/json-fields.ts';
-import { drainProgress, renderDrainPlan } from '../render/moves.ts';
+import { at, type Json, textAt } from '../render/json-fields.ts';
+import { drainProgress, renderDrainedVolumes, renderDrainPlan } from '../render/moves.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
+import { DrainVolumes } from './drain-volumes.ts';
 import { follow, type Observation } from './follow.ts';
 import { changeNode } from './node-update.ts';
 import { apiPath, getNode } from './resources.ts';
@@ -15,47 +16,84 @@ const startingStates = new Set('new pending assigned accepted preparing ready st
  */
 const stuckMs = 2000;
 
+const keepVolumesLabel = 'shoal.keep-volumes';
+
+interface DrainFlags {
+  readonly wait?: boolean;
+  readonly keepVolumes?: boolean;
+}
+
 /**
- * `node drain`: sets the node's availability to `drain`. With `--wait` it returns once the node's
- * tasks have stopped and their replacements run.
+ * `node drain`: sets the node's availability to `drain`, and names its volumes. With `--wait` it
+ * returns once the volumes have moved, the node's tasks have stopped and their replacements run.
  *
- * @throws CliError if a replacement cannot run, or the node is made available again meanwhile
+ * @throws CliError if a volume cannot move, a replacement cannot run, or the node is made available again meanwhile
  */
 export async function runNodeDrain(
   context: CommandContext,
-  { node, flags }: { readonly node: string; readonly flags: { readonly wait?: boolean } },
+  { node, flags }: { readonly node: string; readonly flags: DrainFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const id = textAt(await getNode(context, node, signal), 'ID');
-  const drain = flags.wait === true ? await Drain.before(context, id, signal) : undefined;
-  await changeNode(context, { node: id, edit: () => ({ Availability: 'drain' }) }, signal);
+  const nodeId = textAt(await getNode(context, node, signal), 'ID');
+  const keep = flags.keepVolumes === true;
+  const volumes = await DrainVolumes.before(context, { nodeId, keep }, signal);
+  const drain =
+    flags.wait === true ? await Drain.before(context, { nodeId, volumes }, signal) : undefined;
+  await changeNode(context, { node: nodeId, edit: (spec) => drainedSpec(spec, keep) }, signal);
+  if (drain !== undefined) context.err(renderDrainPlan(node, drain.tasks));
+  context.err(renderDrainedVolumes(node, volumes.volumes));
   if (drain === undefined) {
     context.out(`${node}\n`);
     return;
   }
-  context.err(renderDrainPlan(node, drain.tasks));
   const stuck = await follow(context, () => drain.observe(signal), signal);
-  if (stuck.length === 0) context.out(`${node} is drained\n`);
+  const { failures } = volumes;
+  if (stuck.length === 0 && failures.length === 0) context.out(`${node} is drained\n`);
   else {
-    const lines = [`${node} is drained, but not every replacement runs:`, ...stuck];
+    const flaw =
+      failures.length === 0 ? 'not every replacement runs' : 'not every volume has moved';
+    const lines = [`${node} is drained, but ${flaw}:`, ...failures, ...stuck];
     throw new CliError(lines.map(printable).join('\n'));
   }
+}
+
+/** The label of an earlier `--keep-volumes` must not outlive a drain without the flag. */
+function drainedSpec(spec: Json, keep: boolean): object {
+  const { [keepVolumesLabel]: before, ...labels } = {
+    ...(at(spec, 'Labels') as Readonly<Record<string, string>> | undefined),
+  };
+  if (!keep && before === undefined) return { Availability: 'drain' };
+  return {
+    Availability: 'drain',
+    Labels: keep ? { ...labels, [keepVolumesLabel]: 'true' } : labels,
+  };
+}
+
+interface DrainParts {
+  readonly nodeId: string;
+  readonly volumes: DrainVolumes;
 }
 
 /** Follows the tasks that a node has when its drain begins. */
 class Drain {
   readonly #context: CommandContext;
   readonly #nodeId: string;
+  readonly #volumes: DrainVolumes;
   readonly #tasks = new Map<string, DrainedTask>();
   #stuckSinceMs: number | undefined;
 
-  private constructor(context: CommandContext, nodeId: string) {
+  private constructor(context: CommandContext, { nodeId, volumes }: DrainParts) {
     this.#context = context;
+    this.#volumes = volumes;
     this.#nodeId = nodeId;
   }
 
-  static async before(context: CommandContext, id: string, signal: AbortSignal): Promise<Drain> {
-    const drain = new Drain(context, id);
+  static async before(
+    context: CommandContext,
+    parts: DrainParts,
+    signal: AbortSignal,
+  ): Promise<Drain> {
+    const drain = new Drain(context, parts);
     await drain.#read(signal);
     return drain;
   }
@@ -69,17 +107,24 @@ class Drain {
     const node = await getNode(this.#context, this.#nodeId, signal);
     if (textAt(node, 'Spec', 'Availability') !== 'drain')
       throw new CliError("the drain was cancelled: the node's availability was changed");
+    const volumes = this.#volumes;
+    await volumes.read(signal);
     await this.#read(signal);
     const { tasks } = this;
     const begun = tasks.filter((task) => task.State !== 'active' || task.Replacement !== undefined);
-    const stuck = tasks.filter(isStuck);
+    const stuck = tasks.filter((task) => isStuck(task) && !volumes.isHeld(task.Name));
     const nowMs = this.#context.clock.nowMs();
-    const isQuiet = tasks.every((task) => !isThere(task) && (isStuck(task) || !isStarting(task)));
+    const isQuiet =
+      !volumes.isMoving &&
+      tasks.every((task) => !isThere(task) && (isStuck(task) || !isStarting(task)));
     this.#stuckSinceMs = isQuiet ? (this.#stuckSinceMs ?? nowMs) : undefined;
     const waitedMs = nowMs - (this.#stuckSinceMs ?? nowMs);
-    const isOver = isQuiet && (stuck.length === 0 || waitedMs >= stuckMs);
+    const isOver = isQuiet && (stuck.length + volumes.failures.length === 0 || waitedMs >= stuckMs);
     return {
-      lines: new Map(begun.map((task) => [task.ID, drainProgress(task)])),
+      lines: new Map([
+        ...volumes.lines,
+        ...begun.map((task) => [task.ID, drainProgress(task)] as const),
+      ]),
       result: isOver ? stuck.map(drainProgress) : undefined,
     };
   }

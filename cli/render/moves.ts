@@ -1,4 +1,5 @@
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../proto/http/moves.ts';
+import type { DrainedVolume } from '../../proto/http/volumes.ts';
 import { printable } from './text.ts';
 
 /** Renders a rebalance plan: the tasks per node, each move, and what stays and why. */
@@ -35,6 +36,18 @@ export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): st
     `${node}: ${counted(tasks.length, 'task')}`,
     ...tasks.map((task) => `  ${task.Name} ${orderOf(task)}`),
   ]);
+}
+
+/** Renders what a drain is going to do with the node's volumes; empty if it has none. */
+export function renderDrainedVolumes(node: string, volumes: readonly DrainedVolume[]): string {
+  if (volumes.length === 0) return '';
+  const lines = volumes.map((volume) => `  ${drainedVolumeLine(volume)}`);
+  return asLines([`${node}: ${counted(volumes.length, 'volume')}`, ...lines]);
+}
+
+/** Such as `pgdata (db) moves to another node`. */
+export function drainedVolumeLine({ Name, Services, Text }: DrainedVolume): string {
+  return `${Name}${Services.length === 0 ? '' : ` (${Services.join(', ')})`} ${Text}`;
 }
 
 /** Describes the progress of one task, such as `web.2: stopping, replacement running on n4`. */

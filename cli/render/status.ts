@@ -1,3 +1,4 @@
+import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { humanAgo } from './age.ts';
 import { managerText, sortNodes } from './node-list.ts';
 import { portsText, replicasText, sortServices } from './service-list.ts';
@@ -5,9 +6,16 @@ import { renderTable } from './table.ts';
 import { sortTasks, taskName, type TaskNames } from './task-list.ts';
 import { familiarImage, printable } from './text.ts';
 import { isJob, type InfoView, type NodeView, type ServiceView, type TaskView } from './views.ts';
+import { copyFacts } from './volume-changes.ts';
 
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
+
+const blockingKinds: ReadonlySet<VolumeProblem['Kind']> = new Set([
+  'home-unavailable',
+  'needs-adoption',
+  'waiting',
+]);
 
 /**
  * The data that `status` fetches from the daemon. The lists are empty on a node that is not a
@@ -18,6 +26,7 @@ export interface StatusView {
   readonly nodes: readonly NodeView[];
   readonly services: readonly ServiceView[];
   readonly tasks: readonly TaskView[];
+  readonly volumeProblems?: readonly VolumeProblem[];
   /** Whether the swarm responded, so that an empty list really means that there are no objects. */
   readonly isKnown: boolean;
   /** Wall time, in milliseconds since the Unix epoch. */
@@ -85,27 +94,45 @@ function renderServices(services: readonly ServiceView[]): string {
 function renderProblems(status: StatusView): string {
   const problems = findProblems(status);
   if (problems.length === 0) return status.isKnown ? 'No problems.\n' : '';
-  const shown = problems.slice(0, problemsMax).map((problem) => `  ${printable(problem)}\n`);
+  const shown = problems
+    .slice(0, problemsMax)
+    .map((lines) => `  ${lines.map(printable).join('\n    ')}\n`);
   const hidden = problems.length - shown.length;
   const rest = hidden === 0 ? '' : `  … and ${String(hidden)} more\n`;
   return `Problems:\n${shown.join('')}${rest}`;
 }
 
 /**
- * Lists the cluster's problems, one line each: daemon errors, nodes that are not ready, services
- * with too few tasks, and task errors.
+ * Lists the lines of each problem: daemon errors, nodes that are not ready, volumes, services with
+ * too few tasks, and task errors. Volume problems that stop no task come last, so they hide no outage.
  */
-function findProblems(status: StatusView): readonly string[] {
-  const { info, nodes, services } = status;
+function findProblems(status: StatusView): readonly (readonly string[])[] {
+  const { info, nodes, services, volumeProblems = [], nowMs } = status;
   const own = [info.error, ...info.warnings].filter((text) => text !== '');
   const broken = sortNodes(nodes).filter((node) => node.state !== 'ready');
   const short = sortServices(services).filter(isShort);
+  const ofVolumes = (isBlocking: boolean): readonly (readonly string[])[] =>
+    volumeProblems
+      .filter(({ Kind }) => blockingKinds.has(Kind) === isBlocking)
+      .map((problem) => volumeProblemLines(problem, nowMs));
   return [
-    ...own,
-    ...broken.map(nodeProblem),
-    ...short.map((service) => `service ${service.name}: ${replicasText(service)} tasks run`),
-    ...findTaskProblems(status),
+    ...[...own, ...broken.map(nodeProblem)].map((line) => [line]),
+    ...ofVolumes(true),
+    ...short.map((service) => [`service ${service.name}: ${replicasText(service)} tasks run`]),
+    ...findTaskProblems(status).map((line) => [line]),
+    ...ofVolumes(false),
   ];
+}
+
+function volumeProblemLines(
+  { Message, Copies = [], Remedy }: VolumeProblem,
+  nowMs: number,
+): readonly string[] {
+  const copies = Copies.map((copy) => {
+    const state = copy.State === 'local' ? '' : ` (${copy.State})`;
+    return `${copy.Node}${state}: ${copyFacts(copy, nowMs)}`;
+  });
+  return [Message, ...copies, Remedy].filter((line) => line !== '');
 }
 
 function nodeProblem(node: NodeView): string {

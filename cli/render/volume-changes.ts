@@ -8,7 +8,12 @@ import type {
 } from '../../proto/http/volumes.ts';
 import { agoText, isOperating } from './volumes.ts';
 
-const lossTexts = { down: 'is down', removed: 'was removed', missing: 'has no copy' } as const;
+const lossTexts = {
+  down: 'is down',
+  removed: 'was removed',
+  missing: 'has no copy',
+  outdated: 'has an outdated copy',
+} as const;
 
 /** Such as `1.5GiB, last changed 2 hours ago`. */
 export function copyFacts(

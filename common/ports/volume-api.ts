@@ -1,6 +1,8 @@
+import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import type {
   ClusterVolume,
   CopyRemoval,
+  DrainedVolume,
   HomeChange,
   VolumeRemoval,
 } from '../../proto/http/volumes.ts';
@@ -34,6 +36,14 @@ export interface VolumeApi {
   ): Promise<readonly ClusterVolume[]>;
   /** Like `list`, for the volume or host path with exactly this name. */
   inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume>;
+  /** Says what is wrong with the volumes. With `measure` it asks the nodes about copies that a person must choose from. */
+  problems(context: RequestContext, query: VolumeQuery): Promise<readonly VolumeProblem[]>;
+  /** Says what a drain does with the node's volumes. `keep` overrides the node's label `shoal.keep-volumes`. */
+  drainProgress(
+    context: RequestContext,
+    nodeRef: string,
+    keep: boolean | undefined,
+  ): Promise<readonly DrainedVolume[]>;
   /** Removes the copy on `node`. Without a node it removes the home, the stale and partial copies and the volume's row. */
   remove(context: RequestContext, request: VolumeRequest): Promise<VolumeRemoval>;
   /** Removes the stale and partial copies of the named volumes, or of all if `names` is empty. */

@@ -3,6 +3,7 @@ import type {
   NodeSummary,
   ServiceSummary,
 } from '../../proto/http/cluster-summary.ts';
+import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { capitalize, compareNames, sum } from './format.ts';
 
 /** The summary, sorted and indexed. Every page receives it. */
@@ -14,11 +15,16 @@ export interface Cluster {
   readonly services: readonly ServiceSummary[];
   readonly nodeById: ReadonlyMap<string, NodeSummary>;
   readonly serviceById: ReadonlyMap<string, ServiceSummary>;
+  readonly volumeProblems: readonly VolumeProblem[];
 }
 
-export function indexCluster(summary: ClusterSummary): Cluster {
+export function indexCluster(
+  summary: ClusterSummary,
+  volumeProblems: readonly VolumeProblem[],
+): Cluster {
   return {
     summary,
+    volumeProblems,
     nodes: summary.Nodes.toSorted((left, right) => compareNames(left.Hostname, right.Hostname)),
     services: summary.Services.toSorted((left, right) => compareNames(left.Name, right.Name)),
     nodeById: new Map(summary.Nodes.map((node) => [node.ID, node])),

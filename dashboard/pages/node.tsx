@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
+import type { DrainedVolume } from '../../proto/http/volumes.ts';
 import { setAvailability } from '../api/actions.ts';
 import { filters } from '../api/client.ts';
 import type { Node, Task } from '../api/docker-objects.ts';
@@ -88,6 +89,31 @@ function Availability({ node }: { readonly node: NodeSummary }): VNode {
           ? `The node runs ${count(runningOn(node), 'task')}. Replicas move to other nodes, and tasks of global services stop.`
           : 'The node will receive new tasks again.'}
       </p>
+      {isActive && <DrainedVolumes nodeId={node.ID} />}
     </Action>
+  );
+}
+
+/** What a drain would do with each volume of the node. */
+function DrainedVolumes({ nodeId }: { readonly nodeId: string }): VNode {
+  const { data, error } = useLive<readonly DrainedVolume[]>(
+    `/shoal/nodes/${nodeId}/volumes`,
+    nodeId,
+  );
+  if (data === undefined)
+    return (
+      <p class="muted">{error === undefined ? 'Loading…' : `Its volumes are unknown: ${error}`}</p>
+    );
+  return (
+    <>
+      {data.map(({ Name, Services, Fate, Text }) => (
+        <p key={Name} class={Fate === 'blocked' ? 'notice warn' : ''}>
+          <span>
+            <bdi class="mono">{Name}</bdi>
+            {Services.length > 0 && ` (${Services.join(', ')})`} {Text}.
+          </span>
+        </p>
+      ))}
+    </>
   );
 }

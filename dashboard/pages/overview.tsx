@@ -55,7 +55,7 @@ function Problems({ cluster }: Props): VNode {
       <p class="notice good">
         <Icon name="check" />
         <span>
-          <strong>No problems.</strong> No node or service needs attention.
+          <strong>No problems.</strong> No node, service or volume needs attention.
         </span>
       </p>
     );

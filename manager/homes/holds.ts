@@ -4,6 +4,7 @@ import {
   NodeState,
   VolumeOperationKind,
   VolumeOperationState,
+  type VolumeCopy,
   type VolumeOperation,
 } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
@@ -55,7 +56,7 @@ export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | u
 
 /** Returns why the volume's home is out of reach, or is no longer its newest copy. */
 export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
-  const { id: volume, home } = row;
+  const { id: volume } = row;
   const newer = newerCopy(view, row);
   if (newer !== undefined && newer.copy.foreignContainer !== '')
     return busyHold(volume, newer.node, newer.copy.foreignContainer);
@@ -75,11 +76,16 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   }
   if (node.status.description?.engineAvailable !== true)
     return hold('whose Docker Engine does not respond', 'start the engine');
-  const record = copyOn(node, volume)?.record;
-  const isLeft = record?.lineage === home.lineage && record.state !== CopyState.copyLive;
-  return isLeft && record.generation >= home.generation && activeOperation(row) === undefined
+  return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
     : undefined;
+}
+
+/** True when the home's copy records a move that the row does not know, as after the restore of an old cluster backup. */
+export function isMovedAway(row: VolumeRow, copy: VolumeCopy | undefined): boolean {
+  const [{ home }, record] = [row, copy?.record];
+  const isLeft = record?.lineage === home.lineage && record.state !== CopyState.copyLive;
+  return isLeft && record.generation >= home.generation && activeOperation(row) === undefined;
 }
 
 /** Returns why a home that responds takes no new task. */

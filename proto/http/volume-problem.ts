@@ -1,3 +1,5 @@
+import type { VolumeCopyInfo } from './volumes.ts';
+
 /** One entry of `GET /shoal/volumes/problems`. */
 export interface VolumeProblem {
   readonly Kind:
@@ -17,4 +19,6 @@ export interface VolumeProblem {
   readonly Message: string;
   /** The ways out, with their commands. */
   readonly Remedy: string;
+  /** For `needs-adoption` and `diverged`: the copies to choose from, with their sizes. */
+  readonly Copies?: readonly VolumeCopyInfo[] | undefined;
 }

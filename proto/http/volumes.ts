@@ -21,8 +21,8 @@ export interface ClusterVolume {
 export interface VolumeHomeInfo {
   readonly NodeID: string;
   readonly Node: string;
-  /** `missing` means that the node is up and has no copy. */
-  readonly State: 'ready' | 'down' | 'removed' | 'missing';
+  /** `missing`: the node is up and has no copy. `outdated`: its copy records a move that the restored cluster state does not know. */
+  readonly State: 'ready' | 'down' | 'removed' | 'missing' | 'outdated';
   readonly Generation: number;
   readonly Since: string;
 }
@@ -103,4 +103,21 @@ export interface HomeChange extends VolumePlan {
   readonly Node: string;
   /** Volumes that the same tasks need, and whose home is not the new one. */
   readonly Tied: readonly string[];
+}
+
+/** One entry of `GET /shoal/nodes/{id}/volumes`: a volume of the node, and what a drain does with it. */
+export interface DrainedVolume {
+  readonly Name: string;
+  readonly Services: readonly string[];
+  /**
+   * - `moves`: it moves to another node with its tasks.
+   * - `blocked`: it should move but cannot, so its tasks stop and wait.
+   * - `kept`: `--keep-volumes` keeps it here, so its tasks stop and wait.
+   * - `stays`: no task depends on it.
+   */
+  readonly Fate: 'moves' | 'blocked' | 'kept' | 'stays';
+  /** The fate and its reason, for users. It continues a sentence that begins with the volume's name. */
+  readonly Text: string;
+  /** The volume without sizes, while an operation runs on it. */
+  readonly Busy?: ClusterVolume | undefined;
 }

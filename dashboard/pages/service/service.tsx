@@ -17,6 +17,7 @@ import { ExplanationCard } from './explanation.tsx';
 import { LogsCard } from './logs.tsx';
 import { RolloutCard } from './rollout.tsx';
 import { RouteCard } from './route.tsx';
+import { VolumesCard } from './volumes.tsx';
 
 export function ServicePage({
   cluster,
@@ -56,6 +57,7 @@ export function ServicePage({
         </div>
         <div>
           {service.HasRoute && <RouteCard serviceId={ID} />}
+          <VolumesCard serviceId={ID} />
           {details && <DetailsCard service={service} details={details} />}
           <TimelineCard title="Timeline" limit={10} serviceId={ID} />
           <LabelsCard labels={details?.Spec.Labels} />

@@ -60,7 +60,11 @@ function checkLost(survey: Survey): void {
   if (Home === undefined)
     throw refused(`${what} has no home to recover: choose a copy with "shoal volume adopt"`);
   if (Home.State === 'down' || Home.State === 'removed') return;
-  checkAnswered(survey, Home);
+  const answer = survey.answers.get(Home.NodeID);
+  if (typeof answer === 'string')
+    throw refused(
+      `the home of ${what}, ${Home.Node}, is not down and may still run the service, but cannot be asked (${answer}): repair the node, or shut it down first`,
+    );
   if (Home.State === 'ready')
     throw refused(
       `${what} is not lost: its home ${Home.Node} is up and has it. See "shoal volume move" and "shoal volume adopt"`,

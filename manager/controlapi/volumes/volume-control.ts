@@ -1,16 +1,22 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import type {
   ClusterVolume,
   CopyRemoval,
+  DrainedVolume,
   HomeChange,
   VolumeRemoval,
 } from '../../../proto/http/volumes.ts';
+import { activeOperation } from '../../homes/changes.ts';
 import { cleanPath } from '../../homes/policy.ts';
-import { slotUsesOf } from '../../homes/users.ts';
+import { slotUsesOf, volumeRow } from '../../homes/users.ts';
+import { volumeProblems } from '../../plan/volumes/problems.ts';
 import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../node.ts';
 import { findService } from '../service.ts';
 import { changeHome } from './change-home.ts';
+import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
@@ -37,6 +43,39 @@ export class VolumeControl implements VolumeApi {
     await this.#freshView(context);
     const wanted = { ...query, name: cleanPath(name) };
     return (await surveyVolume(this.#parts, wanted, context.signal)).volume;
+  }
+
+  async problems(
+    context: RequestContext,
+    { measure }: VolumeQuery,
+  ): Promise<readonly VolumeProblem[]> {
+    const view = await this.#freshView(context);
+    const problems = volumeProblems(view, Math.max(view.clusterMs, this.#parts.wallMs()));
+    if (!measure) return problems;
+    const names = problems.filter(isChoice).map(({ Volume }) => Volume);
+    const volumes = await surveyVolumes(this.#parts, { names, measure }, context.signal);
+    return problems.map((problem) =>
+      isChoice(problem)
+        ? { ...problem, Copies: volumes.find(({ Name }) => Name === problem.Volume)?.Copies }
+        : problem,
+    );
+  }
+
+  async drainProgress(
+    context: RequestContext,
+    nodeRef: string,
+    keep: boolean | undefined,
+  ): Promise<readonly DrainedVolume[]> {
+    const view = await this.#freshView(context);
+    const volumes = drainedVolumes(view, findNode(view, nodeRef), keep);
+    const names = volumes
+      .filter(
+        ({ Name, Fate }) =>
+          Fate !== 'stays' && activeOperation(volumeRow(view, Name)) !== undefined,
+      )
+      .map(({ Name }) => Name);
+    const busy = await surveyVolumes(this.#parts, { names, measure: false }, context.signal);
+    return volumes.map((each) => ({ ...each, Busy: busy.find(({ Name }) => Name === each.Name) }));
   }
 
   async remove(context: RequestContext, request: VolumeRequest): Promise<VolumeRemoval> {
@@ -69,4 +108,9 @@ export class VolumeControl implements VolumeApi {
     await this.#parts.proposer.barrier(signal);
     return this.#parts.proposer.view;
   }
+}
+
+/** True when a person has to compare the volume's copies. */
+function isChoice({ Kind }: VolumeProblem): boolean {
+  return Kind === 'needs-adoption' || Kind === 'diverged';
 }

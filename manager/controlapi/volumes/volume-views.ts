@@ -17,6 +17,7 @@ import type {
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
 import { homeName, homeNode, nodeName, standingOf } from '../../homes/copies.ts';
+import { isMovedAway } from '../../homes/holds.ts';
 import { usesOfTask, type VolumeUse } from '../../homes/mounts.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../homes/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -120,7 +121,7 @@ function volumeView(
   const isMeasured = sizes.length > 0 && sizes.length === counted.length;
   return {
     Name: name,
-    Home: row && homeView(view, row, counted.length > 0),
+    Home: row && homeView(view, row, found.find(({ node }) => node.id === row.home.nodeId)?.copy),
     Policy: policyName(row, users),
     Services: [...new Set(users.map(({ service }) => service))].toSorted(),
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
@@ -150,7 +151,8 @@ function standing(
       ? 'per-node'
       : 'local';
   if (row.home.nodeId === node.id) return 'home';
-  if (users.some(({ bond, nodeId }) => bond === 'per-node' && nodeId === node.id))
+  const perNode = users.filter(({ bond }) => bond === 'per-node');
+  if (perNode.some(({ nodeId }) => nodeId === node.id || copy.record === undefined))
     return 'per-node';
   return usage?.changedSinceSeal === true ? 'diverged' : standingOf(row, copy);
 }
@@ -174,20 +176,25 @@ function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
   };
 }
 
-function homeView(view: StoreView, row: VolumeRow, hasCopy: boolean): VolumeHomeInfo {
+function homeView(view: StoreView, row: VolumeRow, copy: VolumeCopy | undefined): VolumeHomeInfo {
   return {
     NodeID: row.home.nodeId,
     Node: homeName(view, row),
-    State: homeState(homeNode(view, row), hasCopy),
+    State: homeState(homeNode(view, row), row, copy),
     Generation: row.home.generation,
     Since: formatRfc3339(row.home.sinceMs),
   };
 }
 
-function homeState(node: NodeRow | undefined, hasCopy: boolean): VolumeHomeInfo['State'] {
+function homeState(
+  node: NodeRow | undefined,
+  row: VolumeRow,
+  copy: VolumeCopy | undefined,
+): VolumeHomeInfo['State'] {
   if (node === undefined) return 'removed';
   if (node.status.state === NodeState.nodeDown) return 'down';
-  return hasCopy ? 'ready' : 'missing';
+  if (copy === undefined) return 'missing';
+  return isMovedAway(row, copy) ? 'outdated' : 'ready';
 }
 
 function operationView(view: StoreView, operation: VolumeOperation): VolumeOperationInfo {

@@ -92,7 +92,8 @@ function mustLeave({ view, volumes, node }: Group): boolean {
     .some(({ service }) => isDrained || isExcludedBy(service.current, node));
 }
 
-function whyImmovable({ volumes, node }: Group): string | undefined {
+/** Returns why the volumes cannot move to any node, or undefined. */
+export function whyImmovable({ volumes, node }: Group): string | undefined {
   const path = volumes.find(({ id }) => isHostPath(id));
   if (path !== undefined) return `Shoal never moves the host path ${path.id}`;
   return canMoveVolumes(node) ? undefined : `${nodeName(node)} runs an older release of Shoal`;

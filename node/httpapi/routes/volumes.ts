@@ -6,13 +6,14 @@ import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
+import { flagParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
 
 /** `/shoal/volumes`: the local volumes of all nodes. `/volumes` stays with the node's engine. */
 export function volumeRoutes({ control }: ApiParts): readonly Route[] {
   const read = (path: string, ask: (api: VolumeApi, call: Call) => Promise<object>): Route => ({
     method: 'GET',
-    path: `/shoal/volumes${path}`,
+    path: `/shoal${path}`,
     role: 'read-only',
     deadlineMs: limits.apiRequestMs,
     handle: async (call) => jsonReply(200, await ask(control.cluster().volumes, call)),
@@ -31,13 +32,19 @@ export function volumeRoutes({ control }: ApiParts): readonly Route[] {
     },
   });
   return [
-    read('', (api, call) =>
+    read('/volumes', (api, call) =>
       api.list(call.context, {
         ...queryOf(call),
         service: call.request.query.get('service') ?? undefined,
       }),
     ),
-    read('/inspect', (api, call) => api.inspect(call.context, volumeNameOf(call), queryOf(call))),
+    read('/volumes/inspect', (api, call) =>
+      api.inspect(call.context, volumeNameOf(call), queryOf(call)),
+    ),
+    read('/volumes/problems', (api, call) => api.problems(call.context, queryOf(call))),
+    read('/nodes/:id/volumes', (api, call) =>
+      api.drainProgress(call.context, call.params['id'] ?? '', flagOf(call, 'keep')),
+    ),
     change('/remove', (api, context, body) => api.remove(context, requestOf(body))),
     change('/prune', (api, context, body) =>
       api.prune(context, { names: body.texts('Names'), dryRun: body.flag('DryRun') }),
@@ -77,6 +84,10 @@ export function volumeNameOf({ request }: Call): string {
   throw new ShoalError('invalidArgument', 'give the volume or host path as ?name=');
 }
 
-function queryOf({ request }: Call): VolumeQuery {
-  return { measure: !['0', 'false'].includes(request.query.get('size') ?? '') };
+function queryOf(call: Call): VolumeQuery {
+  return { measure: flagOf(call, 'size') ?? true };
+}
+
+function flagOf({ request: { query } }: Call, name: string): boolean | undefined {
+  return query.has(name) ? flagParameter(query, name) : undefined;
 }

@@ -1,0 +1,97 @@
+import type { DrainedVolume } from '../../proto/http/volumes.ts';
+import { drainedVolumeLine } from '../render/moves.ts';
+import { CliError, type CommandContext } from './context.ts';
+import { OperationLines } from './follow-volume.ts';
+import { apiPath, isNotFound } from './resources.ts';
+import { getVolume } from './volumes.ts';
+
+/** Follows the volumes of a node that is being drained. */
+export class DrainVolumes {
+  readonly #context: CommandContext;
+  readonly #path: string;
+  readonly #progress: OperationLines;
+  readonly #lines = new Map<string, string>();
+  #volumes: readonly DrainedVolume[] = [];
+
+  private constructor(context: CommandContext, nodeId: string) {
+    this.#context = context;
+    this.#path = `/shoal${apiPath('nodes', nodeId)}/volumes`;
+    this.#progress = new OperationLines(context.clock);
+  }
+
+  /**
+   * Asks what a drain would do. A daemon of an older release has no volumes.
+   * @throws CliError if such a daemon is asked to keep them, because its tasks would leave their data
+   */
+  static async before(
+    context: CommandContext,
+    { nodeId, keep }: { readonly nodeId: string; readonly keep: boolean },
+    signal: AbortSignal,
+  ): Promise<DrainVolumes> {
+    const drain = new DrainVolumes(context, nodeId);
+    try {
+      drain.#volumes = await drain.#ask({ keep: String(keep) }, signal);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      if (keep) throw new CliError('--keep-volumes needs a newer release of Shoal on the managers');
+    }
+    return drain;
+  }
+
+  /** The volumes that are still on the node. */
+  get volumes(): readonly DrainedVolume[] {
+    return this.#volumes;
+  }
+
+  /** The latest progress of each volume that moves or has moved, by name. */
+  get lines(): ReadonlyMap<string, string> {
+    return this.#lines;
+  }
+
+  get isMoving(): boolean {
+    return this.#volumes.some(({ Fate }) => Fate === 'moves');
+  }
+
+  /** Describes the volumes that cannot move. */
+  get failures(): readonly string[] {
+    return this.#volumes.filter(({ Fate }) => Fate === 'blocked').map(drainedVolumeLine);
+  }
+
+  /** True when the task waits for a volume that `--keep-volumes` keeps. */
+  isHeld(taskName: string): boolean {
+    const service = taskName.replace(/\.\d+$/, '');
+    return this.#volumes.some(
+      ({ Fate, Services }) => Fate === 'kept' && Services.includes(service),
+    );
+  }
+
+  async read(signal: AbortSignal): Promise<void> {
+    if (this.#volumes.length === 0) return;
+    const volumes = await this.#ask({}, signal);
+    for (const { Name, Fate } of this.#volumes) {
+      if (Fate !== 'stays' && !volumes.some((volume) => volume.Name === Name))
+        this.#lines.set(Name, `volume ${Name}: ${await this.#whereabouts(Name, signal)}`);
+    }
+    for (const { Name, Busy } of volumes)
+      if (Busy !== undefined) this.#lines.set(Name, `volume ${this.#progress.lineOf(Busy)}`);
+    this.#volumes = volumes;
+  }
+
+  async #whereabouts(name: string, signal: AbortSignal): Promise<string> {
+    try {
+      const { Home } = await getVolume(this.#context, { name, measure: false }, signal);
+      return Home === undefined ? 'removed' : `now on ${Home.Node}`;
+    } catch (error) {
+      if (isNotFound(error)) return 'removed';
+      throw error;
+    }
+  }
+
+  async #ask(
+    query: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<readonly DrainedVolume[]> {
+    const request = { method: 'GET', path: this.#path, query } as const;
+    return (await this.#context.api.call(request, signal)) as readonly DrainedVolume[];
+  }
+}

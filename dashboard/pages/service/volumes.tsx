@@ -1,0 +1,40 @@
+import type { VNode } from 'preact';
+
+import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { useLive } from '../../api/use-live.ts';
+import { Card } from '../../components/card.tsx';
+import { TimeAgo } from '../../components/time-ago.tsx';
+import { useFirst } from '../../components/use-first.tsx';
+import { volumeFacts, volumePollMs } from '../../model/volumes.ts';
+
+/** The service's local volumes with their homes. A service without any has no card. */
+export function VolumesCard({ serviceId }: { readonly serviceId: string }): VNode | null {
+  const { data: volumes = [] } = useLive<readonly ClusterVolume[]>(
+    `/shoal/volumes?size=false&service=${serviceId}`,
+    serviceId,
+    volumePollMs,
+  );
+  const [shown, more] = useFirst(volumes, 6);
+  if (volumes.length === 0) return null;
+  return (
+    <Card title="Volumes">
+      <ul class="rows">
+        {shown.map((volume) => (
+          <li key={volume.Name}>
+            <bdi class="mono">{volume.Name}</bdi> <span class="muted">{volume.Policy}</span>
+            <div class="detail">
+              {volumeFacts(volume).join(' · ')}
+              {volume.LastBackup && (
+                <>
+                  {' · backed up '}
+                  <TimeAgo time={volume.LastBackup.Time} />
+                </>
+              )}
+            </div>
+          </li>
+        ))}
+      </ul>
+      {more}
+    </Card>
+  );
+}

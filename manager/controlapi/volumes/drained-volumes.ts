@@ -1,0 +1,69 @@
+import { Table } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import type { DrainedVolume } from '../../../proto/http/volumes.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import { isDown } from '../../homes/copies.ts';
+import { isStranded, keepsVolumes } from '../../homes/holds.ts';
+import { usesOfTask } from '../../homes/mounts.ts';
+import { slotsBoundTo, volumeGroup, volumeRow } from '../../homes/users.ts';
+import { pickDestination } from '../../plan/volumes/destination.ts';
+import { whyImmovable } from '../../plan/volumes/eviction.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive, isPlaced } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/**
+ * Says what a drain does, or would do, with each volume of a node; in order of name.
+ * @param keep the value of `--keep-volumes`; by default the node's label decides
+ */
+export function drainedVolumes(
+  view: StoreView,
+  node: NodeRow,
+  keep: boolean | undefined,
+): readonly DrainedVolume[] {
+  const availability = NodeAvailability.drain;
+  const isKept = keep ?? keepsVolumes({ ...node, spec: { ...node.spec, availability } });
+  const homes = view.rowsBy(Table.volumes, homeKey(node.id)).map((row): DrainedVolume => {
+    const names = slotsBoundTo(view, row.id).map(({ service }) => service.current.spec.name);
+    const about = { Name: row.id, Services: [...new Set(names)].toSorted() };
+    if (names.length === 0) return { ...about, Fate: 'stays', Text: 'stays: no service uses it' };
+    if (isKept)
+      return { ...about, Fate: 'kept', Text: 'stays, and its tasks wait until the node is active' };
+    const why = whyBlocked(view, row, node);
+    if (why === undefined) return { ...about, Fate: 'moves', Text: 'moves to another node' };
+    return { ...about, Fate: 'blocked', Text: `cannot move, so its tasks stop and wait: ${why}` };
+  });
+  return [...homes, ...perNodeVolumes(view, node)].toSorted((left, right) =>
+    compareText(left.Name, right.Name),
+  );
+}
+
+function whyBlocked(view: StoreView, row: VolumeRow, node: NodeRow): string | undefined {
+  if (isDown(node)) return 'the node is down';
+  const volumes = volumeGroup(view, row);
+  if (volumes.some((each) => activeOperation(each) !== undefined)) return undefined;
+  if (isStranded(row)) return row.operation?.error;
+  const target = whyImmovable({ view, volumes, node }) ?? pickDestination(view, volumes, []);
+  return typeof target === 'string' ? target : undefined;
+}
+
+/** The volumes that the node's tasks write to and leave behind. */
+function perNodeVolumes(view: StoreView, node: NodeRow): readonly DrainedVolume[] {
+  const uses = view
+    .tasksOfNode(node.id)
+    .filter((task) => isPlaced(task) && isLive(task))
+    .flatMap((task) =>
+      usesOfTask(view, task)
+        .filter(({ bond, isReadOnly }) => bond === 'per-node' && !isReadOnly)
+        .filter(({ name }) => volumeRow(view, name)?.home.nodeId !== node.id)
+        .map(({ name }) => ({ name, service: task.revision.spec.name })),
+    );
+  return [...Map.groupBy(uses, ({ name }) => name)].map(([Name, group]) => ({
+    Name,
+    Services: [...new Set(group.map(({ service }) => service))].toSorted(),
+    Fate: 'stays',
+    Text: 'stays: it is per-node, so tasks on other nodes do not see its data',
+  }));
+}
