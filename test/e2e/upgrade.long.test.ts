@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { packageVersion } from '../../common/platform/package-version.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
+import type { ClusterVolume } from '../../proto/http/volumes.ts';
 import { proxyProtocol } from '../../worker/proxy/channel.ts';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import type { Host } from '../integration/testbed/host.ts';
@@ -23,6 +24,14 @@ import { Traffic } from './lib/traffic.ts';
 const port = 8080;
 const secret = { Name: 'key', Data: btoa('hunter2') };
 const refused = [1, expect.stringContaining('upgrade all managers')];
+const makeExclusive = [
+  'service',
+  'update',
+  '--detach',
+  '--label-add',
+  'shoal.volumes=exclusive',
+  'db',
+];
 let directory: string;
 let bed: Testbed;
 let swarm: Swarm;
@@ -55,6 +64,7 @@ for (const release of releases) {
     if (release.level === 1) levelOneWorkerSteps();
     else levelTwoWorkerSteps();
     workerSteps();
+    volumeSteps();
     if (release.level === 1) oldBridgeSteps();
     upgradedSteps();
   });
@@ -67,6 +77,8 @@ function managerSteps(release: Release): void {
     await expectAgreement();
     const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
     expect([network.code, network.stderr]).toEqual(release.level === 1 ? refused : [0, '']);
+    const label = await bed.host(2).docker(...makeExclusive);
+    expect([label.code, label.stderr]).toEqual(refused);
   });
 
   test('node ls shows which node is upgraded', async () => {
@@ -153,6 +165,32 @@ function workerSteps(): void {
       expect(report.requests).toBeGreaterThan(report.failures.length);
       expect(unexplained(report.failures, [outages.get(host) ?? [0, 0]])).toEqual([]);
     }
+  });
+}
+
+function volumeSteps(): void {
+  const volume = async (): Promise<ClusterVolume> =>
+    JSON.parse(outputOf(await bed.host(1).shoal('volume', 'ls', '--json')))[0];
+  const tasks = async (): Promise<string> =>
+    await bed
+      .host(1)
+      .mustDocker('service', 'ps', '--format', '{{.Node}} {{.DesiredState}} {{.ID}}', 'db');
+
+  test('an old service stays per-node, and the label gives its volume a home without a restart', async () => {
+    const [before, { Name, Policy, Home }] = [await tasks(), await volume()];
+    expect([Name, Policy, Home]).toEqual(['data', 'per-node', undefined]);
+    await bed.host(1).mustDocker(...makeExclusive);
+    await until('the volume has a home', async () => (await volume()).Home?.State === 'ready');
+    expect(await volume()).toMatchObject({
+      Policy: 'exclusive',
+      Home: { Node: before.split(' ')[0] },
+    });
+    // These writes also give the orchestrator time to replace the task, if it wanted to.
+    await expectAgreement();
+    expect(await tasks()).toBe(before);
+    expect(await keptContainers()).toEqual(containers);
+    // Later steps drain nodes, which would move the volume.
+    await bed.host(1).mustDocker('service', 'rm', 'db');
   });
 }
 
