@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import type { RecoverFlags } from './commands/volume-home.ts';
 import type { VolumeMoveFlags } from './commands/volume-move.ts';
 import { choiceOption, jsonOption, type RunBody, type VerbPorts, yesOption } from './verbs.ts';
+import { addVolumeBackupVerbs } from './volume-backup-verbs.ts';
 
 /** Adds `volume`. */
 export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -12,6 +13,7 @@ export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void
     addMoveVerb(group, run);
     addRemovalVerbs(group, run);
     addHomeVerbs(group, run);
+    addVolumeBackupVerbs(group, run);
   });
 }
 
@@ -93,10 +95,12 @@ function addHomeVerbs(group: Command, run: RunBody): void {
     .requiredOption('--to <node>', 'the new home')
     .addOption(
       choiceOption('--from <source>', 'where the data comes from', [
+        'backup',
         'stale',
         'empty',
       ]).makeOptionMandatory(),
     )
+    .option('--snapshot <id>', 'with --from backup: the snapshot; the newest by default')
     .addOption(yesOption())
     .action(async (name: string, flags: RecoverFlags) => {
       const { runVolumeRecover } = await import('./commands/volume-home.ts');

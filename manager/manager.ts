@@ -214,13 +214,13 @@ export class Manager implements AsyncDisposable {
     ];
     this.#unlockKey = this.#newUnlockKeySync();
     const api: ControlApi = new ControlApi({
+      ...parts,
       unlockKey: this.#unlockKey,
       certificates: this.#certificates,
       proposer: this.#proposer,
       logs: this.#logs,
       calls,
       streams,
-      calendar: parts.calendar,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) =>
         takeBackup({ proposer: this.#proposer, store: this.#store, clock }, signal),
@@ -232,7 +232,6 @@ export class Manager implements AsyncDisposable {
       changes: { clock, watch: (wake) => this.#subscribe(wake, wake) },
       newSetId,
       newServiceId: () => newId(this.#ids),
-      ...(parts.refusal === undefined ? {} : { refusal: parts.refusal }),
     });
     this.api = api;
   }
@@ -577,6 +576,7 @@ export class Manager implements AsyncDisposable {
       subscribe: (handler, replaced) => this.#subscribe(handler, replaced),
       channelTo: (nodeId) => calls.channelTo(nodeId),
       streams,
+      sha256: (bytes) => this.#parts.signer.sha256(bytes),
       newSetId,
     });
   }

@@ -2,12 +2,14 @@ import type { HomeChange } from '../../proto/http/volumes.ts';
 import { printable } from '../render/text.ts';
 import { homeConsequences } from '../render/volume-changes.ts';
 import { confirm } from './confirm.ts';
-import type { CommandContext } from './context.ts';
+import { usageError, type CommandContext } from './context.ts';
+import { runVolumeRestore } from './volume-backups.ts';
 import { postVolumes } from './volumes.ts';
 
 export interface RecoverFlags {
   readonly to: string;
-  readonly from: 'stale' | 'empty';
+  readonly from: 'backup' | 'stale' | 'empty';
+  readonly snapshot?: string;
   readonly yes?: boolean;
 }
 
@@ -31,9 +33,13 @@ export function runVolumeAdopt(
 /** `volume recover` */
 export function runVolumeRecover(
   context: CommandContext,
-  { name, flags: { to, from, yes } }: { readonly name: string; readonly flags: RecoverFlags },
+  { name, flags }: { readonly name: string; readonly flags: RecoverFlags },
   signal: AbortSignal,
 ): Promise<void> {
+  const { to, from, snapshot, yes } = flags;
+  if (to === '') throw usageError('--to is empty: give the node that becomes the home');
+  if (from === 'backup') return runVolumeRestore(context, { name, snapshot, flags }, signal);
+  if (snapshot !== undefined) throw usageError('--snapshot needs --from backup');
   return changeHome(context, { name, node: to, from, yes }, signal);
 }
 

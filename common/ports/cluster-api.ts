@@ -31,6 +31,7 @@ import type { TokenApi } from './token-api.ts';
 import type { UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
 import type { VolumeMoveApi } from './volume-move-api.ts';
+import type { VolumeBackupApi } from './volume-backup-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
@@ -228,6 +229,7 @@ export interface ClusterApi {
   readonly usage: UsageApi;
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;
+  readonly volumeBackups: VolumeBackupApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

@@ -354,6 +354,16 @@ export const limits = {
   backupOpenMs: 45_000,
   /** A restic that reads and writes next to nothing for this long is stopped. */
   backupStallMs: 900_000,
+  /** Backups that the leader runs at once. Fewer than `volumeOperations`, so that a move need not wait for them. */
+  volumeBackups: 3,
+  /** How long one backup may take. */
+  backupRunMs: 86_400_000,
+  /** How long the tasks may be stopped for a backup. */
+  backupStoppedMs: 3_600_000,
+  /** How long a client waits for a backup repository to respond; less than `clientAnswerMs`. */
+  backupQueryMs: 50_000,
+  /** Encoded size of the backup repository's location, password and environment. */
+  backupRepositoryBytes: 32_768,
   /** Encoded size of the list of volumes in a node's description. */
   volumeInventoryBytes: 32_000,
   /** How long a node walks its volumes for one request. Sizes that take longer are left out. */

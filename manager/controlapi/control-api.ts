@@ -85,6 +85,7 @@ import {
 import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
+import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { newJobWarnings, runJobChange } from './job.ts';
@@ -93,6 +94,8 @@ import { ImageControl } from './image-control.ts';
 import { LoginControl } from './login-control.ts';
 
 export interface ControlApiParts extends ManagersSeen {
+  /** This manager's node. */
+  readonly nodeId?: string;
   readonly proposer: ProposerPort;
   readonly logs: Pick<LogBroker, 'read'>;
   /** Sends RPCs from this manager to nodes. If absent, `channelTo` throws. */
@@ -135,6 +138,7 @@ export class ControlApi implements ClusterApi {
   readonly usage: UsageControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
+  readonly volumeBackups: BackupControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -152,6 +156,7 @@ export class ControlApi implements ClusterApi {
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
+    this.volumeBackups = new BackupControl(parts, this);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

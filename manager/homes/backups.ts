@@ -1,12 +1,8 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
+import { limits } from '../../common/pure/limits.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
-import {
-  newBackupState,
-  Table,
-  type BackupState,
-  type BackupSuccess,
-} from '../../proto/gen/objects.ts';
+import { newBackupState, Table, type BackupState } from '../../proto/gen/objects.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import {
@@ -103,10 +99,11 @@ export function storedBackups(view: StoreView, target: string): StoredBackups | 
 export function beginSeries(
   view: StoreView,
   name: string,
+  seriesMs: number,
 ): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
   const stored = storedBackups(view, name);
-  if (stored === undefined) return { reads: [], ops: [] };
-  return { reads: [stored.read], ops: [stored.put({ ...stored.state, seriesMs: view.clusterMs })] };
+  if (stored === undefined || backupRepository(view) === undefined) return { reads: [], ops: [] };
+  return { reads: [stored.read], ops: [stored.put({ ...stored.state, seriesMs })] };
 }
 
 /** The first time of a UTC cron pattern after `afterMs`; 0 if there is none. */
@@ -136,13 +133,21 @@ export function nextAttemptMs(state: BackupState, calendar: Calendar): number {
   return Math.min(retryAtMs, nextDueMs(calendar, schedule, failedAtMs) || Infinity);
 }
 
+/** A snapshot that a backup has stored. */
+export interface Taken {
+  readonly snapshot: string;
+  readonly sizeBytes: number;
+  /** What went wrong afterwards. */
+  readonly warning?: string;
+}
+
 /** One attempt at a backup that has ended. */
 export interface Attempt {
   /** `BackupState.requested` when the attempt began. */
   readonly served: number;
   readonly endedAtMs: number;
   /** The snapshot, or why there is none. */
-  readonly result: Omit<BackupSuccess, 'atMs'> | string;
+  readonly result: Taken | string;
 }
 
 /** The state after an attempt. A success covers every scheduled time until its end, so missed ones are made up once. */
@@ -153,9 +158,11 @@ export function afterAttempt(
 ): BackupState {
   const { endedAtMs, result } = attempt;
   const served = Math.max(state.served, attempt.served);
-  if (typeof result === 'string')
-    return { ...state, served, error: result, failedAtMs: endedAtMs, failures: state.failures + 1 };
+  const hasFailed = typeof result === 'string';
+  const error = (hasFailed ? result : (result.warning ?? '')).slice(0, limits.taskTextLength);
+  const ended = { ...state, served, error: error.toWellFormed() };
+  if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
   const dueAtMs = nextDueMs(calendar, state.schedule, endedAtMs);
-  const success = { ...result, atMs: endedAtMs };
-  return { ...state, served, dueAtMs, success, error: '', failedAtMs: 0, failures: 0 };
+  const success = { snapshot: result.snapshot, sizeBytes: result.sizeBytes, atMs: endedAtMs };
+  return { ...ended, dueAtMs, success, failedAtMs: 0, failures: 0 };
 }

@@ -32,6 +32,7 @@ import { tokenRoutes } from './routes/tokens.ts';
 import { usageRoutes } from './routes/usage.ts';
 import { versionRoutes } from './routes/version.ts';
 import { volumeMoveRoutes } from './routes/volume-moves.ts';
+import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
@@ -72,5 +73,6 @@ export function allRoutes(
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
     ...volumeMoveRoutes(parts),
+    ...volumeBackupRoutes(parts),
   ];
 }

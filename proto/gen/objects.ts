@@ -3241,7 +3241,7 @@ export interface BackupState {
   readonly served: number;
   /** The latest backup that succeeded. */
   readonly success: BackupSuccess | undefined;
-  /** Why the latest attempt failed. Empty after a success. */
+  /** What went wrong in the latest attempt. If `failures` is 0, the snapshot was stored all the same. */
   readonly error: string;
   readonly failedAtMs: number;
   /** Failed attempts since the last success. */

@@ -70,6 +70,7 @@ export class FakeCluster implements ClusterApi {
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
   readonly volumes: ClusterApi['volumes'] = new ControlRig().api.volumes;
   readonly volumeMoves: ClusterApi['volumeMoves'] = new ControlRig().api.volumeMoves;
+  readonly volumeBackups: ClusterApi['volumeBackups'] = new ControlRig().api.volumeBackups;
   readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
   readonly images: ClusterApi['images'] = new ControlRig().api.images;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;

@@ -83,7 +83,7 @@ function nameProblem(name: string): string | undefined {
 }
 
 /** Splits at LF, CRLF and CR. A line that is not valid in the file's encoding is `undefined`. */
-function decodeLines(bytes: Uint8Array): readonly (string | undefined)[] {
+export function decodeLines(bytes: Uint8Array): readonly (string | undefined)[] {
   const encoding = encodingOf(bytes);
   const isValid = isValidIn(encoding, bytes);
   const lines = new TextDecoder(encoding).decode(bytes).split(/\r*\n|\r/);

@@ -2,6 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
+import { beginSeries } from '../../homes/backups.ts';
 import { activeOperation, failOperation, readVolume, setHome } from '../../homes/changes.ts';
 import { nodeName } from '../../homes/copies.ts';
 import { isBound } from '../../homes/mounts.ts';
@@ -148,11 +149,12 @@ function homeChange(
   );
   const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
   const names = new Set([name, ...cancelled.map(({ id }) => id)]);
+  const series = beginSeries(view, name, nowMs);
   return {
     reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
-    reads: [...names].flatMap((each) => readVolume(view, each)),
+    reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
     claims: [],
-    ops: [...failures, setHome(view, name, findNode(view, node.id), nowMs)],
+    ops: [...failures, setHome(view, name, findNode(view, node.id), nowMs), ...series.ops],
     result: undefined,
     needsFreshView: true,
   };

@@ -27,6 +27,7 @@ import type { StoreView } from '../../store/view.ts';
 
 /** The copies that a node has now, or the reason why it could not be asked. */
 export type NodeAnswer = readonly CopyDetails[] | string;
+import { backupStatus } from './backup-views.ts';
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',
@@ -127,6 +128,7 @@ function volumeView(
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
     Copies,
     Operation: row?.operation && operationView(view, row.operation),
+    LastBackup: backupStatus(row?.backups).Last,
   };
 }
 

@@ -1,0 +1,98 @@
+import { limits } from '../../common/pure/limits.ts';
+import type {
+  BackupRepositoryInfo,
+  SetRepositoryRequest,
+  SetRepositoryResponse,
+} from '../../proto/http/volume-backups.ts';
+import { printable } from '../render/text.ts';
+import { renderRepository } from '../render/volume-backups.ts';
+import { CliError, type CommandContext, usageError } from './context.ts';
+import { printJson } from './resources.ts';
+import { decodeLines, readEnvFiles } from './spec/env-file.ts';
+import { volumesPath } from './volumes.ts';
+
+const path = `${volumesPath}/repository`;
+
+export interface RepositoryFlags {
+  readonly passwordFile?: string;
+  readonly replacePassword?: boolean;
+  readonly env?: readonly string[];
+  readonly envFile?: readonly string[];
+  readonly clusterSchedule?: string;
+}
+
+/** `volume repository set` */
+export async function runRepositorySet(
+  context: CommandContext,
+  { location, flags }: { readonly location: string; readonly flags: RepositoryFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const { passwordFile, clusterSchedule } = flags;
+  if (flags.replacePassword === true && passwordFile === undefined)
+    throw usageError('--replace-password needs --password-file');
+  const body: SetRepositoryRequest = {
+    Location: location,
+    Password:
+      passwordFile === undefined ? undefined : await readPassword(context, passwordFile, signal),
+    ReplacePassword: flags.replacePassword,
+    Environment: await readEnvironment(context, flags, signal),
+    ClusterSchedule: clusterSchedule?.trim() === 'none' ? '' : clusterSchedule,
+  };
+  const response = await context.api.call({ method: 'POST', path, body }, signal);
+  const { Location, GeneratedPassword, Warnings } = response as SetRepositoryResponse;
+  for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
+  context.out(`Backups go to ${printable(Location)}.\n`);
+  if (GeneratedPassword === undefined) return;
+  context.out(
+    `\nThis is the master password. It is not shown again. Keep it outside the cluster: without it, the backups are lost with the managers.\n\n    ${printable(GeneratedPassword)}\n\n`,
+  );
+}
+
+/** `volume repository show` */
+export async function runRepositoryShow(
+  context: CommandContext,
+  flags: { readonly json?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const info = (await context.api.call({ method: 'GET', path }, signal)) as BackupRepositoryInfo;
+  if (flags.json === true) printJson(context, info);
+  else context.out(renderRepository(info, context.clock.wallMs()));
+}
+
+/** Reads the only line of the file, without a byte order mark or the white space around it. */
+async function readPassword(
+  context: CommandContext,
+  file: string,
+  signal: AbortSignal,
+): Promise<string> {
+  let bytes: Uint8Array;
+  try {
+    bytes = await context.readFile(file, limits.backupRepositoryBytes, signal);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    // The path is not shown, because it may be the password itself.
+    throw usageError(`cannot read the --password-file: ${error.message}`);
+  }
+  const lines = decodeLines(bytes).map((line) => line?.trim());
+  const [password, ...others] = lines.filter((line) => line !== '');
+  if (password !== undefined && others.length === 0) return password;
+  throw usageError('the --password-file must hold one line of UTF-8 text: the master password');
+}
+
+/** Undefined if no flag gives a variable. A bare name takes its value from the environment of the command. */
+async function readEnvironment(
+  context: CommandContext,
+  { env, envFile }: RepositoryFlags,
+  signal: AbortSignal,
+): Promise<Record<string, string> | undefined> {
+  if (env === undefined && envFile === undefined) return undefined;
+  const words = [...((await readEnvFiles(context, envFile, signal)) ?? []), ...(env ?? [])];
+  return Object.fromEntries(
+    words.map((word) => {
+      const at = word.indexOf('=');
+      const value = at < 0 ? context.variable(word) : word.slice(at + 1);
+      if (value !== undefined) return [at < 0 ? word : word.slice(0, at), value];
+      throw usageError('a variable has no value and is not set in this shell: write NAME=VALUE');
+    }),
+  );
+}

@@ -1,0 +1,82 @@
+import type { Command } from 'commander';
+
+import type { RestoreFlags } from './commands/volume-backups.ts';
+import type { RepositoryFlags } from './commands/volume-repository.ts';
+import { collect, jsonOption, yesOption, type RunBody } from './verbs.ts';
+
+/** Adds the verbs of `volume` that work with backups. */
+export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
+  addRepositoryVerbs(group.command('repository').description('say where backups go'), run);
+  group
+    .command('backup')
+    .description('back up a volume now, as the shoal.backup.* labels of its service say')
+    .argument('<volume>', 'name or host path')
+    .option('-d, --detach', 'do not wait for the backup')
+    .action(async (name: string, flags: { readonly detach?: boolean }) => {
+      const { runVolumeBackup } = await import('./commands/volume-backups.ts');
+      await run((context, signal) => runVolumeBackup(context, { name, flags }, signal));
+    });
+  group
+    .command('snapshots')
+    .description("list a volume's backups, the oldest first")
+    .argument('<volume>', 'name or host path')
+    .addOption(jsonOption())
+    .action(async (name: string, flags: { readonly json?: boolean }) => {
+      const { runVolumeSnapshots } = await import('./commands/volume-backups.ts');
+      await run((context, signal) => runVolumeSnapshots(context, { name, flags }, signal));
+    });
+  addReadVerbs(group, run);
+}
+
+function addReadVerbs(group: Command, run: RunBody): void {
+  group
+    .command('restore')
+    .description("replace a volume's content with a snapshot")
+    .argument('<volume>', 'name')
+    .argument('[snapshot]', 'id; the newest by default')
+    .option('-d, --detach', 'do not wait for the restore')
+    .addOption(yesOption())
+    .action(async (name: string, snapshot: string | undefined, flags: RestoreFlags) => {
+      const { runVolumeRestore } = await import('./commands/volume-backups.ts');
+      await run((context, signal) => runVolumeRestore(context, { name, snapshot, flags }, signal));
+    });
+  group
+    .command('dump')
+    .description('print the output of shoal.backup.command that a snapshot holds')
+    .argument('<volume>', 'name or host path')
+    .argument('[snapshot]', 'id; the newest by default')
+    .action(async (name: string, snapshot: string | undefined) => {
+      const { runVolumeDump } = await import('./commands/volume-backups.ts');
+      await run((context, signal) => runVolumeDump(context, { name, snapshot }, signal));
+    });
+}
+
+function addRepositoryVerbs(group: Command, run: RunBody): void {
+  group
+    .command('set')
+    .description('check a location for backups, and store it with its credentials')
+    .argument('<location>', 'a restic repository such as s3:HOST/BUCKET, or an absolute path')
+    .option(
+      '--password-file <file>',
+      'read the master password from a file, or from standard input for -; by default the stored one is kept, or one is generated',
+    )
+    .option('--replace-password', 'allow a master password that differs from the stored one')
+    .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
+    .option('--env-file <file>', 'read such variables from a file', collect)
+    .option(
+      '--cluster-schedule <cron>',
+      "when to back up the cluster's state and its pushed images, in UTC, or none",
+    )
+    .action(async (location: string, flags: RepositoryFlags) => {
+      const { runRepositorySet } = await import('./commands/volume-repository.ts');
+      await run((context, signal) => runRepositorySet(context, { location, flags }, signal));
+    });
+  group
+    .command('show')
+    .description('show the location, without passwords')
+    .addOption(jsonOption())
+    .action(async (flags: { readonly json?: boolean }) => {
+      const { runRepositoryShow } = await import('./commands/volume-repository.ts');
+      await run((context, signal) => runRepositoryShow(context, flags, signal));
+    });
+}

@@ -1,0 +1,267 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import type { VolumeBackupApi } from '../../../common/ports/volume-backup-api.ts';
+import { encodeBase64 } from '../../../common/pure/base64.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import type {
+  BackupRepositoryInfo,
+  BackupStatus,
+  RestoreRequest,
+  RestoreResponse,
+  SetRepositoryRequest,
+  SetRepositoryResponse,
+  VolumeSnapshot,
+} from '../../../proto/http/volume-backups.ts';
+import {
+  backupRepository,
+  backupSources,
+  retentionInForce,
+  storedBackups,
+} from '../../homes/backups.ts';
+import { readVolume } from '../../homes/changes.ts';
+import { homeNode, isReporting, nodeName } from '../../homes/copies.ts';
+import { cleanPath, describeVolume } from '../../homes/policy.ts';
+import { formatRetention } from '../../homes/retention.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { NodeBackupClient } from '../../volumes/backup/node-client.ts';
+import {
+  jobNodeOf,
+  NodeJobs,
+  requireStorage,
+  type NodeJobParts,
+} from '../../volumes/backup/node-jobs.ts';
+import { clusterRepository } from '../../volumes/backup/repositories.ts';
+import type { CaParts } from '../ca-update.ts';
+import { findNode } from '../node.ts';
+import { submitChange, type SubmitParts } from '../submit.ts';
+import { backupStatus, snapshotView } from './backup-views.ts';
+import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';
+import { findSnapshot, planRestore, restoreOps } from './restore-plan.ts';
+
+const passwordBytes = 24;
+
+interface BackupControlParts extends SubmitParts {
+  readonly ca: CaParts;
+  readonly calendar: Calendar;
+  readonly wallMs: () => number;
+  /** This manager's node. Without it, the leader's node runs the jobs that belong to no home. */
+  readonly nodeId?: string;
+  readonly leaderNodeId: () => string;
+}
+
+/** The use cases of volume backups on one manager. */
+export class BackupControl implements VolumeBackupApi {
+  readonly #parts: BackupControlParts;
+  readonly #jobParts: NodeJobParts;
+
+  constructor(parts: BackupControlParts, streams: StreamOpener) {
+    this.#parts = parts;
+    const { proposer, ca } = parts;
+    const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
+    this.#jobParts = { proposer, streams, sha256, clock: ca.clock };
+  }
+
+  async repository({ signal }: RequestContext): Promise<BackupRepositoryInfo> {
+    await this.#parts.proposer.barrier(signal);
+    const { location, environment, clusterSchedule } = requireStorage(this.#view);
+    return {
+      Location: shownLocation(location),
+      Environment: [...environment.keys()].toSorted(),
+      Cluster: {
+        ...backupStatus(backupRepository(this.#view)?.backups),
+        Schedule: clusterSchedule,
+      },
+    };
+  }
+
+  async setRepository(
+    context: RequestContext,
+    request: SetRepositoryRequest,
+  ): Promise<SetRepositoryResponse> {
+    const { proposer, ca, calendar, refusal } = this.#parts;
+    await proposer.barrier(context.signal);
+    // The check creates a repository, which must not be left with a password that was never stored.
+    const refused = hasFeature(this.#view, 'volumes') ? refusal?.() : levelTooLow();
+    if (refused !== undefined) throw refused;
+    const row = backupRepository(this.#view);
+    const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
+    const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
+    const spec = repositorySpec(request, given);
+    const isGenerated = spec.masterPassword === generated;
+    await this.#check(spec, isGenerated, context.signal);
+    const facet = { ...homeOf.backupRepositorySpec, key: backupRepositoryId };
+    const value = newBackupRepository({ id: backupRepositoryId, spec });
+    const op = row
+      ? putOp(facet, { kind: 'backupRepositorySpec', value: spec })
+      : createOp({ kind: 'backupRepository', value });
+    await submitChange(this.#parts, context, () => {
+      if (backupRepository(this.#view)?.specVersion !== row?.specVersion)
+        throw new ShoalError('conflict', 'the repository was changed in the meantime; try again');
+      const reads = [readOf(facet, row?.specVersion ?? 0)];
+      return { reason: 'volume repository set', reads, claims: [], ops: [op], result: undefined };
+    });
+    return {
+      Location: shownLocation(spec.location),
+      GeneratedPassword: isGenerated ? generated : undefined,
+      Warnings: repositoryWarnings(spec, row?.spec),
+    };
+  }
+
+  async status({ signal }: RequestContext, given: string): Promise<BackupStatus> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    const volume = volumeRow(this.#view, name);
+    if (volume === undefined) throw noHome(name);
+    const keep = retentionInForce(volume, backupSources(this.#view).get(name) ?? []);
+    return { ...backupStatus(volume.backups), Keep: formatRetention(keep) };
+  }
+
+  request(context: RequestContext, given: string): Promise<BackupStatus> {
+    const name = cleanPath(given);
+    return submitChange(this.#parts, context, (view) => {
+      requireStorage(view);
+      const stored = volumeRow(view, name) && storedBackups(view, name);
+      if (stored === undefined) throw noHome(name);
+      const state = { ...stored.state, requested: stored.state.requested + 1 };
+      const reason = reasonWith('backup requested', name);
+      const ops = [stored.put(state)];
+      return { reason, reads: [stored.read], claims: [], ops, result: backupStatus(state) };
+    });
+  }
+
+  async snapshots({ signal }: RequestContext, given: string): Promise<readonly VolumeSnapshot[]> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    return (await this.#list(this.#readerOf(name), name, signal)).map(snapshotView);
+  }
+
+  async restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
+    const { Name: name, Snapshot: ref, To: to } = request;
+    await this.#parts.proposer.barrier(context.signal);
+    const target = { name, to, ownNodeId: this.#ownNodeId };
+    const { node, consequences } = planRestore(this.#view, target);
+    // The destination lists, which shows that it can read the repository before anything changes.
+    const snapshots = await this.#list(node, name, context.signal);
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
+    const id = request.DryRun ? '' : this.#parts.newSetId();
+    if (!request.DryRun) {
+      await submitChange(this.#parts, context, (view) => {
+        const plan = planRestore(view, { ...target, to: node.id });
+        const fields = { id, snapshot: snapshot.id, startedAtMs: this.#nowMs };
+        return {
+          reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
+          reads: readVolume(view, name),
+          claims: [],
+          ops: restoreOps(view, plan, fields),
+          result: undefined,
+        };
+      });
+    }
+    const Snapshot = snapshotView(snapshot);
+    return {
+      Name: name,
+      Node: nodeName(node),
+      Snapshot,
+      Consequences: consequences,
+      OperationID: id,
+    };
+  }
+
+  async dump(
+    { signal }: RequestContext,
+    { name: given, ref }: { readonly name: string; readonly ref: string },
+    reading: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    const node = this.#readerOf(name);
+    const snapshots = await this.#list(node, name, signal);
+    const { id } = findSnapshot(snapshots, { name, ref, content: 'command' });
+    const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
+    return await jobs.run(async (client) => client.dump(id, reading), signal);
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  get #nowMs(): number {
+    return Math.max(this.#view.clusterMs, Math.floor(this.#parts.wallMs()));
+  }
+
+  get #ownNodeId(): string {
+    return this.#parts.nodeId ?? this.#parts.leaderNodeId();
+  }
+
+  /** The node that reads a volume's repository: its home, or else this manager, which has the master password anyway. */
+  #readerOf(name: string): NodeRow {
+    const volume = volumeRow(this.#view, name);
+    const home = volume && homeNode(this.#view, volume);
+    return isReporting(home) ? home : findNode(this.#view, this.#ownNodeId);
+  }
+
+  #list(node: NodeRow, name: string, signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
+    const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
+    return this.#query(jobs, (client, inner) => client.snapshots(inner), signal);
+  }
+
+  /** Opens or creates the cluster's own repository. It shows whether the master password is that of the location. */
+  async #check(
+    spec: BackupRepositorySpec,
+    isGenerated: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const node = jobNodeOf(findNode(this.#view, this.#ownNodeId));
+    const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec, this.#jobParts.sha256));
+    try {
+      await this.#query(jobs, (client, inner) => client.check({ create: true }, inner), signal);
+    } catch (error) {
+      if (!isShoalError(error, 'permissionDenied')) throw error;
+      const cause = isGenerated ? 'the location already holds backups' : error.message;
+      throw new ShoalError(
+        'failedPrecondition',
+        `${cause}: give the master password of those backups with --password-file, or choose another location`,
+      );
+    }
+  }
+
+  /** Runs a job for which a client waits. */
+  #query<Result>(
+    jobs: NodeJobs,
+    job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    const { clock } = this.#jobParts;
+    const durationMs = limits.backupQueryMs;
+    const error = (): Error =>
+      new ShoalError('unavailable', `the repository did not respond within ${durationMs / 1000} s`);
+    return withDeadline({ clock, durationMs, signal, error }, (inner) =>
+      jobs.run((client) => job(client, inner), inner),
+    );
+  }
+}
+
+function noHome(name: string): ShoalError {
+  return new ShoalError(
+    'notFound',
+    `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls", and the label shoal.volumes`,
+  );
+}
+
+function levelTooLow(): ShoalError {
+  return new ShoalError(
+    'levelTooLow',
+    'backups need a newer version of Shoal on every manager: upgrade all managers, then try again',
+  );
+}

@@ -1,0 +1,189 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import {
+  newVolume,
+  newVolumeHome,
+  newVolumeOperation,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
+import { activeOperation, putOperation, setHome } from '../../homes/changes.ts';
+import {
+  copiesOf,
+  copyOn,
+  homeName,
+  homeNode,
+  isReporting,
+  nodeName,
+  standingOf,
+} from '../../homes/copies.ts';
+import { isBound } from '../../homes/mounts.ts';
+import { isHostPath } from '../../homes/policy.ts';
+import { slotsUsing, volumeGroup, volumeRow } from '../../homes/users.ts';
+import { createOp } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../node.ts';
+
+export interface RestoreTarget {
+  readonly name: string;
+  /** The node that replaces a lost home, or empty. */
+  readonly to: string;
+  /** Gets a volume of which no node has a copy, unless `to` is given. */
+  readonly ownNodeId: string;
+}
+
+/** Where a snapshot would go, and what that would do. */
+export interface RestorePlan {
+  readonly name: string;
+  readonly node: NodeRow;
+  /** True if the node's copy is the one in use, and false if the node becomes the home only on success. */
+  readonly isInPlace: boolean;
+  readonly consequences: readonly string[];
+}
+
+/** @throws ShoalError `failedPrecondition` with the way out, `invalidArgument`, `conflict`, `notFound` */
+export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan {
+  const { name } = target;
+  if (isHostPath(name))
+    refuse(`Shoal never overwrites a host path: restore ${name} with restic itself`);
+  if (!/^[A-Za-z\d][\w.-]+$/.test(name))
+    throw new ShoalError('invalidArgument', `${JSON.stringify(name)} is not a volume's name`);
+  const row = volumeRow(view, name);
+  if (activeOperation(row) !== undefined)
+    throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
+  const node = destination(view, target);
+  if (!isReporting(node)) refuse(`node ${nodeName(node)} or its Docker Engine is not available`);
+  const slots = slotsUsing(view, name);
+  const services = [...new Set(slots.map(({ service }) => service.current.spec.name))].join(', ');
+  const holders = row ? [row.home.nodeId] : copiesOf(view, name).map((copy) => copy.node.id);
+  const isInPlace = holders.length === 1 && holders[0] === node.id;
+  const consequences = isInPlace
+    ? [
+        `The content of volume ${name} on ${nodeName(node)} is replaced. Everything written since the snapshot is lost.`,
+        ...(services === '' ? [] : [`The tasks of ${services} stop for a moment.`]),
+      ]
+    : recoveryConsequences(view, row, { name, node });
+  if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
+    consequences.push('Per-node tasks on other nodes keep their own copies.');
+  return { name, node, isInPlace, consequences };
+}
+
+function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): NodeRow {
+  if (to !== '') return findNode(view, to);
+  const recover = `run "shoal volume recover ${name} --to NODE --from backup"`;
+  const row = volumeRow(view, name);
+  if (row !== undefined) {
+    const home = homeNode(view, row);
+    if (isReporting(home)) return home;
+    refuse(`the home of volume ${name}, ${homeName(view, row)}, is not available: ${recover}`);
+  }
+  const [first, ...others] = copiesOf(view, name);
+  if (others.length > 0) refuse(`volume ${name} has no home, and several copies: ${recover}`);
+  return first?.node ?? findNode(view, ownNodeId);
+}
+
+function recoveryConsequences(
+  view: StoreView,
+  row: VolumeRow | undefined,
+  { name, node }: Pick<RestorePlan, 'name' | 'node'>,
+): string[] {
+  const to = nodeName(node);
+  const lines = [`Node ${to} becomes the home of volume ${name}.`];
+  const copy = copyOn(node, name);
+  if (row === undefined) {
+    if (copy?.empty !== false) return lines;
+    refuse(
+      `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${name} ${to}" and then "shoal volume restore ${name}"`,
+    );
+  }
+  const from = homeName(view, row);
+  if (isReporting(homeNode(view, row))) {
+    refuse(
+      `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${name}" or "shoal volume move ${name} ${to}"`,
+    );
+  }
+  if (copy?.empty === false && standingOf(row, copy) === 'diverged') {
+    refuse(
+      `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${name} --node ${to}"`,
+    );
+  }
+  if (copy?.empty === false) lines.push(`The stale copy on ${to} is replaced.`);
+  if (row.home.nodeId !== '') {
+    lines.push(
+      `Everything written since the snapshot is lost, unless ${from} returns. Its copy is then kept as diverged.`,
+    );
+  }
+  const others = volumeGroup(view, row).filter(({ id }) => id !== name);
+  if (others.length > 0) {
+    const names = others.map(({ id }) => id).join(', ');
+    lines.push(`Its services wait until you have also recovered ${names} to ${to}.`);
+  }
+  return lines;
+}
+
+/** Begins the restore. The caller reads the volume with `readVolume`. */
+export function restoreOps(
+  view: StoreView,
+  { name, node, isInPlace }: RestorePlan,
+  fields: { readonly id: string; readonly snapshot: string; readonly startedAtMs: number },
+): readonly Op[] {
+  const operation = newVolumeOperation({
+    ...fields,
+    kind: VolumeOperationKind.operationRestore,
+    state: VolumeOperationState.operationPreparing,
+    toNodeId: node.id,
+  });
+  if (volumeRow(view, name) !== undefined) return [putOperation(name, operation)];
+  if (isInPlace)
+    return [setHome(view, name, node, fields.startedAtMs), putOperation(name, operation)];
+  // Until the restore succeeds the home is no node, so that no task starts on an empty volume.
+  const home = newVolumeHome({
+    nodeName: '(none)',
+    generation: 1,
+    lineage: `${view.clusterId() ?? ''}-${fields.startedAtMs}`,
+    sinceMs: fields.startedAtMs,
+  });
+  return [createOp({ kind: 'volume', value: newVolume({ id: name, home, operation }) })];
+}
+
+export interface SnapshotQuery {
+  readonly name: string;
+  /** An id or a prefix of it. Empty or `latest` for the newest with this content. */
+  readonly ref: string;
+  readonly content: 'files' | 'command';
+}
+
+/** @throws ShoalError `notFound`, `invalidArgument`, `failedPrecondition` for a snapshot with other content */
+export function findSnapshot(
+  snapshots: readonly BackupSnapshot[],
+  { name, ref, content }: SnapshotQuery,
+): BackupSnapshot {
+  const fits = ({ fileName }: BackupSnapshot): boolean =>
+    (fileName === '') === (content === 'files');
+  const isLatest = ref === '' || ref === 'latest';
+  const named = snapshots.filter(({ id }) => isLatest || id.startsWith(ref.toLowerCase()));
+  if (named.length === 0) {
+    const which = isLatest ? '' : ` ${ref}`;
+    throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}`);
+  }
+  if (named.length > 1 && !isLatest)
+    throw new ShoalError(
+      'invalidArgument',
+      `several snapshots start with ${ref}: give more digits`,
+    );
+  return (
+    named.findLast(fits) ??
+    refuse(
+      content === 'files'
+        ? `the snapshot holds the output of a command, not the volume's files: get it with "shoal volume dump ${name}", and load it into the service`
+        : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${name}"`,
+    )
+  );
+}
+
+function refuse(message: string): never {
+  throw new ShoalError('failedPrecondition', message);
+}

@@ -1,0 +1,232 @@
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { Table, VolumeOperationKind, type BackupState } from '../../../proto/gen/objects.ts';
+import {
+  afterAttempt,
+  backupRepository,
+  backupSources,
+  clusterTarget,
+  nextAttemptMs,
+  retentionInForce,
+  storedBackups,
+  withSchedule,
+  type Attempt,
+  type Taken,
+} from '../../homes/backups.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import { formatRetention } from '../../homes/retention.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../plan/timeline/reasons.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { OperationRunner } from '../operation.ts';
+import type { VolumeKeeperParts } from '../volume-keeper.ts';
+import { LeaderWriter, type Write } from './leader-writer.ts';
+import type { NodeJobParts } from './node-jobs.ts';
+import { VolumeBackups } from './volume-backups.ts';
+
+/** The longest sleep, so that a step of the wall clock delays no backup for long. */
+const sleepMaxMs = 60_000;
+/** A scheduled backup waits this long after a move or a restore, so that the tasks have started and the client has seen its end. */
+const settleMs = 30_000;
+
+const watched: ReadonlySet<Table> = new Set([
+  Table.volumes,
+  Table.services,
+  Table.backupRepositories,
+]);
+
+export interface BackupSchedulerParts
+  extends Omit<VolumeKeeperParts, 'runners' | 'channelTo'>, Omit<NodeJobParts, 'proposer'> {
+  readonly calendar: Calendar;
+  /** Takes one backup of the cluster's own state. It throws a `ShoalError` with a message for users. */
+  readonly backUpCluster?: (signal: AbortSignal) => Promise<Taken>;
+}
+
+/** A volume, or the cluster itself, with the schedule that it should have. */
+interface Target {
+  readonly name: string;
+  readonly schedule: string;
+  readonly volume: VolumeRow | undefined;
+}
+
+/** Starts the backups that are due or that users have asked for, and stores their results, during one leader term. */
+export class BackupScheduler {
+  /** The runner of `operationBackup`. */
+  readonly runner: OperationRunner = (run, signal) => this.#volumes.runOperation(run, signal);
+  readonly #parts: BackupSchedulerParts;
+  readonly #writer: LeaderWriter;
+  readonly #volumes: VolumeBackups;
+  readonly #changed = new Wakeup();
+  readonly #running = new Set<string>();
+
+  constructor(parts: BackupSchedulerParts, term: number) {
+    this.#parts = parts;
+    this.#writer = new LeaderWriter(parts, term);
+    this.#volumes = new VolumeBackups({
+      ...parts,
+      writer: this.#writer,
+      volumesChanged: this.#changed,
+      newOperationId: parts.newSetId,
+    });
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const wake = (events?: readonly StoreEvent[]): void => {
+      if (events?.some(({ table }) => watched.has(table)) ?? true) this.#changed.notify();
+    };
+    const unsubscribe = this.#parts.subscribe(wake, wake);
+    try {
+      await using group = new TaskGroup(signal);
+      group.spawn('backup schedule', async (inner) => {
+        while (!inner.aborted) {
+          for (const target of this.#targets()) await this.#storeSchedule(target, inner);
+          await this.#sleepUntil(this.#startDue(group), inner);
+        }
+      });
+      await group.settle();
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  /** Lists what has or needs a stored state. */
+  #targets(): readonly Target[] {
+    const volumes = this.#view.rows(Table.volumes);
+    const sources = volumes.length === 0 ? undefined : backupSources(this.#view);
+    const schedule = backupRepository(this.#view)?.spec.clusterSchedule;
+    return [
+      ...(schedule === undefined ? [] : [{ name: clusterTarget, schedule, volume: undefined }]),
+      ...volumes
+        .map((volume) => {
+          const [source] = sources?.get(volume.id) ?? [];
+          return { name: volume.id, schedule: source?.schedule ?? '', volume };
+        })
+        .filter((target) => target.schedule !== '' || target.volume.backups !== undefined),
+    ];
+  }
+
+  async #storeSchedule({ name, schedule }: Target, signal: AbortSignal): Promise<void> {
+    const { calendar } = this.#parts;
+    const change = (state: BackupState): BackupState | undefined =>
+      state.schedule === schedule
+        ? undefined
+        : withSchedule(state, schedule, { calendar, nowMs: this.#writer.nowMs });
+    await this.#update({ name, action: 'backup schedule' }, change, signal);
+  }
+
+  /** Starts the attempts that are due, the longest overdue first. Returns when the next one is. */
+  #startDue(group: TaskGroup): number {
+    if (backupRepository(this.#view) === undefined) return Infinity;
+    const waiting = this.#targets()
+      .filter(({ name }) => !this.#running.has(name))
+      .map((target) => ({ target, atMs: this.#startMs(target) }))
+      .filter(({ atMs }) => atMs < Infinity)
+      .toSorted((left, right) => left.atMs - right.atMs);
+    for (const { target, atMs } of waiting) {
+      if (atMs > this.#writer.nowMs) return atMs;
+      const isBegun = activeOperation(target.volume) !== undefined;
+      if (!isBegun && this.#running.size >= limits.volumeBackups) continue;
+      this.#running.add(target.name);
+      group.spawn('backup', async (signal) => {
+        await this.#attempt(target, signal);
+        this.#running.delete(target.name);
+        this.#changed.notify();
+      });
+    }
+    return Infinity;
+  }
+
+  #startMs({ name, volume }: Target): number {
+    const active = activeOperation(volume);
+    if (active !== undefined)
+      return active.kind === VolumeOperationKind.operationBackup ? 0 : Infinity;
+    const state = storedBackups(this.#view, name)?.state;
+    const atMs = state === undefined ? Infinity : nextAttemptMs(state, this.#parts.calendar);
+    const last = volume?.operation;
+    if (atMs === 0 || last === undefined || last.kind === VolumeOperationKind.operationBackup)
+      return atMs;
+    return Math.max(atMs, last.endedAtMs + settleMs);
+  }
+
+  async #sleepUntil(atMs: number, signal: AbortSignal): Promise<void> {
+    if (atMs === Infinity) return await this.#changed.wait(signal);
+    const durationMs = Math.min(Math.max(atMs - this.#writer.nowMs, 1), sleepMaxMs);
+    await withDeadline({ clock: this.#parts.clock, durationMs, signal }, (inner) =>
+      this.#changed.wait(inner),
+    );
+  }
+
+  async #attempt(target: Target, signal: AbortSignal): Promise<void> {
+    const { name, volume } = target;
+    const served = storedBackups(this.#view, name)?.state.requested ?? 0;
+    const result = await this.#take(target, signal);
+    const hasFailed = typeof result === 'string';
+    if (hasFailed && volume !== undefined && wasInterrupted(this.#view, volume)) return;
+    const attempt: Attempt = { served, result, endedAtMs: this.#writer.nowMs };
+    const change = (state: BackupState): BackupState | undefined => {
+      // The write is repeated if its outcome is unknown.
+      if ([state.failedAtMs, state.success?.atMs].includes(attempt.endedAtMs))
+        if (state.served >= served) return undefined;
+      const next = afterAttempt(state, attempt, this.#parts.calendar);
+      const row = volumeRow(this.#view, name);
+      if (hasFailed || row === undefined) return next;
+      const sources = backupSources(this.#view).get(name) ?? [];
+      return { ...next, keep: formatRetention(retentionInForce(row, sources)) };
+    };
+    const action = hasFailed ? 'backup failed' : 'backup stored';
+    await this.#update({ name, action }, change, signal);
+  }
+
+  async #take({ name, volume }: Target, signal: AbortSignal): Promise<Attempt['result']> {
+    const { clock, log, backUpCluster } = this.#parts;
+    const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
+    try {
+      return await withDeadline(
+        { clock, durationMs: limits.backupRunMs, signal, error },
+        (inner) => {
+          if (volume !== undefined) return this.#volumes.take(volume, inner);
+          if (backUpCluster !== undefined) return backUpCluster(inner);
+          throw new ShoalError('notImplemented', 'this manager cannot back up the cluster');
+        },
+      );
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause)) throw cause;
+      log.at('warn', 'a backup failed', { name, error: cause });
+      return cause.message;
+    }
+  }
+
+  /** Replaces a stored state, unless `change` returns undefined. */
+  async #update(
+    { name, action }: { readonly name: string; readonly action: string },
+    change: (state: BackupState) => BackupState | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const compute = (view: StoreView): Write | undefined => {
+      const stored = storedBackups(view, name);
+      const next = stored && change(stored.state);
+      return stored && next && { reads: [stored.read], ops: [stored.put(next)] };
+    };
+    const reason = reasonWith(action, name === clusterTarget ? 'the cluster' : name);
+    await this.#writer.write(reason, compute, signal);
+  }
+}
+
+/** True when a move or a restore has taken the volume from a backup, which then starts again without counting as failed. */
+function wasInterrupted(view: StoreView, before: VolumeRow): boolean {
+  const now = volumeRow(view, before.id);
+  const active = activeOperation(now);
+  if (active !== undefined && active.kind !== VolumeOperationKind.operationBackup) return true;
+  return now?.home.generation !== before.home.generation;
+}

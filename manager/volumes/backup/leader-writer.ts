@@ -1,0 +1,50 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { SetId } from '../../../common/pure/ids.ts';
+import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import type { StoreView } from '../../store/view.ts';
+
+const retryMs = 1000;
+
+export interface LeaderWriterParts {
+  readonly proposer: ProposerPort;
+  readonly newSetId: () => SetId;
+  readonly clock: Clock;
+}
+
+export interface Write {
+  readonly reads: readonly Read[];
+  readonly ops: readonly Op[];
+}
+
+/** Commits the change sets of backups during one leader term. */
+export class LeaderWriter {
+  readonly #parts: LeaderWriterParts;
+  readonly #term: number;
+
+  constructor(parts: LeaderWriterParts, term: number) {
+    this.#parts = parts;
+    this.#term = term;
+  }
+
+  /** The cluster's time. The stored one advances only with change sets. */
+  get nowMs(): number {
+    return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
+  }
+
+  /** Computes and submits a change set, until one is applied or `compute` returns undefined. */
+  async write(
+    reason: string,
+    compute: (view: StoreView) => Write | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { proposer, clock, newSetId } = this.#parts;
+    const actor = { kind: 'controller', name: 'backups' } as const;
+    for (; ; await clock.sleep(retryMs, signal)) {
+      const write = compute(proposer.view);
+      if (write === undefined) return;
+      const set = { ...write, id: newSetId(), term: this.#term, actor, reason, traceId: '' };
+      if ((await proposer.submit({ ...set, claims: [] }, signal)).kind === 'done') return;
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import type { ResticRepository } from '../../../proto/gen/backups.ts';
+import { NodeState, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import { backupRepository } from '../../homes/backups.ts';
+import { nodeName } from '../../homes/copies.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { NodeBackupClient } from './node-client.ts';
+import { volumeRepository, type Sha256 } from './repositories.ts';
+
+const retryMs = 1000;
+
+export interface NodeJobParts {
+  readonly proposer: Pick<ProposerPort, 'view'>;
+  readonly streams: StreamOpener;
+  readonly sha256: Sha256;
+  readonly clock: Clock;
+}
+
+/** The node that runs a job, with its name for the case that it was removed. */
+export interface JobNode {
+  readonly nodeId: string;
+  readonly nodeName: string;
+}
+
+/** @throws ShoalError `failedPrecondition` if the cluster has no repository */
+export function requireStorage(view: StoreView): BackupRepositorySpec {
+  const row = backupRepository(view);
+  if (row !== undefined) return row.spec;
+  throw new ShoalError(
+    'failedPrecondition',
+    'the cluster has no backup repository: run "shoal volume repository set LOCATION"',
+  );
+}
+
+export function jobNodeOf(node: NodeRow): JobNode {
+  return { nodeId: node.id, nodeName: nodeName(node) };
+}
+
+/** Runs restic jobs on one node and one repository. Its errors name the node. */
+export class NodeJobs {
+  readonly #parts: NodeJobParts;
+  readonly #node: JobNode;
+  readonly #client: NodeBackupClient;
+
+  constructor(parts: NodeJobParts, node: JobNode, repository: ResticRepository) {
+    this.#parts = parts;
+    this.#node = node;
+    this.#client = new NodeBackupClient(parts.streams, node.nodeId, repository);
+  }
+
+  /** The jobs of a volume's repository. @throws ShoalError `failedPrecondition` if the cluster has none */
+  static ofVolume(parts: NodeJobParts, node: JobNode, name: string): NodeJobs {
+    const storage = requireStorage(parts.proposer.view);
+    return new NodeJobs(parts, node, volumeRepository(storage, name, parts.sha256));
+  }
+
+  /**
+   * @param retryForMs how long after the start a job that could not reach the node is repeated. The
+   *   node's session may be moving to another manager.
+   */
+  async run<Result>(
+    job: (client: NodeBackupClient) => Promise<Result>,
+    signal: AbortSignal,
+    retryForMs = 0,
+  ): Promise<Result> {
+    const { clock } = this.#parts;
+    const untilMs = clock.nowMs() + retryForMs;
+    for (; ; await clock.sleep(retryMs, signal)) {
+      const name = this.#requireNode();
+      try {
+        return await job(this.#client);
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!isShoalError(error)) throw error;
+        const isTransient = ['unavailable', 'timeout', 'tooBusy'].includes(error.code);
+        if (isTransient && clock.nowMs() < untilMs) continue;
+        const code = isTransient ? 'unavailable' : error.code;
+        throw new ShoalError(code, `node ${name}: ${error.message}`, { cause: error });
+      }
+    }
+  }
+
+  /** Returns the node's name. */
+  #requireNode(): string {
+    const node = this.#parts.proposer.view.node(asId<'node'>(this.#node.nodeId));
+    if (node === undefined)
+      throw new ShoalError('unavailable', `node ${this.#node.nodeName} was removed`);
+    const name = nodeName(node);
+    if (node.status.state === NodeState.nodeDown)
+      throw new ShoalError('unavailable', `node ${name} is down`);
+    if (node.status.description?.capabilities.includes(Capability.volumes) === false)
+      throw new ShoalError('notImplemented', `node ${name} runs an older release: upgrade it`);
+    return name;
+  }
+}

@@ -1,0 +1,71 @@
+import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import { slotsUsing, volumeRow } from '../../homes/users.ts';
+import { nodeNameOf } from '../../plan/names.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { OperationRunner } from '../operation.ts';
+import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+
+const stageRetryMs = 10_000;
+/** Long, because a swap whose response was lost may have happened, and only a repetition tells. */
+const swapRetryMs = 60_000;
+const discardMs = 30_000;
+
+interface RestoreParts extends NodeJobParts {
+  readonly log: Log;
+}
+
+/**
+ * Runs `operationRestore`: the node fills a new directory while the tasks run, and swaps it in once
+ * they have stopped. A recovery on another node does not wait for the tasks of the lost home.
+ *
+ * @param leadership aborts when the term ends. The next leader then continues with the staged directory.
+ */
+export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
+  return async (run, signal) => {
+    const { id: operationId, toNodeId: nodeId, snapshot } = run.operation;
+    for (const { id: name, home } of run.volumes) {
+      const { view } = parts.proposer;
+      const jobs = NodeJobs.ofVolume(parts, { nodeId, nodeName: nodeNameOf(view, nodeId) }, name);
+      const { lineage, generation } = home;
+      const recover = home.nodeId !== nodeId;
+      const labels = volumeLabels(view, name);
+      const job = { name, lineage, generation, operationId, snapshot, recover, labels };
+      try {
+        await jobs.run((client) => client.restore('stage', job, signal), signal, stageRetryMs);
+        if (!recover) await run.stopTasks();
+        await jobs.run((client) => client.restore('swap', job, signal), signal, swapRetryMs);
+      } catch (error) {
+        const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
+        if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);
+        throw error;
+      }
+    }
+  };
+}
+
+async function discard(
+  { clock, log }: RestoreParts,
+  { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await withDeadline({ clock, durationMs: discardMs, signal }, (inner) =>
+      jobs.run((client) => client.restore('discard', job, inner), inner),
+    );
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    log.at('warn', 'cannot remove the files of a failed restore', { name: job.name, error });
+  }
+}
+
+/** The labels with which a task would have created the volume, such as its stack's name. */
+function volumeLabels(view: StoreView, name: string): ReadonlyMap<string, string> {
+  const mounts = slotsUsing(view, name).flatMap(
+    ({ service }) => service.current.spec.task?.container?.mounts ?? [],
+  );
+  return mounts.find(({ source }) => source === name)?.volumeLabels ?? new Map();
+}

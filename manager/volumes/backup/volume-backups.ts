@@ -1,0 +1,159 @@
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import type { Wakeup } from '../../../common/run/wakeup.ts';
+import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
+import {
+  TaskState,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
+import {
+  backupSources,
+  retentionInForce,
+  type BackupSource,
+  type Taken,
+} from '../../homes/backups.ts';
+import { activeOperation, beginOperation, readVolume } from '../../homes/changes.ts';
+import { tasksMounting, volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../plan/timeline/reasons.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { OperationRun } from '../operation.ts';
+import type { LeaderWriter, Write } from './leader-writer.ts';
+import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+
+const retryForMs = 10_000;
+
+export interface VolumeBackupsParts extends NodeJobParts {
+  readonly writer: LeaderWriter;
+  /** Is notified when a volume's row changes. */
+  readonly volumesChanged: Wakeup;
+  readonly newOperationId: () => string;
+}
+
+/** Takes single backups of volumes, in the mode that their services ask for, during one leader term. */
+export class VolumeBackups {
+  readonly #parts: VolumeBackupsParts;
+  /** What `runOperation` has stored for a waiting `take`, by the volume's name. */
+  readonly #stopped = new Map<string, { readonly id: string; readonly result: BackupResult }>();
+
+  constructor(parts: VolumeBackupsParts) {
+    this.#parts = parts;
+  }
+
+  /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then applies the retention. */
+  async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
+    const [snapshot] = (await this.#backUp(volume, signal)).snapshots;
+    if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
+    const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes };
+    try {
+      await this.#forget(volume.id, signal);
+      return taken;
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      const warning = `the snapshot is stored, but older ones were not removed: ${error.message}`;
+      return { ...taken, warning };
+    }
+  }
+
+  /** The runner of `operationBackup`: one pass while the tasks run, and one after they have stopped. */
+  async runOperation(run: OperationRun, signal: AbortSignal): Promise<void> {
+    const { id, state } = run.operation;
+    const error = (): Error =>
+      new ShoalError('timeout', 'the tasks were stopped for too long, so the backup was given up');
+    const limit = { clock: this.#parts.clock, durationMs: limits.backupStoppedMs, signal, error };
+    for (const volume of run.volumes) {
+      const { warmSnapshotId = '' } =
+        state === VolumeOperationState.operationPreparing
+          ? await this.#pass(volume, { pass: BackupPass.passWarm }, signal)
+          : {};
+      await run.stopTasks();
+      const result = await withDeadline(limit, (inner) =>
+        this.#pass(volume, { pass: BackupPass.passStopped, warmSnapshotId }, inner),
+      );
+      this.#stopped.set(volume.id, { id, result });
+    }
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  async #backUp(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
+    const begun = activeOperation(volume);
+    if (begun !== undefined) return await this.#awaitOperation(volume.id, begun.id, signal);
+    const [source] = backupSources(this.#view).get(volume.id) ?? [];
+    if (source?.mode === 'stop')
+      return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
+    const job =
+      source?.mode === 'command'
+        ? commandJob(this.#view, volume, source)
+        : { pass: BackupPass.passPause };
+    return await this.#pass(volume, job, signal);
+  }
+
+  #pass(
+    { id: name, home }: VolumeRow,
+    fields: Partial<BackUpVolumeJob>,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    const job = { name, lineage: home.lineage, generation: home.generation, ...fields };
+    const jobs = NodeJobs.ofVolume(this.#parts, home, name);
+    return jobs.run((client) => client.backUp(job, signal), signal, retryForMs);
+  }
+
+  /** Returns the id of the new operation, which is not stored if another one came first. */
+  async #begin(name: string, signal: AbortSignal): Promise<string> {
+    const { writer, newOperationId } = this.#parts;
+    const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
+    const begin = (view: StoreView): Write | undefined => {
+      const row = volumeRow(view, name);
+      if (row === undefined || activeOperation(row) || row.operation?.id === fields.id)
+        return undefined;
+      const ops = beginOperation([row], { ...fields, startedAtMs: writer.nowMs });
+      return { reads: readVolume(view, name), ops };
+    };
+    await writer.write(reasonWith('volume backup', name), begin, signal);
+    return fields.id;
+  }
+
+  async #awaitOperation(name: string, id: string, signal: AbortSignal): Promise<BackupResult> {
+    while (activeOperation(volumeRow(this.#view, name))?.id === id)
+      await this.#parts.volumesChanged.next(signal);
+    const stored = this.#stopped.get(name);
+    this.#stopped.delete(name);
+    if (stored?.id === id) return stored.result;
+    const operation = volumeRow(this.#view, name)?.operation;
+    const cause = operation?.id === id ? operation.error : '';
+    throw new ShoalError('cancelled', cause || 'another operation on the volume came first');
+  }
+
+  async #forget(name: string, signal: AbortSignal): Promise<void> {
+    const volume = volumeRow(this.#view, name);
+    // A restore may need a snapshot that the retention would remove.
+    if (volume === undefined || activeOperation(volume) !== undefined) return;
+    const keep = retentionInForce(volume, backupSources(this.#view).get(name) ?? []);
+    if (keep === 'all') return;
+    const jobs = NodeJobs.ofVolume(this.#parts, volume.home, name);
+    await jobs.run((client) => client.forget(name, keep, signal), signal);
+  }
+}
+
+function commandJob(
+  view: StoreView,
+  { id, home }: VolumeRow,
+  { service, command }: BackupSource,
+): Partial<BackUpVolumeJob> {
+  const task = tasksMounting(view, id, home.nodeId).find(
+    (each) =>
+      each.serviceId === service.id &&
+      each.reportedState === TaskState.running &&
+      each.desiredState === TaskState.running,
+  );
+  if (task !== undefined) return { pass: BackupPass.passCommand, taskId: task.id, command };
+  throw new ShoalError(
+    'failedPrecondition',
+    `service ${service.current.spec.name} has no running task in which to run the command`,
+  );
+}

@@ -1,0 +1,83 @@
+/** `GET /shoal/volumes/repository`. It has neither a password nor the values of the environment. */
+export interface BackupRepositoryInfo {
+  /** A password in the location is replaced by `***`. */
+  readonly Location: string;
+  /** The names of the variables. */
+  readonly Environment: readonly string[];
+  /** The backups of the cluster's own state. */
+  readonly Cluster: BackupStatus;
+}
+
+/** The body of `POST /shoal/volumes/repository`. A field that is absent keeps its stored value. */
+export interface SetRepositoryRequest {
+  readonly Location: string;
+  /** The master password. One is generated if none is stored. */
+  readonly Password?: string | undefined;
+  /** Allows a `Password` that differs from the stored one. */
+  readonly ReplacePassword?: boolean | undefined;
+  /** The stored one is kept only for the same location. */
+  readonly Environment?: Readonly<Record<string, string>> | undefined;
+  /** A cron pattern in UTC, or empty for none. */
+  readonly ClusterSchedule?: string | undefined;
+}
+
+export interface SetRepositoryResponse {
+  readonly Location: string;
+  /** Present only in the response to the request that generated it. */
+  readonly GeneratedPassword?: string | undefined;
+  readonly Warnings: readonly string[];
+}
+
+/** `GET /shoal/volumes/backup`, and the response to a `POST` there. Times are RFC 3339. */
+export interface BackupStatus {
+  /** A cron pattern in UTC, or empty. */
+  readonly Schedule: string;
+  /** The earliest scheduled time that no backup has covered. */
+  readonly DueAt?: string | undefined;
+  /** The retention in force, as a value of `shoal.backup.keep`. Absent from the cluster's status. */
+  readonly Keep?: string | undefined;
+  /** The number of the latest request for a backup. It has ended once `Served` has reached that number. */
+  readonly Requested: number;
+  readonly Served: number;
+  /** The latest backup that succeeded. */
+  readonly Last?:
+    | { readonly Snapshot: string; readonly Time: string; readonly Size: number }
+    | undefined;
+  /** True if the latest attempt stored no snapshot. */
+  readonly Failed: boolean;
+  /** What went wrong in the latest attempt, or empty. */
+  readonly Error: string;
+}
+
+/** One entry of `GET /shoal/volumes/snapshots`, which lists the oldest first. */
+export interface VolumeSnapshot {
+  readonly ID: string;
+  readonly Time: string;
+  /** The host name of the node that made it. */
+  readonly Node: string;
+  readonly Size: number;
+  /** `files` is the volume's content, and `command` the output of `shoal.backup.command`. */
+  readonly Content: 'files' | 'command';
+}
+
+/** The body of `POST /shoal/volumes/restore`. */
+export interface RestoreRequest {
+  readonly Name: string;
+  /** An id or a unique prefix. Empty or `latest` for the newest snapshot of files. */
+  readonly Snapshot: string;
+  /** The node that replaces a lost home. Empty to restore at the home. */
+  readonly To: string;
+  /** Only checks the request and describes its effect. */
+  readonly DryRun: boolean;
+}
+
+export interface RestoreResponse {
+  readonly Name: string;
+  /** The node that gets the data. */
+  readonly Node: string;
+  readonly Snapshot: VolumeSnapshot;
+  /** What will be lost, and what else the user should know first. */
+  readonly Consequences: readonly string[];
+  /** Empty after a dry run. */
+  readonly OperationID: string;
+}
