@@ -357,3 +357,40 @@ tests:
           - exp_labels: { severity: warning, domain: old.test, source: secret }
             exp_annotations:
               summary: The certificate of old.test has a problem or expires soon. Run shoal route ls.
+
+  - name: lasting problems of volumes and backups alert, and a backup whose retry succeeds does not
+    interval: 15s
+    input_series:
+      - series: shoal_volume_problems{host="m1", kind="home-unavailable", volume="pg"}
+        values: 1x80
+      - series: shoal_volume_problems{host="m1", kind="diverged", volume="files"}
+        values: 1x80
+      - series: shoal_volume_problems{host="m1", kind="backup-failed", volume="pg"}
+        values: 1x80
+      - series: shoal_volume_problems{host="m1", kind="backup-overdue"}
+        values: 1x80
+      - series: shoal_volume_problems{host="m1", kind="backup-failed", volume="files"}
+        values: _x16 1x5 stale
+    alert_rule_test:
+      - alertname: ShoalVolumeUnavailable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: home-unavailable, volume: pg }
+            exp_annotations:
+              summary: Tasks wait for volume pg (home-unavailable). Run shoal status.
+      - { alertname: ShoalVolumeAtRisk, eval_time: 10m, exp_alerts: [] }
+      - alertname: ShoalVolumeAtRisk
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: diverged, volume: files }
+            exp_annotations:
+              summary: Volume files needs attention (diverged). Run shoal status.
+      - alertname: ShoalBackupProblem
+        eval_time: 5m30s
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: backup-failed, volume: pg }
+            exp_annotations:
+              summary: A backup of pg has a problem (backup-failed). Run shoal status.
+          - exp_labels: { severity: warning, kind: backup-overdue }
+            exp_annotations:
+              summary: A backup has a problem (backup-overdue). Run shoal status.

@@ -95,6 +95,28 @@ groups:
         annotations:
           summary: A run of job {{ $labels.service }} has been active for over 6 hours. Run shoal job history {{ $labels.service }}.
 
+      - alert: ShoalVolumeUnavailable
+        expr: max without (instance, host) (last_over_time(shoal_volume_problems{kind=~"home-unavailable|needs-adoption|waiting"}[45s])) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Tasks wait for volume {{ $labels.volume }} ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalVolumeAtRisk
+        expr: max without (instance, host) (last_over_time(shoal_volume_problems{kind=~"unprotected|diverged|operation-failed"}[45s])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalBackupProblem
+        # A failed backup is first retried after a minute.
+        expr: max without (instance, host) (last_over_time(shoal_volume_problems{kind=~"backup-failed|backup-overdue"}[45s])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A backup{{ with $labels.volume }} of {{ . }}{{ end }} has a problem ({{ $labels.kind }}). Run shoal status.
+
       - alert: ShoalCertificateNotRenewed
         expr: >-
           shoal_node_certificate_expiry_timestamp_seconds - time()

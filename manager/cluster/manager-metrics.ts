@@ -1,8 +1,10 @@
+import type { Clock } from '../../common/ports/clock.ts';
 import { noMetrics, type Metrics, type MetricSpec } from '../../common/ports/metrics.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import type { Leadership } from '../consensus/port.ts';
 import type { Proposer } from '../proposer/proposer.ts';
 import { clusterSamples } from './cluster-samples.ts';
+import { volumeSamples } from './volume-samples.ts';
 
 const isLeader: MetricSpec = {
   name: 'shoal_raft_leader',
@@ -26,6 +28,7 @@ const leaderChanges: MetricSpec = {
 export interface ManagerMetricsParts {
   readonly metrics?: Metrics;
   readonly nodeId: NodeId;
+  readonly clock: Pick<Clock, 'wallMs'>;
   readonly proposer: Pick<Proposer, 'view' | 'onLeadership'>;
   /** Returns the Raft ids of the voters. */
   readonly voters: () => readonly number[];
@@ -57,7 +60,14 @@ export class ManagerMetrics implements Disposable {
       metrics.gauge(term, () => this.#leadership.term),
       metrics.gauge(voters, () => parts.voters().length),
       metrics.gauge(reachableVoters, () => countReachable(parts)),
-      metrics.collector(() => (this.#leadership.self ? [...clusterSamples(proposer.view)] : [])),
+      metrics.collector(() =>
+        this.#leadership.self
+          ? [
+              ...clusterSamples(proposer.view),
+              ...volumeSamples(proposer.view, parts.clock.wallMs()),
+            ]
+          : [],
+      ),
     ];
   }
 

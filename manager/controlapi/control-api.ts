@@ -85,6 +85,7 @@ import {
 import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
+import { withBackups } from './service-backups.ts';
 import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
@@ -255,7 +256,9 @@ export class ControlApi implements ClusterApi {
       });
       const change = createServiceChange(view, serviceId, spec);
       checkRouteSecret(view, this.#parts.certificates?.secrets, spec);
-      return { ...change, result: volumeWarnings(withVolumeSettings(view, spec)) };
+      const result = volumeWarnings(withVolumeSettings(view, spec));
+      const admission = { ...this.#parts, role: context.role, before: undefined };
+      return withBackups(view, { ...change, result }, admission);
     });
     return {
       id: serviceId,
@@ -298,7 +301,8 @@ export class ControlApi implements ClusterApi {
         checkCron(spec, { calendar: this.#parts.calendar, nowMs: view.clusterMs, current });
         checkRouteSecret(view, this.#parts.certificates?.secrets, spec, current);
       }
-      return change;
+      const before = findService(view, ref);
+      return withBackups(view, change, { ...this.#parts, role: context.role, before });
     });
     return { warnings };
   }

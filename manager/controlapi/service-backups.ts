@@ -14,27 +14,25 @@ import type { StoreView } from '../store/view.ts';
 import type { Change } from './submit.ts';
 import { checkBackupLabels } from './validate/backup-labels.ts';
 
-export interface BackupAdmission {
+interface BackupAdmission {
   readonly calendar: Calendar;
   readonly role: ApiRole | undefined;
   /** The service that the change updates or rolls back; undefined for a new one. */
   readonly before: ServiceRow | undefined;
-  /** Receives the warnings about labels that can have no effect. */
-  readonly warn: (warnings: readonly string[]) => void;
 }
 
 /**
- * Checks the backup labels of the spec that `change` stores. If an admin lowers `shoal.backup.keep`,
+ * Checks the backup labels of the spec that `change` stores, and adds to its warnings. If an admin lowers `shoal.backup.keep`,
  * the change also lowers the retention that is stored with the volumes. Nothing else lowers that one,
  * so a label that arrives by another path, such as an automatic rollback, removes no snapshot.
  *
  * @throws ShoalError `invalidSpec {field}`, `permissionDenied`
  */
-export function withBackups<Result>(
+export function withBackups(
   view: StoreView,
-  change: Change<Result>,
-  { calendar, role, before, warn }: BackupAdmission,
-): Change<Result> {
+  change: Change<readonly string[]>,
+  { calendar, role, before }: BackupAdmission,
+): Change<readonly string[]> {
   const written = change.ops.map(writtenSpec).find((each) => each !== undefined);
   const settings = written && backupSettingsOf(written.spec);
   if (written === undefined || settings === undefined) return change;
@@ -50,7 +48,6 @@ export function withBackups<Result>(
     return !known.includes(name) && promised !== undefined && lowersRetention(promised, keep);
   });
   if (role !== 'admin') refuseLowering(view, { before, keep, lowered });
-  warn(backupWarnings(view, spec, names));
   const stored = lowered.flatMap((name) => storedBackups(view, name) ?? []);
   return {
     ...change,
@@ -59,6 +56,7 @@ export function withBackups<Result>(
       ...change.ops,
       ...stored.map((each) => each.put({ ...each.state, keep: formatRetention(keep) })),
     ],
+    result: [...change.result, ...backupWarnings(view, spec, names)],
     needsFreshView: true,
   };
 }

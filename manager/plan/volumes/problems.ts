@@ -25,6 +25,7 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isUnplaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { backupProblems } from './backup-problems.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
@@ -42,6 +43,7 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
   return [
     ...[...distinct.values()].map((one) => ({ ...one, Services: usersOf(view, one.Volume) })),
     ...services.flatMap((service) => unprotected(view, service)),
+    ...backupProblems(view, nowMs),
   ];
 }
 

@@ -2,6 +2,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../../homes/adoption.ts';
+import { beginSeries } from '../../homes/backups.ts';
 import {
   activeOperation,
   putHome,
@@ -117,7 +118,10 @@ function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
   const isKnown = established || node.status.description?.volumes?.truncated === false;
   if (!isKnown || established === home.established) return undefined;
   const action = established ? 'volume created' : 'volume is gone, so the next task starts empty';
-  return draftOf(view, { action, name, node }, [putHome(name, { ...home, established })]);
+  const draft = draftOf(view, { action, name, node }, [putHome(name, { ...home, established })]);
+  if (established) return draft;
+  const series = beginSeries(view, name, view.clusterMs);
+  return { ...draft, reads: [...draft.reads, ...series.reads], ops: [...draft.ops, ...series.ops] };
 }
 
 function draftOf(

@@ -20,6 +20,7 @@ function setUp() {
     metrics,
     proposer,
     nodeId: 'n1',
+    clock: { wallMs: () => fixture.wallMs },
     voters: () => [1],
     isAnswering: () => false,
   });
