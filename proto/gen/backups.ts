@@ -368,6 +368,8 @@ export interface BackUpVolumeJob {
   /** For `PASS_COMMAND`: the running task, and the text that `sh -c` runs in it. */
   readonly taskId: string;
   readonly command: string;
+  /** Becomes a tag of the snapshot, by which `ForgetSnapshotsJob` selects. */
+  readonly series: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -382,6 +384,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     warmSnapshotId: fields.warmSnapshotId ?? '',
     taskId: fields.taskId ?? '',
     command: fields.command ?? '',
+    series: fields.series ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -406,10 +409,11 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.warmSnapshotId !== '') writer.string(42, value.warmSnapshotId);
   if (value.taskId !== '') writer.string(50, value.taskId);
   if (value.command !== '') writer.string(58, value.command);
+  if (value.series !== '') writer.string(66, value.series);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -420,6 +424,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     warmSnapshotId: '',
     taskId: '',
     command: '',
+    series: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -445,6 +450,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         break;
       case 58:
         value.command = reader.string('command');
+        break;
+      case 66:
+        value.series = reader.string('series');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
@@ -499,6 +507,8 @@ export interface ForgetSnapshotsJob {
   /** The volume that the repository belongs to, whose other jobs this one waits for. Empty for another repository. */
   readonly name: string;
   readonly keep: KeepPolicy | undefined;
+  /** If set, the snapshots of other series stay and do not count. */
+  readonly series: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -508,6 +518,7 @@ export function newForgetSnapshotsJob(fields: Partial<ForgetSnapshotsJob> = {}):
   const value: ForgetSnapshotsJob = {
     name: fields.name ?? '',
     keep: fields.keep,
+    series: fields.series ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -531,15 +542,17 @@ export function writeForgetSnapshotsJob(writer: Writer, value: ForgetSnapshotsJo
     writeKeepPolicy(writer, value.keep);
     writer.finish(mark);
   }
+  if (value.series !== '') writer.string(26, value.series);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const forgetSnapshotsJobFields: readonly number[] = [1, 2];
+const forgetSnapshotsJobFields: readonly number[] = [1, 2, 3];
 
 export function readForgetSnapshotsJob(reader: Reader): ForgetSnapshotsJob {
   const value: Draft<ForgetSnapshotsJob> = {
     name: '',
     keep: undefined,
+    series: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -554,6 +567,9 @@ export function readForgetSnapshotsJob(reader: Reader): ForgetSnapshotsJob {
         reader.leave(outerEnd);
         break;
       }
+      case 26:
+        value.series = reader.string('series');
+        break;
       default:
         unknown = reader.skip(tag, forgetSnapshotsJobFields, unknown);
     }

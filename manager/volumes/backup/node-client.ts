@@ -55,10 +55,10 @@ export class NodeBackupClient {
   /** Returns the snapshots that are left. `name` is the repository's volume, if it has one. */
   async forget(
     name: string,
-    keep: Partial<KeepPolicy>,
+    { series = '', ...keep }: Partial<KeepPolicy> & { readonly series?: string },
     signal: AbortSignal,
   ): Promise<readonly BackupSnapshot[]> {
-    const value = newForgetSnapshotsJob({ name, keep: newKeepPolicy(keep) });
+    const value = newForgetSnapshotsJob({ name, series, keep: newKeepPolicy(keep) });
     return (await this.#run({ kind: 'forget', value }, signal)).snapshots;
   }
 

@@ -11,6 +11,7 @@ import {
 import {
   backupSources,
   retentionInForce,
+  seriesOf,
   type BackupSource,
   type Taken,
 } from '../../homes/backups.ts';
@@ -94,11 +95,13 @@ export class VolumeBackups {
   }
 
   #pass(
-    { id: name, home }: VolumeRow,
+    volume: VolumeRow,
     fields: Partial<BackUpVolumeJob>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    const job = { name, lineage: home.lineage, generation: home.generation, ...fields };
+    const { id: name, home } = volume;
+    const { lineage, generation } = home;
+    const job = { name, lineage, generation, series: seriesOf(volume), ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, home, name);
     return jobs.run((client) => client.backUp(job, signal), signal, retryForMs);
   }
@@ -136,7 +139,10 @@ export class VolumeBackups {
     const keep = retentionInForce(volume, backupSources(this.#view).get(name) ?? []);
     if (keep === 'all') return;
     const jobs = NodeJobs.ofVolume(this.#parts, volume.home, name);
-    await jobs.run((client) => client.forget(name, keep, signal), signal);
+    await jobs.run(
+      (client) => client.forget(name, { ...keep, series: seriesOf(volume) }, signal),
+      signal,
+    );
   }
 }
 

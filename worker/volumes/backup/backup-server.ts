@@ -17,6 +17,7 @@ import {
   asTagValue,
   describeSnapshot,
   factOf,
+  factTags,
   findSnapshot,
   openOrCreate,
   storeFile,
@@ -111,13 +112,13 @@ export class BackupServer implements StreamHandler {
 
   async #forget(
     repository: Repository,
-    { name, keep }: ForgetSnapshotsJob,
+    { name, keep, series }: ForgetSnapshotsJob,
     outer: AbortSignal,
   ): Promise<BackupResult> {
     if (keep === undefined || Object.values(keep).every((count) => count === 0))
       throw new ShoalError('invalidArgument', 'the policy keeps no snapshot');
     const apply = async ({ signal }: { readonly signal: AbortSignal }): Promise<BackupResult> => {
-      await repository.applyPolicy(validTag, keep, signal);
+      await repository.applyPolicy([validTag, ...factTags('series', series)].join(), keep, signal);
       return await list(repository, signal);
     };
     if (name === '') return await apply({ signal: outer });

@@ -52,7 +52,7 @@ export interface Repository {
   setTags(id: string, tags: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes snapshots but not their data. */
   remove(ids: readonly string[], signal: AbortSignal): Promise<void>;
-  /** Applies `keep` to all snapshots with `tag` as one group, and removes unused data. */
+  /** Applies `keep` to all snapshots with `tag` as one group, and removes unused data. Commas join tags that must all match. */
   applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void>;
   /** Writes the directory that `saveTree` stored into `target`, as its only entry. */
   restore(id: string, target: string, signal: AbortSignal): Promise<void>;

@@ -8,7 +8,7 @@ export const validTag = 'shoal';
 export const pendingTag = 'shoal-pending';
 
 /** What a snapshot's `NAME=VALUE` tags record. `ids` is the engine's user namespace mapping. */
-type Fact = 'bytes' | 'file' | 'ids';
+type Fact = 'bytes' | 'file' | 'ids' | 'series';
 
 /** Returns no tag for an empty value. restic splits tags at commas. */
 export function factTags(name: Fact, value: string): readonly string[] {

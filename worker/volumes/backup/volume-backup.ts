@@ -84,7 +84,7 @@ export class VolumeBackup {
 
   async #storeOutput(
     { repository, hold: { signal } }: Run,
-    { taskId, command }: BackUpVolumeJob,
+    { taskId, command, series }: BackUpVolumeJob,
   ): Promise<BackupResult> {
     const { copies, containers } = this.#parts;
     await openOrCreate(repository, signal);
@@ -94,7 +94,8 @@ export class VolumeBackup {
       throw new ShoalError('failedPrecondition', 'the task for the backup command does not run');
     const content = (inner: AbortSignal): AsyncIterable<Uint8Array> =>
       refuseEmpty(containers.output(task.containerId, command, inner));
-    const snapshot = await storeFile(repository, { fileName: dumpFileName, content }, [], signal);
+    const tags = factTags('series', series);
+    const snapshot = await storeFile(repository, { fileName: dumpFileName, content }, tags, signal);
     return newBackupResult({ snapshots: [snapshot] });
   }
 
@@ -117,7 +118,7 @@ export class VolumeBackup {
       ({ pausedMs } = paused);
       return paused.saved;
     };
-    const tags = factTags('ids', idMapping);
+    const tags = [...factTags('ids', idMapping), ...factTags('series', job.series)];
     const snapshot = await commitSnapshot(run.repository, tags, signal, save);
     return newBackupResult({ snapshots: [snapshot], pausedMs });
   }

@@ -300,6 +300,17 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     expect(await storedIn('kept')).toHaveLength(2);
   });
 
+  it('applies a policy to one series, so that new data does not age out the old', async () => {
+    await newVolume('renewed');
+    const node = client('renewed');
+    const take = async (series) => {
+      const job = { ...home, name: 'renewed', pass: BackupPass.passStopped, series };
+      return (await node.backUp(job, signal)).snapshots[0];
+    };
+    const [old, , newest] = [await take('1'), await take('2'), await take('2')];
+    expect(await node.forget('renewed', { last: 1, series: '2' }, signal)).toEqual([old, newest]);
+  });
+
   it('stores an image once, in a form that docker loads', async () => {
     await newRepository('images');
     const image = { imageId: await docker('inspect', '-f{{.Id}}', busyboxImage), reference: 'a:1' };
