@@ -1,7 +1,7 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { homeName } from '../homes/copies.ts';
-import { localMountsOf, needsHome, usesOfTask, usesUnder } from '../homes/mounts.ts';
+import { firstSlotOf, localMountsOf, needsHome, usesOfTask, usesUnder } from '../homes/mounts.ts';
 import { describeVolume, pathsLabel, policyLabel } from '../homes/policy.ts';
 import { volumeRow } from '../homes/users.ts';
 import { nodeNameOf } from '../plan/names.ts';
@@ -88,6 +88,8 @@ function firstSlotIn(view: StoreView, { id, current }: ServiceRow): number {
 
 /** Refuses a policy that would silently take a running task from its own copy to the home's. */
 function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceSpec): void {
+  // The first replica of such a service is at the home already, and the warning about its other replicas asks for the label.
+  if (firstSlotOf(row.current.spec) !== undefined) return;
   for (const task of view.tasksOfService(row.id).filter((one) => isLive(one) && isPlaced(one))) {
     const own = usesOfTask(view, task).filter(({ bond }) => bond === 'per-node');
     for (const { name } of usesUnder(task, spec).filter(needsHome)) {

@@ -203,6 +203,15 @@ describe('policies', () => {
     expect(rig.error('db')).toMatch(/which is paused/);
   });
 
+  test('the label shared gathers scaled replicas at the home', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.change('db', { replicas: 2 });
+    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
+    rig.run(1000);
+    expect(rig.running('db')).toEqual(['1@n1', '2@n1']);
+  });
+
   test('a per-node slot returns to its node, and fails over', () => {
     const rig = withDatabase({ labels: { 'shoal.volumes': 'per-node' } });
     rig.change('db', { labels: { 'shoal.volumes': 'per-node' }, image: 'db:2' });
