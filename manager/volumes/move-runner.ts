@@ -39,14 +39,14 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
     let outages = 0;
     let giveUpMs = -Infinity;
     for (; ; await clock.sleep(retryMs, signal)) {
-      const startMs = clock.nowMs();
+      await using group = new TaskGroup(signal);
+      const attempt = new MoveAttempt(parts, run, group);
       try {
-        await using group = new TaskGroup(signal);
-        await new MoveAttempt(parts, run, group).run();
+        await attempt.run();
         return;
       } catch (error) {
         if (signal.aborted || !isTransient(error)) throw error;
-        if (outages === 0 || clock.nowMs() - startMs >= limits.moveOutageMs) {
+        if (outages === 0 || attempt.hasConnected) {
           outages += 1;
           giveUpMs = clock.nowMs() + limits.moveOutageMs;
         }
@@ -64,6 +64,8 @@ function isTransient(error: unknown): boolean {
 
 /** One attempt at a move. Its streams last as long as `group`. */
 class MoveAttempt {
+  /** True once both nodes were ready, so that a failure begins a new outage. */
+  hasConnected = false;
   readonly #parts: MoveRunnerParts;
   readonly #run: OperationRun;
   readonly #group: TaskGroup;
@@ -85,6 +87,7 @@ class MoveAttempt {
     this.#checkDestination(pairs);
     // The nodes are held now. If this manager still leads, every later leader waits for these streams to end.
     await this.#parts.proposer.barrier(this.#group.signal);
+    this.hasConnected = true;
     const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));
     const passes = isStopped ? 0 : await this.#copyLive(pairs);
     await this.#run.stopTasks();

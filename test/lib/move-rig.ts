@@ -21,7 +21,7 @@ import {
   Table,
   VolumeOperationKind,
 } from '../../proto/gen/objects.ts';
-import { LocalCopies } from '../../worker/volumes/local-copies.ts';
+import { LocalCopies, type CopyRepair } from '../../worker/volumes/local-copies.ts';
 import { moveDestination } from '../../worker/volumes/move/move-destination.ts';
 import { moveSource } from '../../worker/volumes/move/move-source.ts';
 import { KeptLog } from './kept-log.ts';
@@ -34,13 +34,14 @@ export class MoveNode<Host extends VolumeHost> {
   readonly host: Host;
   readonly copies: LocalCopies;
   readonly handlers: readonly StreamHandler[];
+  readonly repair: CopyRepair = { isNeeded: async () => false, run: async () => undefined };
   /** Aborted while the node's daemon is down. */
   daemon = new AbortController();
 
   constructor(nodeId: string, host: Host, copier: VolumeCopier, clock: Clock) {
     this.host = host;
     this.copies = new LocalCopies({ nodeId, host, changed: () => undefined });
-    const parts = { copies: this.copies, copier, clock };
+    const parts = { copies: this.copies, copier, repair: this.repair, clock };
     this.handlers = [moveSource(parts), moveDestination(parts)];
   }
 }

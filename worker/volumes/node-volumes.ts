@@ -62,7 +62,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const calls = [...nodeVolumesHandlers(new VolumeServer({ ...parts, copies }))];
   const streams: StreamHandler[] = [];
   const jobs = [(signal: AbortSignal) => inventory.run(signal)];
-  const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, clock };
+  const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, repair, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });

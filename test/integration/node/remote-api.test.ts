@@ -338,6 +338,14 @@ test('a reader sees the plan of a rebalance, and an operator starts it', async (
   expect((await operator('POST', '/shoal/rebalance?services=web,nope')).status).toBe(404);
 });
 
+test('an operator may move a volume, and only an admin may overwrite a copy', async () => {
+  const [path, move] = ['/shoal/volumes/move', { Name: 'missing', Node: 'n' }];
+  expect((await reader('POST', path, move)).status).toBe(403);
+  expect((await operator('POST', path, move)).status).toBe(404);
+  expect((await operator('POST', path, { ...move, Overwrite: true })).status).toBe(403);
+  expect((await admin('POST', path, { ...move, Overwrite: true })).status).toBe(404);
+});
+
 test('the timeline names the token behind each change, and shows no login or value', async () => {
   const { text, json } = await reader('GET', '/shoal/timeline');
   const lines = json.Entries.map(({ Actor, Message }) => `${Actor} ${Message}`);

@@ -11,13 +11,14 @@ import {
   type MovePass,
   type MoveEndRequest,
 } from '../../../proto/gen/moves.ts';
-import type { Hold, LocalCopies } from '../local-copies.ts';
+import type { CopyRepair, Hold, LocalCopies } from '../local-copies.ts';
 
 const foreignPollMs = 2000;
 
 export interface MoveParts {
   readonly copies: LocalCopies;
   readonly copier: VolumeCopier;
+  readonly repair?: CopyRepair | undefined;
   readonly clock: Clock;
 }
 
@@ -52,7 +53,9 @@ export class MoveEnd {
       };
       hold.signal.addEventListener('abort', close);
       try {
-        await job(new MoveEnd(parts, request, stream, hold));
+        const end = new MoveEnd(parts, request, stream, hold);
+        await end.#repair();
+        await job(end);
       } finally {
         hold.signal.removeEventListener('abort', close);
       }
@@ -105,6 +108,14 @@ export class MoveEnd {
       isLast = pass.last;
       this.show('waiting for the next pass');
     }
+  }
+
+  /** After half a restore, a source would send the wrong directory, and a destination would later get its old content back. */
+  async #repair(): Promise<void> {
+    const { repair } = this.#parts;
+    const { signal } = this.hold;
+    const volume = repair && (await this.find());
+    if (volume && (await repair.isNeeded(volume, signal))) await repair.run(volume, signal);
   }
 
   /** Reports the bytes that cross the link as the pass's progress. */

@@ -295,6 +295,21 @@ describe('after a failure', () => {
     },
   );
 
+  test('each outage has its own time limit', async () => {
+    const world = new World();
+    world.at('live pass', () => world.restart('a', 50_000));
+    world.at('last pass', () => world.restart('b', 50_000));
+    expect(await world.move()).toEqual(moved);
+  });
+
+  test('a restore that was interrupted on the source is settled first', async () => {
+    const world = new World();
+    world.rig.a.repair.isNeeded = async () => true;
+    world.rig.a.repair.run = async () => world.a.write('data', 'file', 'settled');
+    await world.move();
+    expect(world.b.files('data')?.get('file')).toBe('settled');
+  });
+
   test('an error of the copy is not retried', async () => {
     const world = new World();
     world.at('live pass', () => {
