@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 
 /** The code of a failed system call, such as `ENOENT`; empty for any other error. */
-export function errnoOf(error: unknown): string {
+function errnoOf(error: unknown): string {
   const isOfCall = error instanceof Error && 'syscall' in error && 'code' in error;
   return isOfCall ? String(error.code) : '';
 }
