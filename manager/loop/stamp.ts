@@ -16,13 +16,16 @@ export function* stampIds(drafts: readonly Draft[], random: Random): Generator<D
     ids.set(placeholder, id);
     return id;
   };
-  for (const draft of drafts) yield createsRows(draft) ? replaceIn(draft, idOf) : draft;
+  for (const draft of drafts) yield mayNeedIds(draft) ? replaceIn(draft, idOf) : draft;
   return undefined;
 }
 
-/** True if the draft creates a row. Only such a draft can contain id placeholders. */
-function createsRows(draft: Draft): boolean {
-  return draft.ops.some(({ op }) => op?.kind === 'create');
+/** True if the draft creates a row or writes a volume's operation. Only such a draft can contain id placeholders. */
+function mayNeedIds(draft: Draft): boolean {
+  return draft.ops.some(
+    ({ op }) =>
+      op?.kind === 'create' || (op?.kind === 'put' && op.value.value?.kind === 'volumeOperation'),
+  );
 }
 
 function replaceIn<Value>(value: Value, idOf: (placeholder: string) => string): Value {

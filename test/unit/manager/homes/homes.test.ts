@@ -324,6 +324,15 @@ describe('leaving a home', () => {
     expect(rig.running('db')).toEqual(['1@n1']);
   });
 
+  test('the moves of unrelated volumes are separate operations', () => {
+    const rig = withDatabase();
+    rig.copy('n1', 'mail', {});
+    rig.create('mta', { mounts: ['mail'] });
+    rig.nodeSpec('n1', drain);
+    rig.run();
+    expect(rig.volume('mail').operation.id).not.toBe(rig.volume().operation.id);
+  });
+
   test('a failed move stops the task, is tried on another node, and ends with the drain', () => {
     const rig = withDatabase();
     rig.nodeSpec('n1', drain);
