@@ -24,6 +24,7 @@ import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { StreamBroker } from './calls/stream-broker.ts';
 import { attachmentHandlers } from './cluster/attachment-handlers.ts';
 import { takeBackup } from './backup/take.ts';
+import { imageUsers } from './controlapi/service-image.ts';
 import { JoinService } from './ca/join-service.ts';
 import type { NodeSigner } from './ca/port.ts';
 import { UnlockKeySync, type UnlockKeyFile } from './ca/unlock-key.ts';
@@ -222,8 +223,7 @@ export class Manager implements AsyncDisposable {
       calls,
       streams,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
-      takeBackup: (signal) =>
-        takeBackup({ proposer: this.#proposer, store: this.#store, clock }, signal),
+      takeBackup: (signal) => this.#takeBackup(signal),
       timeline: () => this.#store.timeline(),
       wallMs: () => clock.wallMs(),
       leaderNodeId: () => this.#leaderNodeId,
@@ -577,8 +577,15 @@ export class Manager implements AsyncDisposable {
       channelTo: (nodeId) => calls.channelTo(nodeId),
       streams,
       sha256: (bytes) => this.#parts.signer.sha256(bytes),
+      takeBackup: (signal) => this.#takeBackup(signal),
+      imagesInUse: () => imageUsers(this.#proposer.view).keys(),
       newSetId,
     });
+  }
+
+  #takeBackup(signal: AbortSignal): Promise<Uint8Array> {
+    const { clock } = this.#parts;
+    return takeBackup({ proposer: this.#proposer, store: this.#store, clock }, signal);
   }
 
   #newPeerManagers(): PeerManagers {

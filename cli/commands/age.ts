@@ -5,6 +5,7 @@ import { CliError, type CommandContext, usageError } from './context.ts';
 
 const passphraseVariable = 'SHOAL_BACKUP_PASSPHRASE';
 const identityBytesMax = 65_536;
+const plainMagic = 'shoal-backup ';
 const magic = 'age-encryption.org/v1\n';
 const passphraseMagic = `${magic}-> scrypt `;
 
@@ -32,7 +33,8 @@ export async function newEncrypter(
 }
 
 /**
- * Decrypts a backup with the passphrase or the identity files, whichever its header asks for.
+ * Decrypts a backup with the passphrase or the identity files, whichever its header asks for. A
+ * backup that restic has already decrypted is returned as it is.
  * @throws CliError if the key is missing or wrong, or the file is damaged
  */
 export async function decryptBackup(
@@ -40,6 +42,7 @@ export async function decryptBackup(
   { file, identityFiles }: { readonly file: Uint8Array; readonly identityFiles: readonly string[] },
   signal: AbortSignal,
 ): Promise<Uint8Array> {
+  if (startsWith(file, plainMagic)) return file;
   if (!startsWith(file, magic))
     throw new CliError('the file is not a backup of Shoal: it has no age header');
   const age = await import('age-encryption');

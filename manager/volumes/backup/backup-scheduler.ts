@@ -15,7 +15,6 @@ import {
   storedBackups,
   withSchedule,
   type Attempt,
-  type Taken,
 } from '../../homes/backups.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { formatRetention } from '../../homes/retention.ts';
@@ -26,8 +25,8 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
+import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from './leader-writer.ts';
-import type { NodeJobParts } from './node-jobs.ts';
 import { VolumeBackups } from './volume-backups.ts';
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
@@ -42,10 +41,8 @@ const watched: ReadonlySet<Table> = new Set([
 ]);
 
 export interface BackupSchedulerParts
-  extends Omit<VolumeKeeperParts, 'runners' | 'channelTo'>, Omit<NodeJobParts, 'proposer'> {
+  extends Omit<VolumeKeeperParts, 'runners' | 'channelTo'>, Omit<ClusterBackupParts, 'proposer'> {
   readonly calendar: Calendar;
-  /** Takes one backup of the cluster's own state. It throws a `ShoalError` with a message for users. */
-  readonly backUpCluster?: (signal: AbortSignal) => Promise<Taken>;
 }
 
 /** A volume, or the cluster itself, with the schedule that it should have. */
@@ -189,16 +186,13 @@ export class BackupScheduler {
   }
 
   async #take({ name, volume }: Target, signal: AbortSignal): Promise<Attempt['result']> {
-    const { clock, log, backUpCluster } = this.#parts;
+    const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
-      return await withDeadline(
-        { clock, durationMs: limits.backupRunMs, signal, error },
-        (inner) => {
-          if (volume !== undefined) return this.#volumes.take(volume, inner);
-          if (backUpCluster !== undefined) return backUpCluster(inner);
-          throw new ShoalError('notImplemented', 'this manager cannot back up the cluster');
-        },
+      return await withDeadline({ clock, durationMs: limits.backupRunMs, signal, error }, (inner) =>
+        volume === undefined
+          ? backUpCluster(this.#parts, inner)
+          : this.#volumes.take(volume, inner),
       );
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;

@@ -74,6 +74,12 @@ test('a backup replaces the file behind a link, with mode 0600, and each recipie
   expect(await shoal(`restore -i ${keyFile} ${file}`)).toMatchObject({ code: 0 });
 });
 
+test('a backup from "restic dump" needs no key', async () => {
+  const dumped = `shoal-backup 1\n${state}`;
+  expect(await runShoal(daemon.host, ['restore', '-'], dumped)).toMatchObject({ code: 0 });
+  expect(daemon.seen('POST /shoal/restore').map(({ text }) => text)).toEqual([dumped]);
+});
+
 test('a failed backup leaves the older file and no other', async () => {
   await writeFile(file, 'older');
   const files = await readdir(daemon.folder);
