@@ -67,7 +67,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });
     streams.push(backups);
-    jobs.push((signal) => backups.resumeLeftovers(signal));
+    jobs.push((signal) => backups.cleanUp(signal));
   }
   return { inventory, guard, calls, streams, jobs };
 }

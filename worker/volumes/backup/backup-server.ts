@@ -27,7 +27,7 @@ import {
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
-const resumeRetryMs = 2000;
+const engineRetryMs = 2000;
 
 export interface BackupServerParts extends VolumeBackupParts {
   /** Streams what `docker save` writes for a pushed image, and throws for any other image. */
@@ -51,19 +51,10 @@ export class BackupServer implements StreamHandler {
     this.#restore = new VolumeRestore(parts);
   }
 
-  /** Ends the pauses of an earlier daemon. Tries until the engine responds. */
-  async resumeLeftovers(signal: AbortSignal): Promise<void> {
-    const { containers, clock, log } = this.#parts;
-    for (let attempt = 0; ; attempt += 1) {
-      try {
-        return await containers.resumeLeftovers(signal);
-      } catch (error) {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        if (attempt === 0)
-          log.at('warn', 'cannot resume a container that a backup paused', { error });
-      }
-      await clock.sleep(resumeRetryMs, signal);
-    }
+  /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
+  async cleanUp(signal: AbortSignal): Promise<void> {
+    await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
+    await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
   }
 
   async serve(stream: ByteStream, request: Uint8Array): Promise<void> {
@@ -72,6 +63,21 @@ export class BackupServer implements StreamHandler {
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
     const result = await this.#run(this.#parts.repository(access), job, stream);
     if (result !== undefined) await stream.write(encodeBackupResult(result));
+  }
+
+  /** Repeats `work` until the engine responds. */
+  async #withEngine(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#parts;
+    for (; ; await clock.sleep(engineRetryMs, signal)) {
+      try {
+        return await work();
+      } catch (error) {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        if (error.code === 'engineUnavailable') continue;
+        log.at('warn', 'cannot clean up after an interrupted backup or restore', { error });
+        return;
+      }
+    }
   }
 
   async #run(

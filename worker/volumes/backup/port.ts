@@ -97,6 +97,8 @@ export interface BackupFiles {
   isUnsettled(volume: HostVolume): Promise<boolean>;
   /** Undoes half a swap, or removes the old content after a whole one. */
   settle(volume: HostVolume): Promise<void>;
+  /** True if a restore was interrupted at a step that has left files behind. */
+  hasLeftovers(volume: HostVolume): Promise<boolean>;
   /** Settles, and removes whatever a restore has left beside the volume. */
   discard(volume: HostVolume): Promise<void>;
 }

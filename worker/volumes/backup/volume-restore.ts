@@ -91,6 +91,19 @@ export class VolumeRestore {
     });
   }
 
+  /** Frees the space that the restores of an earlier daemon have left in use. A complete staged tree stays for its swap. */
+  async removeLeftovers(signal: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    const options = { activity: 'cleaning up after a restore', preempt: false };
+    for (const volume of await copies.host.list(signal)) {
+      if (isHostPath(volume.name) || volume.isHidden === true) continue;
+      if (!(await files.hasLeftovers(volume))) continue;
+      await copies.hold(volume.name, options, signal, async () => {
+        await ((await files.staged(volume)) ? files.settle(volume) : files.discard(volume));
+      });
+    }
+  }
+
   /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */
   async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
     const { name, lineage, generation } = job;

@@ -89,15 +89,23 @@ export class HostBackupFiles implements BackupFiles {
 
   async settle(volume: HostVolume): Promise<void> {
     const { fresh, old, trash } = pathsOf(volume);
-    if (!(await exists(old))) return;
-    if (await exists(fresh)) {
-      // This replaces an empty directory that the engine may have created meanwhile, and no other.
-      const action = `bring back the content that an interrupted restore left in ${old}`;
-      return await explained(action, renameDurably(old, volume.directory));
+    if (await exists(old)) {
+      if (await exists(fresh)) {
+        // This replaces an empty directory that the engine may have created meanwhile, and no other.
+        const action = `bring back the content that an interrupted restore left in ${old}`;
+        return await explained(action, renameDurably(old, volume.directory));
+      }
+      await explained('flush the swap', syncDirectory(dirname(volume.directory)));
+      await explained('remove the old content', renameDurably(old, trash));
     }
-    await explained('remove the old content', renameDurably(old, trash));
-    // The restore has succeeded even if this fails, and `discard` tries again.
-    await removeTree(trash).catch(() => undefined);
+    // The restore has succeeded even if this fails, and the next call tries again.
+    if (await exists(trash)) await removeTree(trash).catch(() => undefined);
+  }
+
+  async hasLeftovers(volume: HostVolume): Promise<boolean> {
+    const { work, note, old, trash } = pathsOf(volume);
+    if (!(await exists(work))) return false;
+    return !(await exists(note)) || (await exists(old)) || (await exists(trash));
   }
 
   async discard(volume: HostVolume): Promise<void> {

@@ -2,7 +2,6 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 
 /** After SIGINT, restic has this long to remove its lock. */
 const interruptGraceMs = 3000;
@@ -15,6 +14,8 @@ export interface ResticCommand {
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
+  /** restic is stopped after a period of this length without progress. */
+  readonly stallMs: number;
 }
 
 export interface ResticExit {
@@ -34,7 +35,8 @@ export class ResticProcess implements AsyncDisposable {
   #isOver = false;
   #stopped: { readonly reason: unknown } | undefined;
 
-  constructor({ program, args, environment, directory }: ResticCommand, signal: AbortSignal) {
+  constructor(command: ResticCommand, signal: AbortSignal) {
+    const { program, args, environment, directory, stallMs } = command;
     signal.throwIfAborted();
     // The kernel sends the signal when the daemon dies. In its own session, ssh finds no terminal to ask on.
     const child = spawn('setpriv', ['--pdeathsig', 'INT', program, ...args], {
@@ -46,7 +48,10 @@ export class ResticProcess implements AsyncDisposable {
     ({ stdin: this.stdin, stdout: this.stdout } = child);
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#stderr = (this.#stderr + text).slice(-stderrCharsMax);
+      const all = this.#stderr + text;
+      // The cut must not leave a part of a secret, which could not be recognized.
+      this.#stderr =
+        all.length > stderrCharsMax ? all.slice(-stderrCharsMax).replace(/^.*/, '') : all;
     });
     child.on('error', (error) => {
       const message = `cannot run restic through setpriv of the package util-linux: ${error.message}`;
@@ -56,7 +61,7 @@ export class ResticProcess implements AsyncDisposable {
       this.stop(signal.reason);
     };
     signal.addEventListener('abort', onAbort, { once: true });
-    const watch = this.#watchForStall();
+    const watch = this.#watchForStall(stallMs);
     this.#closed = new Promise((resolve) => {
       child.on('close', (code) => {
         this.#isOver = true;
@@ -104,17 +109,17 @@ export class ResticProcess implements AsyncDisposable {
   }
 
   /** restic has no timeout of its own for a storage that stops responding, so the kernel's I/O counters are watched. */
-  #watchForStall(): NodeJS.Timeout {
+  #watchForStall(stallMs: number): NodeJS.Timeout {
     let lastBytes = 0;
     const check = (counters: string): void => {
       const [, read, written] = /rchar: (\d+)\s+wchar: (\d+)/.exec(counters) ?? [];
       const bytes = Number(read) + Number(written);
-      const message = `restic has made no progress for ${limits.backupStallMs / 60_000} minutes`;
+      const message = `restic has made no progress for ${stallMs / 1000} s`;
       if (bytes - lastBytes < idleBytesMax) this.stop(new ShoalError('timeout', message));
       lastBytes = bytes;
     };
     return setInterval(() => {
       void readFile(`/proc/${this.#child.pid}/io`, 'utf8').then(check, () => undefined);
-    }, limits.backupStallMs);
+    }, stallMs);
   }
 }

@@ -33,6 +33,8 @@ export interface ResticOptions {
   readonly program?: string;
   /** Replaces `limits.backupOpenMs`. */
   readonly openLimitMs?: number;
+  /** Replaces `limits.backupStallMs`. */
+  readonly stallMs?: number;
 }
 
 type Outcome = ResticExit & { readonly stdout: string };
@@ -216,9 +218,9 @@ export class Restic implements Repository {
       RESTIC_REPOSITORY: location,
       RESTIC_PASSWORD: password,
     };
-    const program = this.#options.program ?? 'restic';
+    const { program = 'restic', stallMs = limits.backupStallMs } = this.#options;
     const all = ['--cleanup-cache', ...args];
-    return new ResticProcess({ program, args: all, environment, directory }, signal);
+    return new ResticProcess({ program, args: all, environment, directory, stallMs }, signal);
   }
 }
 

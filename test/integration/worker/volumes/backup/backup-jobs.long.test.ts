@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -15,19 +15,23 @@ import { FramedStream } from '../../../../../common/run/streams/framed-stream.ts
 import { memoryConnection } from '../../../../../common/run/streams/memory-connection.ts';
 import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
 import { BackupPass, newResticRepository } from '../../../../../proto/gen/backups.ts';
+import { newAssignedVolume, newAssignment } from '../../../../../proto/gen/dispatcher.ts';
 import { CopyState } from '../../../../../proto/gen/objects.ts';
 import {
   BackupServer,
   type BackupServerParts,
 } from '../../../../../worker/volumes/backup/backup-server.ts';
 import type { BackupPorts, Repository } from '../../../../../worker/volumes/backup/port.ts';
+import { swapRepair } from '../../../../../worker/volumes/backup/volume-restore.ts';
 import { LocalCopies } from '../../../../../worker/volumes/local-copies.ts';
 import { hostBackupPorts } from '../../../../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../../../../worker/volumes/platform/engine-volume-host.ts';
+import { StartGuard } from '../../../../../worker/volumes/start-guard.ts';
 import { KeptLog } from '../../../../lib/kept-log.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { killIfAlive, processesNaming } from '../../../lib/processes.ts';
+import { startAppendOnlyServer } from './append-only-server.ts';
 
 // Tests the node's backup jobs through the managers' client, with a real engine and the real restic.
 
@@ -87,7 +91,8 @@ function client(name: string, server = newServer(), secret = password): NodeBack
       return new FramedStream(near, clock, inner);
     },
   };
-  const access = newResticRepository({ location: join(root, name), password: secret });
+  const location = name.startsWith('rest:') ? name : join(root, name);
+  const access = newResticRepository({ location, password: secret });
   return new NodeBackupClient(streams, 'node', access);
 }
 
@@ -311,6 +316,14 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     expect(await node.forget('renewed', { last: 1, series: '2' }, signal)).toEqual([old, newest]);
   });
 
+  it('counts on a storage that refuses to delete', async () => {
+    await newVolume('appended');
+    const node = client(await startAppendOnlyServer());
+    const { snapshots } = await node.backUp({ name: 'appended', ...home }, signal);
+    expect(snapshots).toHaveLength(1);
+    expect(await node.snapshots(signal)).toEqual(snapshots);
+  });
+
   it('stores an image once, in a form that docker loads', async () => {
     await newRepository('images');
     const image = { imageId: await docker('inspect', '-f{{.Id}}', busyboxImage), reference: 'a:1' };
@@ -362,7 +375,7 @@ describe('a killed daemon', { timeout: 120_000 }, () => {
     expect(await storedIn('wiped', 'locks')).toHaveLength(1);
     expect(await statusOf(id)).toBe('paused');
     const server = newServer(hostBackupPorts(engine.connection, join(root, 'daemon-wiped')));
-    await server.resumeLeftovers(signal);
+    await server.cleanUp(signal);
     expect(await statusOf(id)).toBe('running');
     const { snapshots } = await client('wiped', server).backUp({ name: 'wiped', ...home }, signal);
     expect(snapshots).toHaveLength(1);
@@ -423,6 +436,37 @@ describe('a restore', { timeout: 120_000 }, () => {
     await startContainer('refused', false);
     await expect(stage({})).rejects.toThrow('uses volume refused');
     expect(await readdir(dirname(volume.directory))).toEqual(['_data', 'shoal.json']);
+  });
+
+  it('that a crash has interrupted is undone at the next start, or before a task starts', async () => {
+    const [filling, halfway, guarded] = [
+      await newVolume('filling'),
+      await newVolume('halfway'),
+      await newVolume('guarded'),
+    ];
+    const work = ({ directory }: HostVolume): string => join(dirname(directory), 'shoal-restore');
+    await mkdir(join(work(filling), 'filling/_data'), { recursive: true });
+    for (const volume of [halfway, guarded]) {
+      await writeFile(join(volume.directory, 'file'), 'second');
+      await node().restore('stage', { name: volume.name, ...home, operationId: 'op' }, signal);
+      await rename(volume.directory, join(work(volume), 'old'));
+    }
+    const guard = new StartGuard({
+      copies: new LocalCopies({ nodeId: 'node', host, changed: () => undefined }),
+      repair: swapRepair(ports.files),
+      node: () => ({ nodeId: 'node', hostname: 'node', platform: undefined }),
+      log: new KeptLog(),
+    });
+    const volumes = [newAssignedVolume({ name: 'guarded', ...home })];
+    let seen = '';
+    const start = async (): Promise<void> => void (seen = await contentOf(guarded));
+    await guard.launch(newAssignment({ volumes }), 'start', start, signal);
+    expect(seen).toBe('second');
+    await newServer().cleanUp(signal);
+    expect(await readdir(dirname(filling.directory))).toEqual(['_data', 'shoal.json']);
+    expect(await contentOf(halfway)).toBe('second');
+    await node().restore('swap', { name: 'halfway', ...home, operationId: 'op' }, signal);
+    expect(await contentOf(halfway)).toBe('first');
   });
 
   it('on another node creates the volume as incoming', async () => {

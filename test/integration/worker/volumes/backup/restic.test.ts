@@ -64,6 +64,7 @@ describe('a repository', () => {
     await expect(snapshots(location, { openLimitMs: 300 })).rejects.toThrow(
       'cannot reach the repository within 0.3 s',
     );
+    await expect(snapshots(location, { stallMs: 300 })).rejects.toThrow('no progress for 0.3 s');
   });
 
   it('names the package when restic is missing', async () => {

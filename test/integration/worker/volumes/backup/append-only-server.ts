@@ -1,0 +1,33 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
+
+/** Serves restic's REST protocol from memory until the test ends, and deletes only locks. Returns the location. */
+export async function startAppendOnlyServer(): Promise<string> {
+  const files = new Map<string, Buffer>();
+  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const [path = ''] = (request.url ?? '').split('?');
+    if (request.method === 'POST') {
+      files.set(path, await buffer(request));
+      return response.end();
+    }
+    if (request.method === 'DELETE')
+      return response.writeHead(path.startsWith('/locks/') && files.delete(path) ? 200 : 403).end();
+    if (path.endsWith('/')) {
+      const names = [...files.keys()].filter((name) => name.startsWith(path) && name !== path);
+      return response.end(JSON.stringify(names.map((name) => name.slice(path.length))));
+    }
+    const [, first, last] = /(\d+)-(\d*)/.exec(request.headers.range ?? '') ?? [];
+    const bytes = files
+      .get(path)
+      ?.subarray(Number(first ?? 0), last ? Number(last) + 1 : undefined);
+    if (bytes === undefined) return response.writeHead(404).end();
+    return response.writeHead(first ? 206 : 200, { 'content-length': bytes.length }).end(bytes);
+  };
+  const server = createServer((request, response) => void serve(request, response));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  return `rest:http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+}
