@@ -345,7 +345,10 @@ describe('a killed daemon', { timeout: 120_000 }, () => {
   ): Promise<Record<'daemon' | 'watchdog' | 'restic', number>> {
     const directory = join(root, `daemon-${name}`);
     const args = [dockerd.socketPath, directory, id, join(root, name)];
-    const daemon = spawn(process.execPath, [join(import.meta.dirname, 'dying-daemon.ts'), ...args]);
+    const daemon = spawn(process.execPath, [
+      join(import.meta.dirname, 'dying-daemon/main.ts'),
+      ...args,
+    ]);
     onTestFinished(() => void daemon.kill('SIGKILL'));
     await once(daemon.stdout, 'data');
     const [watchdog] = await processesNaming(join(directory, 'paused'));

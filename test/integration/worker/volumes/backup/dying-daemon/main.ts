@@ -1,7 +1,7 @@
 // Stands for a daemon that is killed during a backup: it pauses a container, and runs a restic that holds a lock.
-import { EngineClient } from '../../../../../common/platform/engine/client.ts';
-import { newResticRepository } from '../../../../../proto/gen/backups.ts';
-import { hostBackupPorts } from '../../../../../worker/volumes/platform/backup/backup-ports.ts';
+import { EngineClient } from '../../../../../../common/platform/engine/client.ts';
+import { newResticRepository } from '../../../../../../proto/gen/backups.ts';
+import { hostBackupPorts } from '../../../../../../worker/volumes/platform/backup/backup-ports.ts';
 
 const [socketPath = '', directory = '', containerId = '', location = ''] = process.argv.slice(2);
 const { signal } = new AbortController();
