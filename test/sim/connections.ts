@@ -1,4 +1,5 @@
-import type { DialedChannel, RpcChannel } from '../../common/ports/rpc.ts';
+import type { DialedChannel } from '../../common/ports/rpc.ts';
+import type { NodeConnection } from '../../common/ports/streams.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type {
@@ -9,6 +10,7 @@ import type {
 import type { Daemon } from './daemon.ts';
 import type { SimClock } from './sim-clock.ts';
 import type { SimNode } from './sim-node.ts';
+import { overLink } from './stream-link.ts';
 import type { Ways } from './ways.ts';
 
 /** One end of a simulated connection: a daemon and the machine that it runs on. */
@@ -26,7 +28,9 @@ interface Connection {
    * if the daemon keeps running.
    */
   readonly listener: MemoryRpcServer;
-  isOver: boolean;
+  readonly link: RpcLink;
+  /** Aborts when the connection is lost. */
+  readonly lost: AbortController;
 }
 
 export interface ConnectionsParts {
@@ -60,13 +64,13 @@ export class Connections {
   ): DialedChannel {
     let connecting: Promise<Connection> | undefined;
     let isClosed = false;
-    const connect = async (): Promise<RpcChannel> => {
+    const connect = async (): Promise<Connection> => {
       if (isClosed) throw new ShoalError('unavailable', 'the channel is closed');
       const opening = (connecting ??= this.#connect(client, target));
       try {
         const connection = await client.daemon.life.hold(opening);
         if (connection.server.daemon.server !== connection.listener) this.#drop(connection);
-        if (!connection.isOver) return connection.channel;
+        if (!connection.lost.signal.aborted) return connection;
       } catch (error) {
         if (connecting === opening) connecting = undefined;
         throw error;
@@ -76,10 +80,11 @@ export class Connections {
     };
     return {
       unary: async (method, request, options) =>
-        await (await connect()).unary(method, request, options),
+        await (await connect()).channel.unary(method, request, options),
       serverStream: async function* (method, request, options) {
-        yield* (await connect()).serverStream(method, request, options);
+        yield* (await connect()).channel.serverStream(method, request, options);
       },
+      connect: async () => await this.#openStream(await connect()),
       [Symbol.asyncDispose]: async () => {
         isClosed = true;
         const last = await connecting?.catch(() => undefined);
@@ -109,6 +114,13 @@ export class Connections {
       const end = server.node === node ? server : client;
       if (end.node === node && end.daemon.life.isDead) this.#drop(connection);
     }
+  }
+
+  /** Opens the connection of a byte stream, which shares the fate of the channel's connection. */
+  async #openStream({ channel, link, lost, client: end }: Connection): Promise<NodeConnection> {
+    const { client, carry } = overLink(await channel.connect(), link, lost.signal);
+    this.#parts.spawn('stream', carry);
+    return { ...client, read: () => end.daemon.life.hold(client.read()) };
   }
 
   #reset(connection: Connection, from: SimNode, to: SimNode): void {
@@ -148,7 +160,8 @@ export class Connections {
       },
     };
     const channel = listener.channel(client.daemon.peerIdentity(), link);
-    const connection: Connection = { channel, client, server, listener, isOver: false };
+    const lost = new AbortController();
+    const connection: Connection = { channel, client, server, listener, link, lost };
     this.#open.add(connection);
     this.#parts.spawn('pings', () => this.#watch(connection));
     return connection;
@@ -173,7 +186,7 @@ export class Connections {
   async #watch(connection: Connection): Promise<void> {
     const { clock } = this.#parts;
     let silentMs = 0;
-    while (!connection.isOver && silentMs < silentMsMax) {
+    while (!connection.lost.signal.aborted && silentMs < silentMsMax) {
       const periodMs = silentMs === 0 ? limits.rpcKeepAliveMs : limits.rpcKeepAliveAnswerMs;
       await clock.sleep(periodMs, new AbortController().signal);
       silentMs = this.#answers(connection) ? 0 : silentMs + periodMs;
@@ -188,7 +201,7 @@ export class Connections {
   }
 
   #drop(connection: Connection): void {
-    connection.isOver = true;
+    connection.lost.abort();
     this.#open.delete(connection);
     connection.channel.disconnect();
   }

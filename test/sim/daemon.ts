@@ -50,6 +50,7 @@ import { ProcessEngine, type EngineHooks } from './process-engine.ts';
 import { recordEndpoints } from './record-endpoints.ts';
 import type { SimClock } from './sim-clock.ts';
 import { TraceLog, type Trace } from './trace.ts';
+import { volumeParts } from './volumes/worker-parts.ts';
 
 export const identityFolder = '/node';
 const workerFolder = '/worker';
@@ -461,6 +462,7 @@ export class Daemon {
     const { clock } = this;
     return await startWorker({
       ...session,
+      ...volumeParts(this.#parts, this),
       nodeId: identity.current.nodeId,
       hostname: node.name,
       engine: this.#engine,

@@ -3,6 +3,7 @@ import type { MemoryDisk } from '../lib/memory-disk.ts';
 import type { VirtualProxyProcess } from '../lib/virtual-proxy.ts';
 import type { NodeLink } from './links.ts';
 import type { MemoryFiles } from '../lib/memory-files.ts';
+import type { NodeCopies } from './volumes/node-copies.ts';
 
 /** The parts of a simulated machine that its daemon and the network use. */
 export interface Machine {
@@ -15,6 +16,9 @@ export interface Machine {
   readonly disk: MemoryDisk;
   /** The tmpfs that holds secrets and configs. */
   readonly files: MemoryFiles;
+  readonly volumes: NodeCopies;
+  /** Extra latency of each disk call, at most, in virtual milliseconds. */
+  readonly diskSlowMs: number;
   /** The offset of the machine's wall clock from the true time, in milliseconds. */
   readonly skewMs: number;
   /** True while the machine has power. */

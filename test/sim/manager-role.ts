@@ -78,7 +78,7 @@ export class SimManagerRole implements LocalManager {
       parts.failed(error);
     };
     this.manager = newManager({ ...parts, failed }, this.consensus, entropy);
-    this.server = new MemoryRpcServer(this.manager.handlers, world);
+    this.server = new MemoryRpcServer(this.manager.handlers, world, this.manager.streams);
   }
 
   async start(): Promise<void> {

@@ -54,12 +54,14 @@ export class Nemesis {
 
   /** Injects each planned fault at its time after `startMs`, and stops at `untilMs`. */
   async run(startMs: number, untilMs: number): Promise<void> {
-    const { clock } = this.#world;
+    const { clock, nodes } = this.#world;
     for (const fault of this.#faults) {
       const waitMs = startMs + fault.atMs - clock.nowMs();
       if (waitMs > 0) await this.#world.sleep(waitMs);
       if (this.#isOver || clock.nowMs() >= untilMs) return;
-      this.#begin(fault);
+      const at = nodes[fault.node % nodes.length];
+      const node = isOfManager(fault.kind) ? this.#aManager(fault.node) : at;
+      if (node !== undefined) this.#begin(node, fault);
     }
   }
 
@@ -80,11 +82,13 @@ export class Nemesis {
     this.#calmSinceMs = this.#world.clock.nowMs();
   }
 
-  #begin({ id, kind, lastsMs, pick, ...fault }: Fault): void {
-    const { nodes, trace } = this.#world;
-    const at = nodes[fault.node % nodes.length];
-    const node = isOfManager(kind) ? this.#aManager(fault.node) : at;
-    if (node === undefined) return;
+  /** Injects a fault that a client aims at `node`, unless the faults have been healed. */
+  strike(node: SimNode, fault: Pick<Fault, 'id' | 'kind' | 'lastsMs'>): void {
+    if (!this.#isOver) this.#begin(node, { ...fault, pick: fault.lastsMs });
+  }
+
+  #begin(node: SimNode, { id, kind, lastsMs, pick }: Omit<Fault, 'atMs' | 'node'>): void {
+    const { trace } = this.#world;
     const end = this.#begins[kind](node, seededRandom(pick));
     if (end === undefined) return;
     this.#world.seen.add(`fault ${kind}`);

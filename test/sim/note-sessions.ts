@@ -11,6 +11,7 @@ interface SessionNotes {
 /** Wraps an RPC channel so that `notes` sees the dispatcher's session and assignment messages. */
 export function noteSessions(channel: RpcChannel, notes: SessionNotes): RpcChannel {
   return {
+    ...(channel.connect && { connect: channel.connect.bind(channel) }),
     unary: (method, request, options) => channel.unary(method, request, options),
     serverStream: <Request, Response>(
       method: RpcMethod<Request, Response>,

@@ -76,6 +76,8 @@ export interface SimOptions {
   readonly stackClients: number;
   /** If 1, the simulation has a client that runs jobs and cron jobs. */
   readonly jobClients: number;
+  /** If 1, nodes have volumes and serve calls and streams, and a client keeps data in volumes. */
+  readonly volumeClients: number;
   /** The duration of the phase with faults and client traffic, in virtual milliseconds. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -177,6 +179,7 @@ export function drawOptions(seed: number): SimOptions {
     // Seeds up to 1000 run no jobs, because tests rely on the rare events that those seeds reach
     // without them.
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
+    volumeClients: seed > 1000 ? oneOf(seededRandom(seed).fork('volumes'), [0, 0, 1]) : 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
     probes: oneOf(seededRandom(seed).fork('probes'), [0, 0, 1]),
@@ -187,7 +190,8 @@ export function drawOptions(seed: number): SimOptions {
 export function calmOptions(seed: number): SimOptions {
   const noise = { linkBreaks: 0, peerLost: 0, peerTwice: 0, peerOvertaken: 0 };
   const engine = { refusedCalls: 0, lostAnswers: 0 };
-  return { ...drawOptions(seed), ...noise, ...engine, faults: [], stackClients: 0, jobClients: 0 };
+  const clients = { stackClients: 0, jobClients: 0, volumeClients: 0 };
+  return { ...drawOptions(seed), ...noise, ...engine, ...clients, faults: [] };
 }
 
 export function oneOf<Item>(random: Random, items: readonly Item[]): Item {

@@ -9,6 +9,7 @@ import {
 import { drawShared, type SharedOperation } from './shared-plan.ts';
 import { drawChange, drawShape, scaled, type ServiceShape } from './service-shape.ts';
 import { drawStacks, type StackOperation } from './stack-plan.ts';
+import { drawVolumes, type VolumeOperation } from './volumes/plan.ts';
 
 /** An action of a simulated user on one service. */
 export type UserAction =
@@ -55,6 +56,7 @@ export interface Plan {
   readonly operations: readonly Operation[];
   readonly shared: readonly SharedOperation[];
   readonly stacks: readonly StackOperation[];
+  readonly volumes: readonly VolumeOperation[];
   readonly faults: readonly Fault[];
 }
 
@@ -71,6 +73,7 @@ export function drawPlan(options: SimOptions): Plan {
     operations: ordered.map((operation, index) => ({ ...operation, id: `o${index + 1}` })),
     shared: drawShared(random.fork('shared'), options),
     stacks: drawStacks(random.fork('stacks'), options),
+    volumes: drawVolumes(random.fork('volumes'), options),
     faults: [
       ...faultsOf(random.fork('faults'), options, 'f'),
       ...faultsOf(random.fork('membership'), options, 'm'),
@@ -86,18 +89,20 @@ export function keepOnly(plan: Plan, ids: ReadonlySet<string>): Plan {
     operations: plan.operations.filter(({ id }) => ids.has(id)),
     shared: plan.shared.filter(({ id }) => ids.has(id)),
     stacks: plan.stacks.filter(({ id }) => ids.has(id)),
+    volumes: plan.volumes.filter(({ id }) => ids.has(id)),
     faults: plan.faults.filter(({ id }) => ids.has(id)),
   };
 }
 
-export function idsOf({ operations, shared, stacks, faults }: Plan): readonly string[] {
-  return [...operations, ...shared, ...stacks, ...faults]
+export function idsOf({ operations, shared, stacks, volumes, faults }: Plan): readonly string[] {
+  return [...operations, ...shared, ...stacks, ...volumes, ...faults]
     .toSorted((left, right) => left.atMs - right.atMs)
     .map(({ id }) => id);
 }
 
 /** Formats a simulation plan as text, with one line for each operation or fault. */
-export function describePlan({ operations, shared, stacks, faults }: Plan): readonly string[] {
+export function describePlan(plan: Plan): readonly string[] {
+  const { operations, shared, stacks, volumes, faults } = plan;
   const items = [
     ...operations.map(({ id, atMs, client, service, action }) => ({
       atMs,
@@ -110,6 +115,10 @@ export function describePlan({ operations, shared, stacks, faults }: Plan): read
     ...stacks.map(({ id, atMs, client, action }) => ({
       atMs,
       text: `${id} stack client ${client}: ${JSON.stringify(action)}`,
+    })),
+    ...volumes.map(({ id, atMs, action }) => ({
+      atMs,
+      text: `${id} volume client: ${JSON.stringify(action)}`,
     })),
     ...faults.map(({ id, atMs, lastsMs, kind, node }) => ({
       atMs,

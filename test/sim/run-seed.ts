@@ -66,8 +66,9 @@ export interface RunResult {
 /** Runs one seed to its end or to the first violation. */
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
-  const { faults, stackClients, maintenance } = options;
-  const whole = drawPlan({ ...drawOptions(request.seed), faults, stackClients, maintenance });
+  const { faults, stackClients, volumeClients, maintenance } = options;
+  const chosen = { faults, stackClients, volumeClients, maintenance };
+  const whole = drawPlan({ ...drawOptions(request.seed), ...chosen });
   const plan = request.keep === undefined ? whole : keepOnly(whole, request.keep);
   const world = newWorld(request, options);
   const scenario = new Scenario(world, plan, request.convergenceMs ?? convergenceMsDefault);
@@ -162,6 +163,7 @@ function newWorld(request: RunRequest, options: SimOptions): World {
         stops.note(event);
         removed.note(event);
         files.note(event);
+        world.volumeWatch.note(event);
         if (event.table === Table.networks) world.networkIds.add(event.key);
       },
     }),

@@ -15,6 +15,7 @@ import { SharedClients } from './shared-clients.ts';
 import type { SimNode } from './sim-node.ts';
 import { StackClient } from './stack-client.ts';
 import { Visitor } from './visitor.ts';
+import { VolumeClient } from './volumes/client.ts';
 import type { World } from './world.ts';
 
 /**
@@ -39,6 +40,7 @@ export class Scenario {
   readonly #clients: readonly CliClient[];
   readonly #shared: SharedClients;
   readonly #stacks: readonly StackClient[];
+  readonly #volumes: readonly VolumeClient[];
   readonly #visitor: Visitor;
   readonly #convergenceMs: number;
   /**
@@ -53,7 +55,8 @@ export class Scenario {
     this.nemesis = new Nemesis(world, plan.faults);
     this.#visitor = new Visitor(world);
     this.#shared = new SharedClients(world, plan.shared);
-    const { clients, stackClients } = world.options;
+    const { clients, stackClients, volumeClients } = world.options;
+    this.#volumes = volumeClients > 0 ? [new VolumeClient(world, plan.volumes, this.nemesis)] : [];
     this.#stacks = Array.from({ length: stackClients }, (_, index) => {
       const operations = plan.stacks.filter(({ client }) => client === index);
       return new StackClient(world, index, operations);
@@ -76,7 +79,7 @@ export class Scenario {
     world.spawn('visitor', () => this.#visitAtTimes());
     const jobs = world.options.jobClients > 0 ? [new JobClient(world)] : [];
     await Promise.all(
-      [...this.#clients, this.#shared, ...this.#stacks, ...jobs].map((client) =>
+      [...this.#clients, this.#shared, ...this.#stacks, ...this.#volumes, ...jobs].map((client) =>
         client.run(startMs, untilMs),
       ),
     );
@@ -153,6 +156,9 @@ export class Scenario {
     }
     await this.#visitFreePort();
     this.#compareManagers();
+    // A node survives a bug in a handler, and only logs it.
+    for (const message of ['a stream failed', 'a call from a manager failed'])
+      if (world.trace.messages.has(message)) world.fail('crash', `a node logged "${message}"`);
     // A pending task may have taken capacity that a crash-looping service freed. The cluster then
     // has to converge again.
     if (findUnsettled(world).length > 0) await this.#converge();

@@ -19,6 +19,7 @@ const simpler: readonly Partial<SimOptions>[] = [
   { disasters: 0 },
   { stackClients: 0 },
   { jobClients: 0 },
+  { volumeClients: 0 },
   { trailingEntries: 5000 },
   { workers: 0 },
   { workers: 1 },

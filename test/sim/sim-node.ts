@@ -13,6 +13,7 @@ import type { Machine } from './machine.ts';
 import type { SimOptions } from './options.ts';
 import type { SimClock } from './sim-clock.ts';
 import { MemoryFiles } from '../lib/memory-files.ts';
+import { NodeCopies } from './volumes/node-copies.ts';
 
 export interface SimNodeParts {
   readonly index: number;
@@ -42,6 +43,7 @@ export class SimNode implements Machine {
   readonly link: NodeLink;
   disk: MemoryDisk;
   readonly files: MemoryFiles = new MemoryFiles();
+  readonly volumes: NodeCopies;
   /** True if the node was a manager when its role was last observed. */
   isManager: boolean;
   /**
@@ -87,6 +89,7 @@ export class SimNode implements Machine {
       faults: engineFaults(options),
     });
     this.kernel = new FakeKernel({ engine: this.engine, address: this.address });
+    this.volumes = new NodeCopies(this.engine, clock);
     parts.hosts.follow(this.engine);
     const diskRandom = this.random.fork('disk');
     const latency = this.random.fork('disk latency');
@@ -132,6 +135,7 @@ export class SimNode implements Machine {
     this.daemon = undefined;
     this.disk = this.disk.crash('cut');
     this.files.clear();
+    this.volumes.losePower();
     this.#network.stopHost(this.name);
     void this.proxy.kill();
     this.engine.stop();
@@ -145,6 +149,7 @@ export class SimNode implements Machine {
     this.isManager = false;
     this.disk = this.#newDisk();
     for (const { id } of this.engine.containers()) this.engine.dropContainer(id);
+    this.volumes.destroy();
   }
 
   restorePower(): void {

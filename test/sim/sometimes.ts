@@ -1,4 +1,5 @@
 import { faultKinds } from './options.ts';
+import { ofVolumes } from './volumes/rare.ts';
 
 /**
  * The rare events that simulations with secrets, configs and networks must reach, as a coverage
@@ -82,6 +83,7 @@ export const sometimes: readonly string[] = [
   'manager unlocked',
   'manager unlocked with an earlier key',
   ...ofStacks,
+  ...ofVolumes,
   'log: the log of this manager is gone; rejoining as a new Raft member',
   'log: this manager is being demoted; transferring leadership',
   'log: node is down',

@@ -19,6 +19,7 @@ import { privateImage } from './images.ts';
 import { founderIdentity, joinCluster } from './joining.ts';
 import type { SimOptions } from './options.ts';
 import { RaftWatch } from './checks/raft-watch.ts';
+import { VolumeWatch } from './checks/volume-watch.ts';
 import { PeerNetwork } from './peer-network.ts';
 import type { PlantedParts } from './planted-parts.ts';
 import { SimClock } from './sim-clock.ts';
@@ -70,6 +71,7 @@ export class World {
   /** The id of every network that the cluster has ever had. */
   readonly networkIds = new Set<string>();
   readonly autolock: Autolock = new Autolock(this);
+  readonly volumeWatch: VolumeWatch = new VolumeWatch(this);
   violation: Violation | undefined;
   readonly ways: Ways;
   readonly peers: PeerNetwork;

@@ -3,13 +3,15 @@ import { nodeMatcher } from '../../../manager/store/constraint.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
-import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
+import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
+import { NodeState, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import {
   encodeServiceSpec,
   newServiceSpec,
   NodeAvailability,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
+import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -22,6 +24,7 @@ export class CauseRule {
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Map<string, ServiceRow>();
   readonly #tasks = new Map<string, TaskRow>();
+  readonly #volumes = new Map<string, VolumeRow>();
 
   constructor(complain: Complain) {
     this.#complain = complain;
@@ -40,6 +43,7 @@ export class CauseRule {
       if (event.table === Table.nodes) follow(this.#nodes, event);
       else if (event.table === Table.services) follow(this.#services, event);
       else if (event.table === Table.tasks) follow(this.#tasks, event);
+      else if (event.table === Table.volumes) follow(this.#volumes, event);
     }
   }
 
@@ -47,6 +51,7 @@ export class CauseRule {
     if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
     const service = this.#services.get(task.serviceId);
     if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
+    if (this.#isDisplaced(task)) return;
     if (service.job !== undefined && !isInActiveRun(service, task)) return;
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =
@@ -54,6 +59,16 @@ export class CauseRule {
         ? hasSurplus(service, tasks)
         : !isSameWork(task.revision.spec, service.current.spec) || sharesSlot(task, tasks);
     if (!hasCause) this.#complain('T11', `task ${task.id} runs, and is given up without a cause`);
+  }
+
+  /** True if a move needs the task's copy to be at rest, or its home is another node. */
+  #isDisplaced(task: TaskRow): boolean {
+    return mountedVolumes(task).some((name) => {
+      const { home, operation } = this.#volumes.get(name) ?? {};
+      return home?.nodeId === task.nodeId
+        ? operation?.state === VolumeOperationState.operationStopping
+        : home !== undefined && homedVolumes(task).includes(name);
+    });
   }
 }
 
@@ -70,9 +85,11 @@ function isWanted({ desiredState }: TaskRow): boolean {
   return desiredState <= TaskState.running;
 }
 
-function mayStay({ revision }: TaskRow, node: NodeRow | undefined): boolean {
-  if (node === undefined || node.status.state === NodeState.nodeDown) return false;
-  const isFit = nodeMatcher(revision.spec.task?.placement?.constraints ?? []);
+/** A task with a home stays even on a node that is down. */
+function mayStay(task: TaskRow, node: NodeRow | undefined): boolean {
+  if (node === undefined) return false;
+  if (node.status.state === NodeState.nodeDown && homedVolumes(task).length === 0) return false;
+  const isFit = nodeMatcher(task.revision.spec.task?.placement?.constraints ?? []);
   return node.spec.availability !== NodeAvailability.drain && isFit(node);
 }
 

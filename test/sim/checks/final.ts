@@ -5,6 +5,7 @@ import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.t
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { heldMessage } from '../../../manager/orchestrator/update/held-update.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
+import { nodeMatcher } from '../../../manager/store/constraint.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
@@ -26,6 +27,7 @@ import { stoppedPlainNames } from '../plain-containers.ts';
 import type { World } from '../world.ts';
 import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';
+import { unsettledVolumes } from './final-volumes.ts';
 import { heldAddresses } from './holders.ts';
 import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
@@ -53,6 +55,7 @@ export function findUnsettled(world: World): readonly string[] {
     ...leftTasks(view),
     ...unsettledContainers(world, view),
     ...leftAddresses(view),
+    ...unsettledVolumes(world, view),
   ];
   if (problems.length > 0) return problems;
   const changing = changingNetworks(view);
@@ -272,8 +275,9 @@ function unexplained(view: StoreView, service: ServiceRow): string[] {
 function unsettledTask(service: ServiceRow, task: TaskRow, view: StoreView): string[] {
   const { name, task: spec } = service.current.spec;
   if (task.networkError !== '') return [];
-  const isNowhere = (task.revision.spec.task?.placement?.constraints ?? []).length > 0;
-  if (isNowhere && isPlaced(task) && spec === task.revision.spec.task) {
+  const matches = nodeMatcher(task.revision.spec.task?.placement?.constraints ?? []);
+  const node = view.node(task.nodeId);
+  if (node !== undefined && !matches(node) && isPlaced(task) && spec === task.revision.spec.task) {
     return [`T8: task ${task.id} of ${name} is on a node that it excludes`];
   }
   if (!isPlaced(task)) {
@@ -282,7 +286,7 @@ function unsettledTask(service: ServiceRow, task: TaskRow, view: StoreView): str
   if (task.desiredState !== TaskState.running || task.reportedState !== TaskState.running) {
     return [`L2: ${name}.${task.slot} is ${task.reportedState} (${taskError(task, view)})`];
   }
-  const mayRun = view.node(task.nodeId)?.spec.availability !== NodeAvailability.drain;
+  const mayRun = node?.spec.availability !== NodeAvailability.drain;
   return mayRun ? [] : [`T6: ${name}.${task.slot} runs on a drained node`];
 }
 

@@ -2,6 +2,7 @@ import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { MoveState, NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, RestartCondition, UpdateOrder } from '../../../proto/gen/specs.ts';
+import { hasVolumes } from '../volumes/services.ts';
 import { isSameWork } from './cause-rule.ts';
 import type { Complain } from './task-rules.ts';
 
@@ -108,14 +109,12 @@ function isEligible(service: ServiceRow, task: TaskRow): boolean {
   return mayRunExtra(service) && isSameWork(task.revision.spec, service.current.spec);
 }
 
-/**
- * True if a service may briefly run an extra task during a move. Mounts are not considered, since
- * simulated services have none.
- */
+/** True if a service may briefly run an extra task during a move. */
 function mayRunExtra({ current: { spec } }: ServiceRow): boolean {
   const mode = spec.mode?.mode;
   return (
     mode?.kind === 'replicated' &&
+    !hasVolumes(spec) &&
     (mode.value.replicas > 1 || spec.update?.order === UpdateOrder.startFirst) &&
     spec.task?.restart?.condition !== RestartCondition.restartNone
   );

@@ -18,6 +18,7 @@ import {
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { deadImages } from '../images.ts';
+import { hasVolumes } from '../volumes/services.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -99,6 +100,7 @@ export class RolloutRules {
     const specs = this.#specs.get(serviceId);
     // The service was removed before the check began, so its update order is unknown.
     if (specs === undefined) return true;
+    if ([...specs.values()].some(hasVolumes)) return false;
     return [...specs.values()].some(
       ({ update, rollback }) =>
         update?.order === UpdateOrder.startFirst || rollback?.order === UpdateOrder.startFirst,
@@ -515,7 +517,9 @@ function configOf({ current, lifecycle }: ServiceRow): UpdateConfig | undefined 
   return isBack ? current.spec.rollback : current.spec.update;
 }
 
+/** A service with an exclusive volume stops first, whatever its settings say. */
 function orderOf(service: ServiceRow): UpdateOrder {
+  if (hasVolumes(service.current.spec)) return UpdateOrder.stopFirst;
   return configOf(service)?.order ?? UpdateOrder.stopFirst;
 }
 
@@ -528,8 +532,10 @@ function isStale(task: TaskRow, spec: ServiceSpec): boolean {
   return !equalBytes(taskBytes(own), taskBytes(spec));
 }
 
-function taskBytes({ task, endpoint }: ServiceSpec): Uint8Array {
-  const work = encodeTaskSpec(task ?? newTaskSpec());
+/** New constraints need not replace a task with volumes: it stays if they allow its node, and otherwise a move replaces it. */
+function taskBytes(spec: ServiceSpec): Uint8Array {
+  const { task = newTaskSpec(), endpoint } = spec;
+  const work = encodeTaskSpec(hasVolumes(spec) ? { ...task, placement: undefined } : task);
   const ports = encodeEndpointSpec(endpoint ?? newEndpointSpec());
   return Uint8Array.from([...work, ...ports]);
 }

@@ -195,6 +195,7 @@ class Follower {
     add(Table.secrets, view.secrets());
     add(Table.configs, view.configs());
     add(Table.attachments, view.attachments());
+    add(Table.volumes, view.rows(Table.volumes));
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }
@@ -263,6 +264,11 @@ const tableNames = [
  * and node.
  */
 function describe({ table, key, kind, facets, before, after }: StoreEvent): string {
+  if (table === Table.volumes && after !== undefined) {
+    const { home, operation: op } = after;
+    const work = op && ` ${op.kind}/${op.state}@${op.toNodeId.slice(0, 4)} ${op.error}`;
+    return `${kind} volume ${key} at ${home.nodeName} g${home.generation}${work ?? ''}`;
+  }
   const what = `${kind} ${tableNames[table]} ${key.slice(0, 6)} [${facets.join()}]`;
   if (table === Table.services) {
     const { lifecycle } = (after ?? before) as ServiceRow;

@@ -1,0 +1,84 @@
+import type { HostVolume, StoredRecord } from '../../../common/ports/volume-host.ts';
+import { CopyState } from '../../../proto/gen/objects.ts';
+import { MemoryVolumeHost } from '../../lib/memory-volume-host.ts';
+
+/** The only file of a simulated volume. It lists the numbers of the writes. */
+const file = 'writes';
+
+/** A machine's volumes. Containers sync each write, but what a move brings is durable only after a flush. */
+export class NodeCopies extends MemoryVolumeHost {
+  /** Called after Shoal has removed or overwritten writes of a copy. */
+  erased: (name: string, lost: readonly number[]) => void = () => undefined;
+  /** Called with the writes of each copy that is destroyed with its machine. */
+  destroyed: (name: string, lost: readonly number[]) => void = () => undefined;
+  readonly #unflushed = new Map<string, ReadonlySet<number>>();
+  readonly #leftByMove = new Set<string>();
+
+  writesOf(name: string): readonly number[] {
+    return JSON.parse(this.files(name)?.get(file) ?? '[]') as number[];
+  }
+
+  /** True if a move has sealed or begun to fill the copy, and no container has written to it since. */
+  isLeftByMove(name: string): boolean {
+    return this.#leftByMove.has(name);
+  }
+
+  append(name: string, write: number): void {
+    this.#leftByMove.delete(name);
+    this.#store(name, [...this.writesOf(name), write]);
+  }
+
+  /** Replaces a copy's content for a move. */
+  overwrite(name: string, writes: readonly number[]): void {
+    const [before, after] = [new Set(this.writesOf(name)), new Set(writes)];
+    this.#store(name, writes);
+    this.#unflushed.set(name, after.difference(before).union(this.#unflushedOf(name)));
+    this.erased(name, [...before.difference(after)]);
+  }
+
+  losePower(): void {
+    for (const name of this.names()) {
+      const writes = this.writesOf(name);
+      const kept = writes.filter((write) => !this.#unflushedOf(name).has(write));
+      if (kept.length < writes.length) this.#store(name, kept);
+    }
+    this.#unflushed.clear();
+  }
+
+  destroy(): void {
+    for (const name of this.names()) {
+      this.destroyed(name, this.writesOf(name));
+      super.drop(name);
+    }
+  }
+
+  override drop(name: string): void {
+    const lost = this.writesOf(name);
+    super.drop(name);
+    this.#unflushed.delete(name);
+    this.erased(name, lost);
+  }
+
+  override async writeRecord(
+    volume: HostVolume,
+    record: StoredRecord,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await super.writeRecord(volume, record, signal);
+    if (record.state === CopyState.copyLive) this.#leftByMove.delete(volume.name);
+    else this.#leftByMove.add(volume.name);
+  }
+
+  override async flush(volume: HostVolume, signal: AbortSignal): Promise<void> {
+    await super.flush(volume, signal);
+    this.#unflushed.delete(volume.name);
+  }
+
+  #unflushedOf(name: string): ReadonlySet<number> {
+    return this.#unflushed.get(name) ?? new Set();
+  }
+
+  #store(name: string, writes: readonly number[]): void {
+    this.replace(name, new Map(writes.length === 0 ? [] : [[file, JSON.stringify(writes)]]));
+  }
+}

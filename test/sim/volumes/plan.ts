@@ -1,0 +1,122 @@
+import type { Random } from '../../../common/pure/random.ts';
+import { oneOf, type FaultKind, type SimOptions } from '../options.ts';
+import {
+  hasPerNodeSlots,
+  mountsOf,
+  type VolumeService,
+  type VolumeServiceName,
+} from './services.ts';
+
+const serviceNames = Object.keys(mountsOf) as readonly VolumeServiceName[];
+const volumeNames = ['data', 'data', 'data', 'shard-1', 'shard-2', 'files', 'cache'];
+/** Images that stop at once, slowly or only when killed, and that start late. */
+const images = ['web:1', 'web:1', 'lazy:1', 'stubborn:1', 'app:1', 'checked:1'];
+
+export type VolumeAction =
+  | {
+      /** `deploy` updates the service, or creates it. `recreate` removes it first. */
+      readonly kind: 'deploy' | 'recreate';
+      readonly service: VolumeServiceName;
+      readonly shape: VolumeService;
+    }
+  | { readonly kind: 'remove'; readonly service: VolumeServiceName }
+  | { readonly kind: 'prune' }
+  | VolumeCommand;
+
+export interface VolumeCommand {
+  /** `overwrite` and `cancel` are moves too. `kill` hits the volume's containers, and `drain` its home. */
+  readonly kind: 'move' | 'overwrite' | 'cancel' | 'adopt' | 'rm' | 'recover' | 'kill' | 'drain';
+  readonly volume: string;
+  /** Picks one of the nodes that suit the command when it is due. */
+  readonly node: number;
+  /** How long after its start a move is cancelled or struck by `fault`. */
+  readonly afterMs: number;
+  readonly fault?: {
+    readonly kind: FaultKind;
+    readonly at: 'source' | 'destination' | 'leader';
+  };
+}
+
+/** Times are virtual milliseconds since cluster init. */
+export interface VolumeOperation {
+  /** The operation's id in the simulation plan: `v1`, `v2`, … */
+  readonly id: string;
+  readonly atMs: number;
+  readonly action: VolumeAction;
+}
+
+const kinds: readonly VolumeAction['kind'][] = [
+  ...(['deploy', 'deploy', 'deploy', 'deploy', 'deploy', 'recreate', 'remove'] as const),
+  ...(['move', 'move', 'move', 'move', 'overwrite', 'cancel', 'cancel'] as const),
+  ...(['prune', 'prune', 'rm', 'adopt', 'kill', 'drain', 'drain', 'recover'] as const),
+];
+
+/** The faults that are aimed at a move. The first two hit workers too. */
+const moveFaults: readonly FaultKind[] = [
+  'managerKill',
+  'managerPowerCut',
+  'cut',
+  'pause',
+  'engineRestart',
+];
+
+/** Plans the creation of the services, and then about one action every two seconds. */
+export function drawVolumes(random: Random, options: SimOptions): readonly VolumeOperation[] {
+  if (options.volumeClients === 0) return [];
+  const shapes = new Map(serviceNames.map((name) => [name, drawService(random, name)]));
+  const operations: Omit<VolumeOperation, 'id'>[] = [...shapes].map(([service, shape]) => ({
+    atMs: random.unit() * 500,
+    action: { kind: 'deploy', service, shape },
+  }));
+  for (let atMs = 2000; atMs < options.chaosMs; atMs += random.unit() * 4000)
+    operations.push({ atMs, action: drawAction(random, shapes) });
+  return operations
+    .toSorted((left, right) => left.atMs - right.atMs)
+    .map((operation, index) => ({ ...operation, id: `v${index + 1}` }));
+}
+
+function drawAction(random: Random, shapes: Map<VolumeServiceName, VolumeService>): VolumeAction {
+  const kind = oneOf(random, kinds);
+  const service = oneOf(random, [...serviceNames, 'pg'] as const);
+  if (kind === 'prune') return { kind };
+  if (kind === 'remove') return { kind, service };
+  if (kind === 'deploy' || kind === 'recreate') {
+    const before = shapes.get(service) ?? drawService(random, service);
+    const shape = { ...before, ...drawChange(random, service, before) };
+    shapes.set(service, shape);
+    return { kind, service, shape };
+  }
+  const volume = oneOf(random, volumeNames);
+  const command = { kind, volume, node: random.below(60), afterMs: random.below(4000) };
+  if (kind !== 'move' || random.below(2) === 0) return command;
+  const at = oneOf(random, ['source', 'destination', 'leader'] as const);
+  return { ...command, fault: { kind: oneOf(random, moveFaults), at } };
+}
+
+function drawService(random: Random, name: VolumeServiceName): VolumeService {
+  return {
+    image: oneOf(random, images),
+    generation: 0,
+    replicas: name === 'shard' ? 2 : 1,
+    order: oneOf(random, ['stop-first', 'start-first'] as const),
+    isLabelled: random.below(3) === 0,
+    constraints: [],
+  };
+}
+
+function drawChange(
+  random: Random,
+  name: VolumeServiceName,
+  shape: VolumeService,
+): Partial<VolumeService> {
+  const node = `n${random.below(3)}`;
+  const { generation } = shape;
+  const mayGrow = name === 'shard' || hasPerNodeSlots(name, shape);
+  return oneOf<Partial<VolumeService>>(random, [
+    { generation: generation + 1 },
+    { generation: generation + 1, order: 'start-first' },
+    { image: oneOf(random, images), order: 'stop-first' },
+    { replicas: oneOf(random, mayGrow ? [0, 1, 1, 2, 2] : [0, 1, 1]) },
+    { constraints: oneOf(random, [[], [`node.hostname==${node}`], [`node.hostname!=${node}`]]) },
+  ]);
+}
