@@ -98,7 +98,7 @@ export class BackupControl implements VolumeBackupApi {
     const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
     const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
     const spec = repositorySpec(request, given);
-    const isGenerated = spec.masterPassword === generated;
+    const isGenerated = row === undefined && request.Password === undefined;
     await this.#check(spec, isGenerated, context.signal);
     const facet = { ...homeOf.backupRepositorySpec, key: backupRepositoryId };
     const value = newBackupRepository({ id: backupRepositoryId, spec });

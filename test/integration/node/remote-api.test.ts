@@ -110,7 +110,7 @@ describe('every route of the route table', () => {
 
   test('lets a read-only token read the cluster and change nothing', async () => {
     const hidden =
-      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|registries|tokens))/;
+      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|registries|tokens|volumes\/repository))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens['read-only'] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path);
@@ -130,6 +130,19 @@ describe('every route of the route table', () => {
     expect(await statusOf('POST', '/exec/x/start', { token: tokens.operator, headers })).toBe(403);
     expect(await statusOf('POST', '/exec/x/start', { headers })).toBe(401);
   });
+});
+
+test('only an admin lowers the retention of backups, or reads and restores their data', async () => {
+  const keeping = (count) =>
+    service('kept', volume('kept'), {}, { Labels: { 'shoal.backup.keep': count } });
+  expect((await operator('POST', '/services/create', keeping('7'))).status).toBe(201);
+  expect((await update(operator, 'kept', keeping('6'))).status).toBe(403);
+  expect((await update(admin, 'kept', keeping('6'))).status).toBe(200);
+  await admin('DELETE', '/services/kept');
+  for (const verb of ['repository', 'restore', 'dump', 'backup']) {
+    const { status } = await operator('POST', `/shoal/volumes/${verb}?name=kept`, {});
+    expect([verb, status]).toEqual([verb, verb === 'backup' ? 400 : 403]);
+  }
 });
 
 test('only an admin sees the join tokens and reaches the engine', async () => {

@@ -1,0 +1,114 @@
+import { describe, expect, test } from 'vitest';
+
+import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume-backups.ts';
+import { runVolumeRecover } from '../../../../cli/commands/volume-home.ts';
+import { runRepositorySet } from '../../../../cli/commands/volume-repository.ts';
+
+const { signal } = new AbortController();
+const snapshot = {
+  ID: '4f1c09ab'.repeat(8),
+  Time: '2026-01-01T07:00:00.123Z',
+  Node: 'n1',
+  Size: 2 ** 20,
+  Content: 'files',
+};
+
+/** Runs a command against `answers`, in order. */
+async function run(command, answers, files = {}) {
+  const seen = { out: '', err: '', bodies: [] };
+  const context = {
+    api: { call: async ({ body }) => (seen.bodies.push(body), answers.shift()) },
+    clock: { wallMs: () => Date.parse('2026-01-01T12:00:01Z'), nowMs: () => 0, sleep: () => 0 },
+    out: (text) => (seen.out += text),
+    err: (text) => (seen.err += text),
+    terminal: { isInteractive: () => false },
+    readFile: async (path) => Buffer.from(files[path]),
+    variable: (name) => ({ FROM_SHELL: 'shell' })[name],
+  };
+  const error = await command(context).catch((thrown) => thrown.message);
+  return { ...seen, error };
+}
+
+describe('repository set', () => {
+  const set = (flags, files?, answer = {}) =>
+    run(
+      (context) => runRepositorySet(context, { location: '/b', flags }, signal),
+      [{ Location: '/b', Warnings: [], ...answer }],
+      files,
+    );
+
+  test('reads files as editors save them', async () => {
+    const flags = { passwordFile: 'pw', envFile: ['env'], env: ['B=x=y', 'FROM_SHELL'] };
+    const files = { pw: '\uFEFFtwo words \r\n\r\n', env: '\uFEFFA=1\r\n# note\r\nB=2\r\n' };
+    expect((await set(flags, files)).bodies).toEqual([
+      {
+        Location: '/b',
+        Password: 'two words',
+        Environment: { A: '1', B: 'x=y', FROM_SHELL: 'shell' },
+      },
+    ]);
+  });
+
+  test.each([
+    [{ passwordFile: 'pw' }, '\n', 'must hold one line'],
+    [{ passwordFile: 'pw' }, 'one\ntwo\n', 'must hold one line'],
+    [{ env: ['UNSET'] }, '', 'has no value'],
+    [{ replacePassword: true }, '', 'needs --password-file'],
+  ])('sends nothing for %j and %j', async (flags, pw, message) => {
+    const error = expect.stringContaining(message);
+    expect(await set(flags, { pw })).toMatchObject({ error, bodies: [] });
+  });
+
+  test('prints a generated password and the warnings', async () => {
+    const { out, err } = await set({}, {}, { GeneratedPassword: 'fresh', Warnings: ['local'] });
+    expect([out.includes('\n    fresh\n'), err]).toEqual([true, 'WARNING: local\n']);
+  });
+});
+
+test.each([
+  [{ Failed: false, Error: '' }, { out: 'Stored snapshot 4f1c09ab of pg (1MiB).\n' }],
+  [
+    { Failed: true, Error: 'no space' },
+    { out: '', error: 'the backup of pg failed: no space' },
+  ],
+])('backup waits for its own request: %j', async (end, expected) => {
+  const Last = { Snapshot: snapshot.ID, Size: snapshot.Size };
+  const answers = [{ Requested: 2 }, { Served: 1, Last }, { Served: 2, Last, ...end }];
+  const command = (context) => runVolumeBackup(context, { name: 'pg', flags: {} }, signal);
+  expect(await run(command, answers)).toMatchObject(expected);
+});
+
+test('snapshots shows the age of each', async () => {
+  const command = (context) => runVolumeSnapshots(context, { name: 'pg', flags: {} }, signal);
+  expect((await run(command, [[snapshot]])).out).toMatch(
+    /\n4f1c09ab +2026-01-01T07:00:00Z \(5 hours ago\) +n1 +1MiB +files\n$/,
+  );
+});
+
+describe('recover --from backup', () => {
+  const plan = { Node: 'n2', Snapshot: snapshot, Consequences: ['Lost.'], OperationID: 'op' };
+  const recover = (flags) =>
+    run(
+      (context) =>
+        runVolumeRecover(
+          context,
+          { name: 'pg', flags: { to: 'n2', from: 'backup', ...flags } },
+          signal,
+        ),
+      [plan, plan, { Operation: { ID: 'op', State: 'done' } }],
+    );
+
+  test('says how old the data will be, and changes nothing without consent', async () => {
+    expect(await recover({})).toMatchObject({
+      err: 'The data will be that of snapshot 4f1c09ab, from 2026-01-01T07:00:00Z (5 hours ago).\nLost.\n',
+      error: expect.stringContaining('--yes'),
+      bodies: [{ DryRun: true }],
+    });
+  });
+
+  test('restores the snapshot that it has shown, not a later one', async () => {
+    const { bodies, out } = await recover({ yes: true });
+    expect(bodies[1]).toEqual({ Name: 'pg', To: 'n2', Snapshot: snapshot.ID, DryRun: false });
+    expect(out).toBe('Restored volume pg on n2 from snapshot 4f1c09ab.\n');
+  });
+});

@@ -1,0 +1,241 @@
+// Setting the repository, and reading from it: snapshots, restore, recover and dump.
+import { describe, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { backupRepository } from '../../../../../manager/homes/backups.ts';
+import { CopyState, NodeState, VolumeOperationState } from '../../../../../proto/gen/objects.ts';
+import { admin, BackupsRig } from '../../../../lib/backups-rig.ts';
+
+const fails = (code, message) => () => Promise.reject(new ShoalError(code, message));
+const stored = (rig) => backupRepository(rig.view)?.spec;
+
+/** The service `db` on n2, with two snapshots of its volume `data`. */
+async function setUp(labels = {}) {
+  const rig = new BackupsRig();
+  await rig.setRepository({ Password: 'master' });
+  rig.nodeState('n3', NodeState.nodeDown);
+  await rig.deploy(labels);
+  rig.nodeState('n3', NodeState.nodeReady);
+  await rig.backUp();
+  await rig.backUp();
+  rig.takeSteps();
+  return rig;
+}
+
+/** Another cluster that uses the storage of `old`. */
+function successorOf(old) {
+  const rig = new BackupsRig();
+  for (const [location, repository] of old.repositories) rig.repositories.set(location, repository);
+  return rig;
+}
+
+describe('the repository', () => {
+  test('returns a generated password once, and no secret afterwards', async () => {
+    const rig = new BackupsRig();
+    const request = { Location: ' rest:https://ada:p@ss@host/ ', Environment: { KEY: 'value' } };
+    const first = await rig.setRepository(request);
+    expect(first.GeneratedPassword).toBe(stored(rig).masterPassword);
+    const again = await rig.setRepository({
+      Location: request.Location,
+      ClusterSchedule: '@daily',
+    });
+    expect(again).toEqual({ Location: 'rest:https://ada:***@host', Warnings: [] });
+    const shown = await rig.backups.repository(admin);
+    expect(shown).toMatchObject({ Environment: ['KEY'], Cluster: { Schedule: '@daily' } });
+    const visible = JSON.stringify([shown, rig.fixture.store.timeline()]);
+    for (const secret of ['p@ss', 'value', first.GeneratedPassword])
+      expect(visible).not.toContain(secret);
+  });
+
+  test('keeps the password for another location, but does not send it the credentials', async () => {
+    const rig = new BackupsRig();
+    await rig.setRepository({ Password: 'master', Environment: { KEY: 'value' } });
+    const { Warnings } = await rig.setRepository({ Location: 'local:/srv/backups/' });
+    expect(Warnings).toEqual([
+      expect.stringContaining('/srv/backups is a directory on each node'),
+      expect.stringContaining('earlier snapshots stay at s3:host/bucket'),
+    ]);
+    expect([stored(rig).masterPassword, stored(rig).environment.size]).toEqual(['master', 0]);
+  });
+
+  test('replaces the password only on request, and only if it opens the location', async () => {
+    const rig = await setUp();
+    await expect(rig.setRepository({ Password: 'new' })).rejects.toThrow('--replace-password');
+    const replace = { Password: 'new', ReplacePassword: true };
+    await expect(rig.setRepository(replace)).rejects.toThrow('node n1: wrong password: give');
+    expect(stored(rig).masterPassword).toBe('master');
+    await rig.setRepository({ ...replace, Location: 's3:host/other' });
+    expect(stored(rig).masterPassword).toBe('new');
+  });
+
+  test('is not stored with a new password over existing backups', async () => {
+    const rig = successorOf(await setUp());
+    await expect(rig.setRepository()).rejects.toThrow('the location already holds backups');
+    expect(stored(rig)).toBeUndefined();
+  });
+
+  test('is not stored if it does not respond', async () => {
+    const rig = new BackupsRig();
+    rig.hooks.check = (signal) => rig.clock.sleep(600_000, signal);
+    const refused = rig.setRepository();
+    await Promise.allSettled([refused, rig.pass(60_000)]);
+    await expect(refused).rejects.toThrow('the repository did not respond within 50 s');
+    expect(stored(rig)).toBeUndefined();
+  });
+
+  test.each([
+    [{ Location: 'backups' }, 'must be an absolute path or a restic repository'],
+    [{ Location: '/a\nb' }, 'control character'],
+    [{ Password: '' }, 'is empty'],
+    [{ Environment: { 'A B': '' } }, 'only letters'],
+    [{ Environment: { RESTIC_PASSWORD: 'x' } }, 'Shoal sets RESTIC_PASSWORD itself'],
+    [{ Environment: { A: 'x'.repeat(40_000) } }, 'longer than'],
+    [{ ClusterSchedule: 'often' }, "the cluster's schedule must be five fields"],
+  ])('refuses bad input before any job: case %#', async (fields, message) => {
+    const rig = new BackupsRig();
+    await expect(rig.setRepository(fields)).rejects.toThrow(message);
+    expect(rig.steps).toEqual([]);
+  });
+});
+
+describe('a restore', () => {
+  test('stages while the tasks run, and swaps once they have stopped', async () => {
+    const rig = await setUp();
+    await rig.restore({ Snapshot: '1A' });
+    expect(rig.jobs.slice(-2)).toMatchObject([
+      { step: 'stage', running: ['1@n2'], snapshot: expect.stringMatching(/^1a/), recover: false },
+      { step: 'swap', running: [], generation: 1 },
+    ]);
+    expect([rig.volume().home.generation, rig.running('db')]).toEqual([2, ['1@n2']]);
+  });
+
+  test('describes itself in a dry run, with the newest snapshot', async () => {
+    const rig = await setUp();
+    expect(await rig.restore({ DryRun: true })).toMatchObject({
+      Node: 'n2',
+      Snapshot: { ID: '2'.padEnd(64, 'a') },
+      Consequences: [expect.stringContaining('is lost'), 'The tasks of db stop for a moment.'],
+    });
+    expect(rig.volume().operation).toBeUndefined();
+  });
+
+  test('that cannot stage leaves the task running', async () => {
+    const rig = await setUp();
+    const { id } = rig.live('db');
+    rig.hooks.stage = fails('diskFull', 'no space');
+    await rig.restore();
+    expect(rig.takeSteps()).toEqual(['list@n2', 'stage@n2', 'discard@n2']);
+    expect([rig.volume().operation.error, rig.live('db').id]).toEqual(['node n2: no space', id]);
+  });
+
+  test.each(['stage', 'swap'])('continues after a leader change during %s', async (step) => {
+    const rig = await setUp();
+    rig.hooks[step] = (signal) => rig.clock.sleep(60_000, signal);
+    await rig.restore();
+    rig.hooks = {};
+    await rig.changeLeader();
+    expect(rig.steps).not.toContain('discard@n2');
+    expect(rig.volume().operation.state).toBe(VolumeOperationState.operationDone);
+    expect(rig.running('db')).toEqual(['1@n2']);
+  });
+
+  test('repeats a swap whose response was lost', async () => {
+    const rig = await setUp();
+    rig.hooks.swap = fails('unavailable', 'the stream broke');
+    await rig.restore();
+    rig.hooks = {};
+    await rig.pass(1000);
+    expect(rig.takeSteps()).toEqual(['list@n2', 'stage@n2', 'swap@n2', 'swap@n2']);
+    expect(rig.volume().operation.state).toBe(VolumeOperationState.operationDone);
+  });
+
+  test('that is cancelled removes what it has staged, and excludes another', async () => {
+    const rig = await setUp();
+    rig.hooks.stage = (signal) => rig.clock.sleep(60_000, signal);
+    await rig.restore();
+    await expect(rig.restore()).rejects.toMatchObject({ code: 'conflict' });
+    rig.failOperation('cancelled');
+    await rig.pass();
+    expect(rig.takeSteps()).toEqual(['list@n2', 'stage@n2', 'discard@n2']);
+  });
+
+  test.each([
+    [{ Snapshot: 'f00' }, 'has no snapshot f00 of data'],
+    [{ Name: 'other' }, 'has no snapshot of other'],
+    [{ Name: '/srv/pg' }, 'never overwrites a host path'],
+    [{ Name: '../data' }, "is not a volume's name"],
+    [{ To: 'n3' }, 'n2, is available'],
+  ])('refuses %j', async (fields, message) => {
+    const rig = await setUp();
+    await expect(rig.restore(fields)).rejects.toThrow(message);
+    expect([rig.volume().operation, rig.volume('other')]).toEqual([undefined, undefined]);
+  });
+
+  test("leaves a command's output to dump", async () => {
+    const rig = await setUp({ command: 'pg_dumpall' });
+    await expect(rig.restore()).rejects.toThrow('"shoal volume dump data"');
+    const output = await rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal);
+    expect(Buffer.concat(await Array.fromAsync(output)).toString()).toBe('dump of 2');
+  });
+});
+
+describe('a recovery', () => {
+  async function withLostHome() {
+    const rig = await setUp();
+    rig.nodeState('n2', NodeState.nodeDown);
+    await rig.pass();
+    return rig;
+  }
+
+  test('makes the node the home without waiting for the lost task', async () => {
+    const rig = await withLostHome();
+    expect(await rig.backups.snapshots(admin, 'data')).toHaveLength(2);
+    await expect(rig.restore()).rejects.toThrow('recover data --to NODE --from backup');
+    await rig.restore({ To: 'n3' });
+    expect(rig.takeSteps()).toEqual(['list@n1', 'list@n3', 'stage@n3', 'swap@n3']);
+    expect(rig.jobs.at(-1).recover).toBe(true);
+    expect([rig.volume().home.nodeId, rig.live('db').nodeId]).toEqual(['n3', 'n3']);
+  });
+
+  test('that fails keeps the old home', async () => {
+    const rig = await withLostHome();
+    rig.hooks.swap = fails('storageFailed', 'I/O error');
+    await rig.restore({ To: 'n3' });
+    expect(rig.volume().home).toMatchObject({ nodeId: 'n2', generation: 1 });
+  });
+
+  test('replaces a stale copy, but no diverged one', async () => {
+    const rig = await withLostHome();
+    const { lineage } = rig.volume().home;
+    rig.copy('n3', 'data', { record: { lineage, generation: 1, state: CopyState.copySealed } });
+    const { Consequences } = await rig.restore({ To: 'n3', DryRun: true });
+    expect(Consequences).toContain('The stale copy on n3 is replaced.');
+    rig.copy('n3', 'data', {});
+    await expect(rig.restore({ To: 'n3' })).rejects.toThrow('has a diverged copy');
+  });
+
+  test('in a new cluster holds the service until the data is there, also after a failure', async () => {
+    const rig = successorOf(await setUp());
+    await rig.setRepository({ Password: 'master' });
+    rig.hooks.stage = fails('diskFull', 'no space');
+    await rig.restore({ To: 'n2' });
+    await rig.deploy({});
+    expect(rig.running('db')).toEqual([]);
+    rig.hooks = {};
+    await rig.restore({ To: 'n3' });
+    expect(rig.running('db')).toEqual(['1@n3']);
+  });
+
+  test('without a home restores the only copy in place, and asks which of several', async () => {
+    const rig = successorOf(await setUp());
+    await rig.setRepository({ Password: 'master' });
+    expect((await rig.restore({ DryRun: true })).Node).toBe('n1');
+    rig.copy('n2', 'data', {});
+    rig.copy('n3', 'data', {});
+    await expect(rig.restore()).rejects.toThrow('several copies');
+    await expect(rig.restore({ To: 'n3' })).rejects.toThrow('shoal volume adopt data n3');
+    rig.copy('n3', 'data', undefined);
+    await rig.restore();
+    expect(rig.jobs.at(-1)).toMatchObject({ step: 'swap', nodeId: 'n2', recover: false });
+  });
+});
