@@ -11,7 +11,6 @@ import { Sidebar } from './components/sidebar.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
 import { findProblems } from './model/problems.ts';
 import { parseRoute, type Route } from './model/route.ts';
-import { volumePollMs } from './model/volumes.ts';
 import { MapPage } from './pages/map.tsx';
 import { NodePage } from './pages/node.tsx';
 import { NodesPage } from './pages/nodes.tsx';
@@ -26,8 +25,6 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
   const { data, error } = useLive<ClusterSummary>('/shoal/summary');
   const { data: ofVolumes } = useLive<readonly VolumeProblem[]>(
     '/shoal/volumes/problems?size=false',
-    undefined,
-    volumePollMs,
   );
   const cluster = useMemo(() => data && indexCluster(data, ofVolumes ?? []), [data, ofVolumes]);
   const fragment = useSignal(location.hash);

@@ -7,7 +7,7 @@ import { printJson } from './resources.ts';
 export const volumesPath = '/shoal/volumes';
 
 /** Without `measure` the response comes sooner, and has no sizes. */
-export async function listVolumes(
+async function listVolumes(
   context: CommandContext,
   { measure }: { readonly measure: boolean },
   signal: AbortSignal,

@@ -8,7 +8,11 @@ interface Amounts {
 }
 
 interface TaskSpec {
-  readonly ContainerSpec?: { readonly Image?: string; readonly TTY?: boolean };
+  readonly ContainerSpec?: {
+    readonly Mounts?: readonly object[];
+    readonly Image?: string;
+    readonly TTY?: boolean;
+  };
   readonly Resources?: { readonly Reservations?: Amounts; readonly Limits?: Amounts };
   readonly Placement?: { readonly Constraints?: readonly string[] };
 }

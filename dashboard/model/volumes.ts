@@ -1,8 +1,5 @@
 import type { ClusterVolume } from '../../proto/http/volumes.ts';
 
-/** Volumes cause no events, so the page asks again at this interval. */
-export const volumePollMs = 10_000;
-
 const namedCopies = 4;
 const homeNotes = {
   ready: '',

@@ -7,6 +7,7 @@
 import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
+import { copySteps } from './smoke/copy-steps.ts';
 import { dashboardSteps } from './smoke/dashboard-steps.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
 import { explainSteps } from './smoke/explain-steps.ts';
@@ -60,6 +61,9 @@ describe('the routing mesh', () => {
 });
 describe('a replicated service', () => {
   serviceSteps(cluster);
+});
+describe('the copies of a volume', () => {
+  copySteps(cluster);
 });
 describe('secrets and configs', () => {
   secretSteps(cluster);

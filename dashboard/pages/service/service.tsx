@@ -57,7 +57,7 @@ export function ServicePage({
         </div>
         <div>
           {service.HasRoute && <RouteCard serviceId={ID} />}
-          <VolumesCard serviceId={ID} />
+          {details?.Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard serviceId={ID} />}
           {details && <DetailsCard service={service} details={details} />}
           <TimelineCard title="Timeline" limit={10} serviceId={ID} />
           <LabelsCard labels={details?.Spec.Labels} />

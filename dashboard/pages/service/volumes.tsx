@@ -5,14 +5,17 @@ import { useLive } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
-import { volumeFacts, volumePollMs } from '../../model/volumes.ts';
+import { volumeFacts } from '../../model/volumes.ts';
+
+/** Moves and backups cause no events, so the card asks again at this interval. */
+const pollMs = 10_000;
 
 /** The service's local volumes with their homes. A service without any has no card. */
 export function VolumesCard({ serviceId }: { readonly serviceId: string }): VNode | null {
   const { data: volumes = [] } = useLive<readonly ClusterVolume[]>(
     `/shoal/volumes?size=false&service=${serviceId}`,
     serviceId,
-    volumePollMs,
+    pollMs,
   );
   const [shown, more] = useFirst(volumes, 6);
   if (volumes.length === 0) return null;

@@ -1,4 +1,5 @@
 // Uses the dashboard in Chromium, against a real manager with an engine in memory. The tests run in order.
+import { matchesGlob } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -248,6 +249,49 @@ test('the pages of a service and a node chart CPU and memory, and name a missing
     daemon.engine.resume();
   }
   await follow(page, 'Overview');
+});
+
+test('volumes are named in the problems, on the service page and in the drain dialog', async () => {
+  const Mounts = [{ Type: 'volume', Source: 'pgdata', Target: '/data' }];
+  const Services = ['db'];
+  const Copies = [{ Node: 'two', State: 'stale' }];
+  const answers = {
+    'volumes/problems?*': [
+      {
+        Kind: 'home-unavailable',
+        Volume: 'pgdata',
+        Services,
+        Message: markup,
+        Remedy: 'bring it back',
+      },
+    ],
+    'volumes?*': [
+      { Name: 'pgdata', Policy: 'exclusive', Home: { Node: 'three', State: 'down' }, Copies },
+    ],
+    'nodes/*/volumes': [{ Name: 'pgdata', Services, Fate: 'blocked', Text: 'cannot move' }],
+  };
+  for (const [path, json] of Object.entries(answers))
+    await page.route(
+      (url) => matchesGlob(url.pathname + url.search, `/shoal/${path}`),
+      (request) => request.fulfill({ json }),
+    );
+  await create(
+    'db',
+    { ContainerSpec: { Image: 'web:1', Mounts } },
+    { Mode: { Replicated: { Replicas: 0 } } },
+  );
+  await card('Problems').getByText(`${markup}: bring it back`).waitFor();
+  await follow(page, 'Services', 'db');
+  await card('Volumes').getByText('home on three, which is down · stale copy on two').waitFor();
+  expect(await axeViolations(page)).toEqual([]);
+  await follow(page, 'Nodes', 'one');
+  await page.getByRole('button', { name: 'Drain' }).click();
+  await page.getByRole('dialog').getByText('pgdata (db) cannot move.').waitFor();
+  expect(await axeViolations(page)).toEqual([]);
+  await page.keyboard.press('Escape');
+  await page.unrouteAll();
+  await follow(page, 'Overview');
+  await daemon.ask('DELETE', '/services/db');
 });
 
 test('a quiet cluster causes no requests', async () => {

@@ -120,7 +120,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens)|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     const refused = [...routes.filter(({ path }) => adminOnly.test(path)), ...engineRoutes];
     for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
       const status = await statusOf(method, target, { token: tokens.operator, body });
@@ -357,6 +357,16 @@ test('an operator may move a volume, and only an admin may overwrite a copy', as
   expect((await operator('POST', path, move)).status).toBe(404);
   expect((await operator('POST', path, { ...move, Overwrite: true })).status).toBe(403);
   expect((await admin('POST', path, { ...move, Overwrite: true })).status).toBe(404);
+});
+
+test.each([
+  ['remove', {}, 'Name must not be empty'],
+  ['remove', { Name: 'pg', Node: '' }, 'Node must not be empty'],
+  ['adopt', { Name: 'pg' }, 'Node must not be empty'],
+  ['recover', { Name: 'pg', Node: 'one', From: 'thin air' }, 'thin air'],
+])('volumes/%s refuses %j', async (verb, body, text) => {
+  const { status, json } = await admin('POST', `/shoal/volumes/${verb}`, body);
+  expect([status, json.message]).toEqual([400, expect.stringContaining(text)]);
 });
 
 test('the timeline names the token behind each change, and shows no login or value', async () => {
