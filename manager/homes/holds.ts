@@ -69,6 +69,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
     remedy: `${wait}, or give up its data with "${recoverCommand(volume)}"`,
   });
+  if (row.home.nodeId === '') return unrestoredHold(row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
     const isDown = node.status.state === NodeState.nodeDown;
@@ -79,6 +80,18 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
     : undefined;
+}
+
+/** A volume that this cluster knows only from a backup has no node until its restore has succeeded. */
+function unrestoredHold(row: VolumeRow): VolumeHold {
+  const { id: volume } = row;
+  if (activeOperation(row) !== undefined) return transientHold(volume, 'is being restored');
+  return {
+    volume,
+    kind: 'home-unavailable',
+    reason: `${describeVolume(volume)} has no data yet, because its restore failed`,
+    remedy: `run "shoal volume recover ${volume} --to NODE --from backup" again, or start without data with --from empty`,
+  };
 }
 
 /** True when the home's copy records a move that the row does not know, as after the restore of an old cluster backup. */

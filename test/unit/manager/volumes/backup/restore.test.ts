@@ -220,6 +220,7 @@ describe('a recovery', () => {
     rig.hooks.stage = fails('diskFull', 'no space');
     await rig.restore({ To: 'n2' });
     await rig.deploy({});
+    expect(rig.error('db')).toContain('volume data has no data yet, because its restore failed');
     expect(rig.running('db')).toEqual([]);
     rig.hooks = {};
     await rig.restore({ To: 'n3' });
