@@ -53,7 +53,10 @@ export class MoveChannel {
     const read = (): Promise<Uint8Array | undefined> => (latest = latest.then(next));
     return {
       read,
-      write: (bytes) => this.#stream.write(frameOf(FrameType.data, bytes)),
+      write: async (bytes) => {
+        await this.#stream.write(frameHeader(FrameType.data, bytes.length));
+        await this.#stream.write(bytes);
+      },
       end: () => this.#stream.write(frameHeader(FrameType.end, 0)),
       skipRest: async () => {
         while ((await read()) !== undefined);

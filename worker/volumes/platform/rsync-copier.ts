@@ -11,6 +11,7 @@ import type {
 } from '../../../common/ports/volume-copier.ts';
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { readBatches, writeBatched } from './batched-pipes.ts';
 import { ChangedFiles, findArguments } from './changed-files.ts';
 import { ConfinedProcess, type ProcessEnd } from './confined-process.ts';
 
@@ -74,7 +75,8 @@ export class RsyncCopier implements VolumeCopier {
       const command = { ...source, script: 'exec find "$@"', args: findArguments };
       await using find = new ConfinedProcess(command, signal);
       const sinceMs = isUnverified ? 0 : (pass.changedSinceMs ?? Infinity);
-      for await (const paths of changed.select(outputOf(find), sinceMs)) await link.write(paths);
+      for await (const paths of changed.select(readBatches(find.pipe(1)), sinceMs))
+        await link.write(paths);
       const { exitCode, errors } = await find.ended();
       const hasVanished = errors.length > 0 && errors.every((line) => vanished.test(line));
       if (exitCode !== 0 && !(pass.isLive && hasVanished))
@@ -128,27 +130,18 @@ function checksumOption({ comparesAll }: CopyPass): readonly string[] {
   return comparesAll ? ['--checksum'] : [];
 }
 
-/** Yields the standard output. A broken pipe ends it, and the exit code then says why. */
-async function* outputOf(process: ConfinedProcess): AsyncGenerator<Buffer> {
-  try {
-    yield* process.pipe(1) as AsyncIterable<Buffer>;
-  } catch {
-    await process[Symbol.asyncDispose]();
-  }
-}
-
 /** Sends the process's output over the link until the process has ended. */
 async function drain(process: ConfinedProcess, link: CopyLink): Promise<ProcessEnd> {
-  for await (const bytes of outputOf(process)) await link.write(bytes);
+  for await (const bytes of readBatches(process.pipe(1))) await link.write(bytes);
   return await process.ended();
 }
 
 /** Passes the link's bytes to `input` in the background, after the list of changed files if `list` is given. */
 function feed(link: CopyLink, input: Socket, list?: Socket): void {
   const pump = async (): Promise<void> => {
-    if (list !== undefined) await write(input, await passList(link, list));
+    if (list !== undefined) await writeBatched(input, await passList(link, list));
     for (let bytes = await link.read(); bytes !== undefined; bytes = await link.read())
-      await write(input, bytes);
+      await writeBatched(input, bytes);
   };
   // A failed link also aborts the pass's signal, which reports the error.
   void pump()
@@ -165,7 +158,7 @@ async function passList(link: CopyLink, list: Socket): Promise<Uint8Array> {
   for (let bytes = await link.read(); bytes !== undefined; bytes = await link.read()) {
     const before = previous;
     const end = bytes.findIndex((byte, at, all) => byte === 0 && (all[at - 1] ?? before) === 0);
-    await write(list, end < 0 ? bytes : bytes.subarray(0, end));
+    await writeBatched(list, end < 0 ? bytes : bytes.subarray(0, end));
     if (end >= 0) {
       list.end();
       return bytes.subarray(end + 1);
@@ -173,15 +166,6 @@ async function passList(link: CopyLink, list: Socket): Promise<Uint8Array> {
     previous = bytes.at(-1) ?? previous;
   }
   return new Uint8Array();
-}
-
-/** Resolves when the kernel has taken the bytes or the pipe is closed. */
-function write(pipe: Socket, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve) => {
-    pipe.write(bytes, () => {
-      resolve();
-    });
-  });
 }
 
 /** Throws unless this end's part of the pass succeeded. */
