@@ -13,7 +13,7 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { newerCopy, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
-import { copyOn, homeName, homeNode, isReporting, nodeName } from './copies.ts';
+import { copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
 import { describeVolume, isHostPath, keepVolumesLabel } from './policy.ts';
 
 /** Why a volume keeps a task from running. */
@@ -67,13 +67,12 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy: `${wait}, or give up its data with "${recoverCommand(volume)}"`,
+    remedy: `${wait}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(volume)}"`,
   });
   if (row.home.nodeId === '') return unrestoredHold(row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
-    const isDown = node.status.state === NodeState.nodeDown;
-    return hold(isDown ? 'which is down' : 'which is not connected', `bring back ${name}`);
+    return hold(isDown(node) ? 'which is down' : 'which is not connected', `bring back ${name}`);
   }
   if (node.status.description?.engineAvailable !== true)
     return hold('whose Docker Engine does not respond', 'start the engine');

@@ -6,7 +6,7 @@ export const pathsLabel = 'shoal.volumes.paths';
 export const keepVolumesLabel = 'shoal.keep-volumes';
 
 /** The values of `shoal.volumes`. */
-export const policies: ReadonlyMap<string, VolumePolicy> = new Map([
+const policies: ReadonlyMap<string, VolumePolicy> = new Map([
   ['exclusive', VolumePolicy.volumesExclusive],
   ['shared', VolumePolicy.volumesShared],
   ['per-node', VolumePolicy.volumesPerNode],

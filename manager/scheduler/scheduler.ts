@@ -158,7 +158,12 @@ function explanationOf(
   if (unplaced.length === known.length && unplaced.every(isKnown)) return [];
   const value = withUnknown(newServicePlacement({ unplaced }), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
-  const reason = unplaced.length === 0 ? 'tasks placed' : 'no suitable node';
+  const [first] = unplaced;
+  const isFiltered = first?.explanation.startsWith('no suitable node') === true;
+  // A task that waits for a volume has not been judged by the filters.
+  const reason = isFiltered
+    ? 'no suitable node'
+    : (first?.explanation.split(': ')[0] ?? 'tasks placed');
   return [{ reason, reads: [], claims: [], ops: [op] }];
 }
 
