@@ -40,12 +40,7 @@ import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/po
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './routing/proxy-share.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
-import {
-  nodeVolumes,
-  type NodeVolumes,
-  type NodeVolumesParts,
-  type VolumePorts,
-} from './volumes/node-volumes.ts';
+import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -119,7 +114,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const servers = newServers(parts, { inventoryChanged: statusChanged, node: () => executor.node });
+  const servers = newServers(parts, statusChanged, () => executor);
   const { pushed, volumes } = servers;
   const executor: DockerExecutor = new DockerExecutor({
     engine,
@@ -185,7 +180,8 @@ interface Servers {
 
 function newServers(
   parts: WorkerParts,
-  hooks: Pick<NodeVolumesParts, 'inventoryChanged' | 'node'>,
+  inventoryChanged: () => void,
+  executor: () => DockerExecutor,
 ): Servers {
   const { engineImages: engine, random, clock, log } = parts;
   const cluster = (): StreamServer => streams;
@@ -195,7 +191,9 @@ function newServers(
     ...parts,
     cluster: { openStream: (target, signal) => streams.openStream(target, signal) },
     pushedArchive: pushed?.archive,
-    ...hooks,
+    inventoryChanged,
+    node: () => executor().node,
+    pull: (assignment, signal) => executor().pull(assignment, () => undefined, signal),
   });
   const handlers = [
     ...(parts.streamHandlers ?? []),

@@ -5,6 +5,7 @@ import { moveRunner } from './move-runner.ts';
 import { BackupScheduler, type BackupSchedulerParts } from './backup/backup-scheduler.ts';
 import { restoreRunner } from './backup/restore-runner.ts';
 import type { OperationRunners } from './operation.ts';
+import { afterPullingImages } from './pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 
 const barrierRetryMs = 1000;
@@ -25,7 +26,7 @@ export class ClusterVolumes {
     await this.#catchUp(signal);
     const backups = new BackupScheduler(this.#parts, term);
     const runners: OperationRunners = new Map([
-      [VolumeOperationKind.operationMove, moveRunner(this.#parts)],
+      [VolumeOperationKind.operationMove, afterPullingImages(this.#parts, moveRunner(this.#parts))],
       [VolumeOperationKind.operationBackup, backups.runner],
       [VolumeOperationKind.operationRestore, restoreRunner(this.#parts, signal)],
     ]);

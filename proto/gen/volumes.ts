@@ -1,5 +1,10 @@
 // Generated from proto/volumes.proto by `npm run generate`: change that, not this.
 import {
+  type Assignment,
+  readAssignment,
+  writeAssignment,
+} from './dispatcher.ts';
+import {
   type CopyRecord,
   readCopyRecord,
   readVolumeCopy,
@@ -8,6 +13,105 @@ import {
   writeVolumeCopy,
 } from './objects.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
+
+export interface PullImageRequest {
+  readonly assignment: Assignment | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PullImageRequest of `fields`, with defaults for the rest. */
+export function newPullImageRequest(fields: Partial<PullImageRequest> = {}): PullImageRequest {
+  const value: PullImageRequest = {
+    assignment: fields.assignment,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePullImageRequest(value: PullImageRequest): Uint8Array {
+  const writer = new Writer();
+  writePullImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePullImageRequest(bytes: Uint8Array): PullImageRequest {
+  return readPullImageRequest(new Reader(bytes, 'PullImageRequest'));
+}
+
+export function writePullImageRequest(writer: Writer, value: PullImageRequest): void {
+  if (value.assignment !== undefined) {
+    const mark = writer.begin(10);
+    writeAssignment(writer, value.assignment);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pullImageRequestFields: readonly number[] = [1];
+
+export function readPullImageRequest(reader: Reader): PullImageRequest {
+  const value: Draft<PullImageRequest> = {
+    assignment: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('assignment');
+        value.assignment = readAssignment(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pullImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PullImageResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PullImageResponse of `fields`, with defaults for the rest. */
+export function newPullImageResponse(fields: Partial<PullImageResponse> = {}): PullImageResponse {
+  const value: PullImageResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePullImageResponse(value: PullImageResponse): Uint8Array {
+  const writer = new Writer();
+  writePullImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePullImageResponse(bytes: Uint8Array): PullImageResponse {
+  return readPullImageResponse(new Reader(bytes, 'PullImageResponse'));
+}
+
+export function writePullImageResponse(writer: Writer, value: PullImageResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pullImageResponseFields: readonly number[] = [];
+
+export function readPullImageResponse(reader: Reader): PullImageResponse {
+  const value: Draft<PullImageResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, pullImageResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
 
 export interface InspectVolumesRequest {
   /** Volume names or host paths. Empty for all that the node's inventory has or would have. */

@@ -11,18 +11,24 @@ import {
   decodeInspectVolumesResponse,
   decodeMarkVolumeRequest,
   decodeMarkVolumeResponse,
+  decodePullImageRequest,
+  decodePullImageResponse,
   decodeRemoveVolumeRequest,
   decodeRemoveVolumeResponse,
   encodeInspectVolumesRequest,
   encodeInspectVolumesResponse,
   encodeMarkVolumeRequest,
   encodeMarkVolumeResponse,
+  encodePullImageRequest,
+  encodePullImageResponse,
   encodeRemoveVolumeRequest,
   encodeRemoveVolumeResponse,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
   type MarkVolumeRequest,
   type MarkVolumeResponse,
+  type PullImageRequest,
+  type PullImageResponse,
   type RemoveVolumeRequest,
   type RemoveVolumeResponse,
 } from '../gen/volumes.ts';
@@ -32,6 +38,7 @@ export const nodeVolumesMethods: {
   readonly inspectVolumes: RpcMethod<InspectVolumesRequest, InspectVolumesResponse>;
   readonly markVolume: RpcMethod<MarkVolumeRequest, MarkVolumeResponse>;
   readonly removeVolume: RpcMethod<RemoveVolumeRequest, RemoveVolumeResponse>;
+  readonly pullImage: RpcMethod<PullImageRequest, PullImageResponse>;
 } = {
   inspectVolumes: {
     name: 'NodeVolumes/inspectVolumes',
@@ -60,6 +67,15 @@ export const nodeVolumesMethods: {
     encodeResponse: encodeRemoveVolumeResponse,
     decodeResponse: decodeRemoveVolumeResponse,
   },
+  pullImage: {
+    name: 'NodeVolumes/pullImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodePullImageRequest,
+    decodeRequest: decodePullImageRequest,
+    encodeResponse: encodePullImageResponse,
+    decodeResponse: decodePullImageResponse,
+  },
 };
 
 /** Served through `NodeCalls` by every node that has the capability `volumes`. */
@@ -69,6 +85,8 @@ export interface NodeVolumesServer {
   markVolume(request: MarkVolumeRequest, call: ServerCall): Promise<MarkVolumeResponse>;
   /** Removes the node's copy. Of a host path it removes only the record. Fails with `failedPrecondition` while a container or a job uses it. */
   removeVolume(request: RemoveVolumeRequest, call: ServerCall): Promise<RemoveVolumeResponse>;
+  /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
+  pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
 
 /** Served through `NodeCalls` by every node that has the capability `volumes`. */
@@ -87,6 +105,11 @@ export interface NodeVolumesClient {
     request: RemoveVolumeRequest,
     options: CallOptions,
   ): Promise<RemoveVolumeResponse>;
+  /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
+  pullImage(
+    request: PullImageRequest,
+    options: CallOptions,
+  ): Promise<PullImageResponse>;
 }
 
 /** Calls NodeVolumes over `channel`. */
@@ -98,6 +121,8 @@ export function nodeVolumesClient(channel: RpcChannel): NodeVolumesClient {
       channel.unary(nodeVolumesMethods.markVolume, request, options),
     removeVolume: (request, options) =>
       channel.unary(nodeVolumesMethods.removeVolume, request, options),
+    pullImage: (request, options) =>
+      channel.unary(nodeVolumesMethods.pullImage, request, options),
   };
 }
 
@@ -123,6 +148,12 @@ export function nodeVolumesHandlers(
       method: nodeVolumesMethods.removeVolume,
       handle: (request, call) =>
         server.removeVolume(request as RemoveVolumeRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.pullImage,
+      handle: (request, call) =>
+        server.pullImage(request as PullImageRequest, call),
     },
   ];
 }

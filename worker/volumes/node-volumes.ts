@@ -15,7 +15,7 @@ import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './move/move-destination.ts';
 import { moveSource } from './move/move-source.ts';
 import { StartGuard } from './start-guard.ts';
-import { VolumeServer } from './volume-server.ts';
+import { VolumeServer, type VolumeServerParts } from './volume-server.ts';
 
 /** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
 export interface VolumePorts {
@@ -33,6 +33,7 @@ export interface NodeVolumesParts extends VolumePorts {
   /** Opens streams to other nodes. */
   readonly cluster: StreamOpener;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
+  readonly pull: VolumeServerParts['pull'];
   readonly clock: Clock;
   readonly log: Log;
   /** The node's values for templates. */
@@ -59,9 +60,13 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
   const repair = backupPorts && swapRepair(backupPorts.files);
   const guard = new StartGuard({ copies, repair, node: parts.node, log });
-  const calls = [...nodeVolumesHandlers(new VolumeServer({ ...parts, copies }))];
+  const server = new VolumeServer({ ...parts, copies });
+  const calls = nodeVolumesHandlers(server);
   const streams: StreamHandler[] = [];
-  const jobs = [(signal: AbortSignal) => inventory.run(signal)];
+  const jobs = [
+    (signal: AbortSignal) => inventory.run(signal),
+    (signal: AbortSignal) => server.slowWalks.run(signal),
+  ];
   const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, repair, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (backupPorts !== undefined) {

@@ -6,6 +6,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { RecentResults } from '../../common/run/recent-results.ts';
+import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { CopyState, newCopyRecord, type CopyRecord } from '../../proto/gen/objects.ts';
 import {
   newCopyDetails,
@@ -18,12 +19,15 @@ import {
   type InspectVolumesResponse,
   type MarkVolumeRequest,
   type MarkVolumeResponse,
+  type PullImageRequest,
+  type PullImageResponse,
   type RemoveVolumeRequest,
   type RemoveVolumeResponse,
 } from '../../proto/gen/volumes.ts';
 import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
 import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
+import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
 
 /** How long a measurement is reused. */
@@ -37,16 +41,21 @@ export interface VolumeServerParts {
   readonly nodeId: string;
   readonly copies: LocalCopies;
   readonly engine: Pick<EngineApi, 'removeContainer'>;
+  /** Pulls a task's image, as the executor does before it creates the container. */
+  readonly pull: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
 }
 
 /** Serves the managers' calls that inspect, mark and remove this node's copies. */
 export class VolumeServer implements NodeVolumesServer {
+  /** The caller runs it in the background. */
+  readonly slowWalks: SlowWalks;
   readonly #parts: VolumeServerParts;
   readonly #recent: RecentResults<TreeUsage>;
 
   constructor(parts: VolumeServerParts) {
     this.#parts = parts;
+    this.slowWalks = new SlowWalks(parts.copies.host, parts.clock);
     this.#recent = new RecentResults(() => parts.clock.nowMs(), usageKeepMs);
   }
 
@@ -117,6 +126,11 @@ export class VolumeServer implements NodeVolumesServer {
     });
   }
 
+  async pullImage({ assignment }: PullImageRequest, call: ServerCall): Promise<PullImageResponse> {
+    if (assignment !== undefined) await this.#parts.pull(assignment, call.signal);
+    return {};
+  }
+
   async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {
     const found: HostVolume[] = [];
     for (const name of new Set(names)) {
@@ -131,7 +145,7 @@ export class VolumeServer implements NodeVolumesServer {
     return found;
   }
 
-  /** Measures the volumes, and leaves out those whose walk fails or does not end in time. */
+  /** Measures the volumes, and leaves out those whose walk fails or does not end in time. A later call gets the latter. */
   async #usages(
     volumes: readonly HostVolume[],
     signal: AbortSignal,
@@ -141,15 +155,14 @@ export class VolumeServer implements NodeVolumesServer {
     const waiting = volumes.values();
     const walk = async (inner: AbortSignal): Promise<void> => {
       for (const volume of waiting) {
-        const key = JSON.stringify([volume.name, volume.isEmpty, volume.record]);
+        const measure = (own: AbortSignal): Promise<TreeUsage> => copies.host.measure(volume, own);
         try {
-          const usage = await this.#recent.run(
-            key,
-            (own) => copies.host.measure(volume, own),
-            inner,
-          );
+          const usage =
+            this.slowWalks.resultFor(volume) ??
+            (await this.#recent.run(walkKey(volume), measure, inner));
           usages.set(volume.name, usageOf(volume, usage));
         } catch (error) {
+          if (inner.aborted && !signal.aborted) this.slowWalks.request(volume);
           if (inner.aborted) return;
           if (!isShoalError(error)) throw error;
         }

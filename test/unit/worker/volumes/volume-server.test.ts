@@ -67,7 +67,7 @@ describe('inspecting', () => {
     expect(await hasChanged()).toBe(true);
   });
 
-  test('answers in time without the size of a volume that takes too long', async () => {
+  test('answers in time without the size of a volume that takes too long, and has it later', async () => {
     await using rig = new Rig();
     rig.host.write('small', 'rows', 'x');
     const measure = rig.host.measure.bind(rig.host);
@@ -78,6 +78,9 @@ describe('inspecting', () => {
     const { copies } = await rig.inspect();
     expect(copies.map(({ usage }) => usage?.sizeBytes)).toEqual([undefined, 1]);
     expect(rig.clock.nowMs()).toBeLessThan(limits.volumeMeasureMs + 100);
+    rig.group.spawn('slow walks', (inner) => rig.server.slowWalks.run(inner));
+    await rig.clock.advance(3_600_001);
+    expect((await rig.inspect()).copies.map(({ usage }) => usage?.sizeBytes)).toEqual([5, 1]);
   });
 });
 

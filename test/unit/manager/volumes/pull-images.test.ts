@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { afterPullingImages } from '../../../../manager/volumes/pull-images.ts';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { HomesRig } from '../../../lib/homes-rig.ts';
+
+/** Runs the move that a drain starts, and returns what happened in order. */
+async function move(failure) {
+  const rig = new HomesRig();
+  rig.create('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
+  rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+  rig.run();
+  const steps = [];
+  const channelTo = (nodeId) => ({
+    unary: async (_, { assignment }) => {
+      steps.push(`pull ${assignment.spec.container.image} on ${nodeId}`);
+      if (failure !== undefined) throw failure;
+    },
+  });
+  const runner = afterPullingImages({ proposer: rig, channelTo }, async () => steps.push('move'));
+  const run = { operation: rig.volume().operation, volumes: [rig.volume()] };
+  await runner(run, new AbortController().signal).catch((error: unknown) =>
+    steps.push(error.message),
+  );
+  return steps;
+}
+
+test('the destination pulls each image once before the move', async () => {
+  expect(await move()).toEqual(['pull db:1 on n2', 'move']);
+});
+
+test('a destination that cannot get the image does not get the volume', async () => {
+  expect((await move(new ShoalError('notFound', 'No such image: db:1'))).at(-1)).toBe(
+    'node n2 cannot get the image of service db: No such image: db:1',
+  );
+});
+
+test('an outage is left to the move, which retries', async () => {
+  expect((await move(new ShoalError('unavailable', 'no session'))).at(-1)).toBe('move');
+});
