@@ -1,8 +1,8 @@
-import { TaskState } from '../../proto/gen/objects.ts';
-import { homeName, isReporting } from '../homes/copies.ts';
+import { CopyState, TaskState } from '../../proto/gen/objects.ts';
+import { copyOn, homeName, isReporting, nodeName } from '../homes/copies.ts';
 import { gateOf, homedRows, type Gate } from '../homes/gate.ts';
 import { holdText } from '../homes/holds.ts';
-import { firstSlotOf, usesOfTask } from '../homes/mounts.ts';
+import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../homes/mounts.ts';
 import { describeVolume } from '../homes/policy.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
@@ -29,18 +29,36 @@ function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): Grou
     return { placed: [], explanation: `${where}: ${atHome.explanation}` };
   }
   if (task.nodeId !== '') return confirm(nodes, task);
+  return placeAnywhere(nodes, task, preferred);
+}
+
+function placeAnywhere(
+  nodes: Nodes,
+  task: TaskRow,
+  preferred: NodeRow | undefined,
+): GroupPlacement {
+  const { view } = nodes;
   const avoided = avoidedNodes(view, task);
-  if (preferred !== undefined && !avoided.has(preferred.id)) {
+  const perNode = usesOfTask(view, task).filter((use) => !isBound(use));
+  // A node refuses a per-node task while its copy is incomplete.
+  const partialOn = (node: NodeRow): VolumeUse | undefined =>
+    perNode.find(({ name }) => copyOn(node, name)?.record?.state === CopyState.copyIncoming);
+  const hasPartial = (node: NodeRow): boolean => partialOn(node) !== undefined;
+  const isAvoided = (node: NodeRow): boolean => avoided.has(node.id) || hasPartial(node);
+  if (preferred !== undefined && !isAvoided(preferred)) {
     const there = confirm(nodes, task, preferred.id);
     // The old task may still hold the port or the memory that this one needs.
     if (there.placed.length > 0 || isStoppingOn(view, task, preferred)) return there;
   }
   const alone = { rows: () => [task].values(), size: 1 };
   const unlimited = { spend: () => true };
-  const elsewhere = placeGroup(without(nodes, avoided), alone, unlimited);
-  return elsewhere.placed.length > 0 || avoided.size === 0
-    ? elsewhere
-    : placeGroup(nodes, alone, unlimited);
+  let result = placeGroup(without(nodes, isAvoided), alone, unlimited);
+  if (result.placed.length === 0 && avoided.size > 0)
+    result = placeGroup(without(nodes, hasPartial), alone, unlimited);
+  const partial = result.placed.length === 0 ? view.nodes().find(hasPartial) : undefined;
+  if (partial === undefined) return result;
+  const what = `${nodeName(partial)} has an incomplete copy of volume ${partialOn(partial)?.name}`;
+  return { placed: [], explanation: `${result.explanation}; ${what}` };
 }
 
 /** The further replicas of a service that is exclusive by default keep off the first one's home. */
@@ -56,11 +74,11 @@ function isStoppingOn(view: StoreView, { serviceId, slot }: TaskRow, node: NodeR
   return isReporting(node) && view.tasksOfSlot(serviceId, slot).some(isStopping);
 }
 
-function without(nodes: Nodes, avoided: ReadonlySet<string>): Nodes {
+function without(nodes: Nodes, isLeftOut: (node: NodeRow) => boolean): Nodes {
   return {
     view: nodes.view,
     inOrder: (version) =>
-      Iterator.from(nodes.inOrder(version)).filter(({ row }) => !avoided.has(row.id)),
+      Iterator.from(nodes.inOrder(version)).filter(({ row }) => !isLeftOut(row)),
     scoreOf: (id) => nodes.scoreOf(id),
     loadOf: (id) => nodes.loadOf(id),
   };

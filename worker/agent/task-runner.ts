@@ -349,7 +349,7 @@ export class TaskRunner {
     work: () => Promise<void>,
   ): Promise<void> {
     const { guard } = this.#parts;
-    if (guard === undefined || this.#assignment.volumes.length === 0) return await work();
+    if (guard === undefined) return await work();
     const obstacle = await guard.launch(this.#assignment, step, work, signal);
     if (obstacle === undefined) return;
     this.#endLaunch();

@@ -5,6 +5,7 @@ import { taskLabels } from '../../common/pure/task-labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import type { AssignedVolume, Assignment } from '../../proto/gen/dispatcher.ts';
+import { CopyState } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
 import { isLiveAt, liveRecord, type CopyRepair, type LocalCopies } from './local-copies.ts';
 import { isHostPath, mounts } from './users.ts';
@@ -61,8 +62,36 @@ export class StartGuard {
       if (signal.aborted || !isShoalError(error) || error.code === 'engineUnavailable') throw error;
       return { kind: 'refuse', message: error.message };
     }
+    for (const name of perNodeVolumes(assignment, this.#parts.node)) {
+      const obstacle = await this.#checkWhole(name, scope, signal);
+      if (obstacle !== undefined) return obstacle;
+    }
     await work();
     return undefined;
+  }
+
+  /**
+   * Keeps a per-node task off a copy that a move or a restore is filling or has left incomplete.
+   * The task would find broken data, and the next pass or a prune would delete its writes.
+   */
+  async #checkWhole(
+    name: string,
+    scope: DisposableStack,
+    signal: AbortSignal,
+  ): Promise<Obstacle | undefined> {
+    const { copies, repair } = this.#parts;
+    const message = `waiting for a move or a restore of volume ${name}`;
+    if (copies.excludesContainers(name)) return { kind: 'wait', message };
+    scope.use(copies.noteLaunch(name));
+    const found = await this.#find(name, signal);
+    if (found === undefined || found === 'unrecorded') return undefined;
+    if (found.record?.state === CopyState.copyIncoming) {
+      const reason = 'is incomplete, because a move or a restore has not finished';
+      const text = `the copy of volume ${name} on this node ${reason}: see "shoal volume prune"`;
+      return { kind: 'refuse', message: text };
+    }
+    const isUnsettled = found.record !== undefined && (await repair?.isNeeded(found, signal));
+    return isUnsettled === true ? { kind: 'wait', message } : undefined;
   }
 
   async #predecessor(assignment: Assignment, signal: AbortSignal): Promise<Obstacle | undefined> {
@@ -146,6 +175,25 @@ function sharesSlot(user: VolumeUser, assignment: Assignment, nodeId: string): b
   return (
     user.labels[taskLabels.serviceId] === serviceId ||
     volumes.some(({ name, exclusive }) => exclusive && mounts(user, name))
+  );
+}
+
+/** The local volumes that the task mounts although they do not bind it to this node. */
+function perNodeVolumes(assignment: Assignment, node: () => TemplateNode): readonly string[] {
+  const names = (assignment.spec?.container?.mounts ?? [])
+    .filter(({ type, source }) => type === MountType.volume && source !== '')
+    .filter(({ volumeDriver }) => volumeDriver === '' || volumeDriver === 'local')
+    .flatMap(({ source }) => {
+      try {
+        return new SpecTemplates(assignment, node()).expand(source, 'mounts');
+      } catch (error) {
+        // The executor reports an invalid template.
+        if (isShoalError(error)) return [];
+        throw error;
+      }
+    });
+  return names.filter(
+    (name) => name !== '' && assignment.volumes.every((one) => one.name !== name),
   );
 }
 

@@ -212,6 +212,19 @@ describe('policies', () => {
     expect(rig.running('db')).toEqual(['1@n1', '2@n1']);
   });
 
+  test('a per-node slot keeps off the incomplete copy of a move', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    const record = { ...rig.volume().home, state: CopyState.copyIncoming };
+    for (const node of ['n2', 'n3']) rig.copy(node, 'data', { record });
+    rig.nodeSpec('n1', { availability: NodeAvailability.pause });
+    rig.change('db', { replicas: 2 });
+    expect(rig.error('db')).toMatch(/; n2 has an incomplete copy of volume data$/);
+    rig.copy('n3', 'data', undefined);
+    rig.run(1000);
+    expect(rig.running('db')).toEqual(['1@n1', '2@n3']);
+  });
+
   test('a per-node slot returns to its node, and fails over', () => {
     const rig = withDatabase({ labels: { 'shoal.volumes': 'per-node' } });
     rig.change('db', { labels: { 'shoal.volumes': 'per-node' }, image: 'db:2' });

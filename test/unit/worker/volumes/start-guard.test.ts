@@ -93,6 +93,23 @@ test.for([
   ]);
 });
 
+test('keeps a per-node task off a copy that a move fills or has left incomplete', async () => {
+  await using rig = new Rig();
+  rig.host.setRecord('db', recordOf(sealed, 1));
+  await rig.assign(dbTask('a', { volumes: [], desiredState: TaskState.ready }));
+  rig.host.setRecord('db', recordOf(incoming, 2));
+  await rig.assign(dbTask('a', { volumes: [] }));
+  expect(rig.statuses.get('a')).toMatchObject({
+    state: TaskState.rejected,
+    error: expect.stringContaining('is incomplete'),
+  });
+  rig.host.setRecord('db', recordOf(sealed, 1));
+  const job = await rig.holdDb((hold) => hold.excludeContainers());
+  await rig.assign(dbTask('b', { volumes: [] }));
+  expect(rig.statuses.get('b')?.message).toContain('waiting for a move');
+  expect([rig.engine.callCount('start'), job.state]).toEqual([0, 'holds']);
+});
+
 test('checks a prepared task again before its start', async () => {
   await using rig = new Rig();
   await rig.assign(dbTask('a', { desiredState: TaskState.ready }));
