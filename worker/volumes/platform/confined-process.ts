@@ -11,7 +11,7 @@ const errorTextLength = 16_384;
  */
 const enterRoot = `set -e
 mount -n -t tmpfs -o size=1m,mode=755 shoal /tmp
-mkdir /tmp/volume /tmp/proc /tmp/dev /tmp/etc
+mkdir /tmp/volume /tmp/proc /tmp/dev
 : > /tmp/dev/null
 mount -n --no-canonicalize --bind -o "$0,nodev,nosuid,noexec" . /tmp/volume
 for path in /usr /bin /sbin /lib /lib64; do

@@ -180,7 +180,8 @@ async function judge(
   const full = own.find((line) => /No space left on device|Disk quota exceeded/.test(line));
   if (full !== undefined) throw new ShoalError('diskFull', `the disk is full (${full})`);
   // A source file that shrinks or is replaced while it is read fails too. The next pass copies it.
-  const isPartial = exitCode === partialTransfer && (isSender || own.length === 0);
+  const isPartial =
+    exitCode === partialTransfer && (isSender || own.every((line) => vanished.test(line)));
   if (pass.isLive && (exitCode === vanishedFiles || isPartial)) return;
   if (own.length === 0)
     await sleep(secondaryErrorDelayMs, undefined, { signal }).catch(() => {

@@ -76,6 +76,12 @@ class Nodes extends MoveRig<EngineVolumeHost> {
     return nodes;
   }
 
+  /** Gives `b` a file system of its own. */
+  mountDestination(options: string): void {
+    sh(this.root, `mount ${options} b/volumes`);
+    onTestFinished(() => void sh(this.root, 'umount b/volumes'));
+  }
+
   async move(toNodeId: string, overwrite = false): Promise<Nodes['outcome']> {
     this.begin(toNodeId, overwrite);
     await vi.waitUntil(() => !this.isMoving, { timeout: 50_000, interval: 20 });
@@ -116,6 +122,9 @@ test('a moved tree is identical, also where a change left size and mtime as they
     echo odd > "$(printf -- '-a b\n\377*')"; touch -d @1000 ./-a*
     head -c 4096 /dev/zero > mapped; echo before > backdated; echo gone > deleted
     echo 1 > one/file; echo 2 > two/file; touch -d @1000 backdated one/file two/file`);
+  // On a shared file system, the destination's flush would hide a missing one at the source.
+  sh(nodes.root, 'truncate -s 64M disk; mkfs.ext4 -q -I 256 disk');
+  nodes.mountDestination('-o loop disk');
   const writer = spawn('python3', ['-c', mapper], { cwd: nodes.from });
   onTestFinished(() => void writer.kill());
   const written = createInterface(writer.stdout);
@@ -179,8 +188,7 @@ test('a volume of the same name is replaced only with overwrite, and its links a
 
 test('a destination that fills up fails the move, and gets its space back', async () => {
   await using nodes = await Nodes.with('echo small > small');
-  sh(nodes.root, 'mount -t tmpfs -o size=1m full b/volumes');
-  onTestFinished(() => void sh(nodes.root, 'umount b/volumes'));
+  nodes.mountDestination('-t tmpfs -o size=1m full');
   nodes.beforeStop(() => void sh(nodes.from, 'head -c 8000000 /dev/urandom > large'));
 
   const { error, ...home } = await nodes.move('b');
