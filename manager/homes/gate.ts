@@ -129,9 +129,21 @@ function predecessorHold(view: StoreView, task: TaskRow, use: VolumeUse): Volume
     usesOfTask(view, other).some(({ name, isReadOnly }) => name === use.name && !isReadOnly);
   const home = row && homeNode(view, row);
   const isAtHome = home !== undefined && tasksMounting(view, use.name, home.id).some(isStopping);
-  return isInSlot || isAtHome
+  return isInSlot || isAtHome || (row !== undefined && hasDisplacedTask(view, row))
     ? transientHold(use.name, 'is still in use by the previous task')
     : undefined;
+}
+
+/** True while an exclusive task of any service has not ended on a former home that is not lost. */
+function hasDisplacedTask(view: StoreView, { id: name, home }: VolumeRow): boolean {
+  const mayHaveCopy = (node: NodeRow): boolean =>
+    copyOn(node, name) !== undefined || node.status.description?.engineAvailable === false;
+  return view
+    .nodes()
+    .filter((node) => node.id !== home.nodeId && !isDown(node) && mayHaveCopy(node))
+    .flatMap(({ id }) => tasksMounting(view, name, id))
+    .flatMap((task) => usesOfTask(view, task))
+    .some((use) => use.name === name && use.bond === 'exclusive');
 }
 
 function firstOf<Item, Result>(

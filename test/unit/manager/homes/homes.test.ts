@@ -75,6 +75,18 @@ describe('a new single replica', () => {
     expect(rig.running('db')).toEqual(['1@n1']);
   });
 
+  test('waits for the task of a removed service on the home before an adoption', () => {
+    const rig = withDatabase();
+    rig.slowToStop.add('n1');
+    rig.adopt('data', 'n2');
+    rig.remove('db');
+    rig.create('db');
+    expect(rig.running('db')).toEqual([]);
+    rig.slowToStop.clear();
+    rig.run();
+    expect(rig.running('db')).toEqual(['1@n2']);
+  });
+
   test('keeps its task while the home is down, and says so', () => {
     const rig = withDatabase();
     const { id } = rig.live('db');
