@@ -41,9 +41,10 @@ missing_packages() {
   long_only=
   [ "$tier" = quick ] || long_only='wrk=wrk etcd=etcd-server faketime=faketime dnsmasq=dnsmasq-base dnsperf=dnsperf systemd-analyze=systemd man=man-db'
   [ "$tier" = quick ] || long_only="$long_only wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump"
+  [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
-    promtool=prometheus pebble=pebble $long_only; do
+    promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl $long_only; do
     command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
   done
   # The static busybox becomes the images of the tests, which have no C library.

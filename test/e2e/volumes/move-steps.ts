@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+
+import type { Database } from './database.ts';
+
+export function moveSteps(db: Database): void {
+  test('a drain of its node, and a move back', async () => {
+    const first = await db.server();
+    const home = first.host;
+    const [manager] = db.others(home);
+    await db.shoal(manager, `node drain --wait ${home.name}`);
+    const second = await db.server(first);
+    await db.expectIntact();
+    expect(second.host.name).not.toBe(home.name);
+
+    await manager.mustDocker('node', 'update', '--availability', 'active', home.name);
+    await db.shoal(manager, `volume move pgdata ${home.name}`);
+    const third = await db.server(second);
+    await db.expectIntact();
+    expect(third.host.name).toBe(home.name);
+  });
+}
