@@ -22,6 +22,7 @@ import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 import { taskSteps } from './smoke/task-steps.ts';
+import { volumeSteps } from './smoke/volume-steps.ts';
 
 const cluster = sharedCluster();
 
@@ -52,6 +53,9 @@ describe('an HTTP route', () => {
 });
 describe('a task on another node', () => {
   taskSteps(cluster);
+});
+describe('a volume', () => {
+  volumeSteps(cluster);
 });
 describe('drain and rebalance', () => {
   moveSteps(cluster);

@@ -9,12 +9,20 @@ import { describe } from 'vitest';
 import { Database } from './volumes/database.ts';
 import { moveSteps } from './volumes/move-steps.ts';
 import { outageSteps } from './volumes/outage-steps.ts';
+import { recoverySteps } from './volumes/recovery-steps.ts';
 import { restartSteps } from './volumes/restart-steps.ts';
 
 const db = new Database();
 
-describe('PostgreSQL keeps its rows through', () => {
+describe('restarts', () => {
   restartSteps(db);
+});
+describe('moves', () => {
   moveSteps(db);
+});
+describe('outages', () => {
   outageSteps(db);
+});
+describe('recovery', () => {
+  recoverySteps(db);
 });

@@ -78,6 +78,17 @@ export class Database {
     });
   }
 
+  /** Expects `shoal status` on another host to report that the volume's home is unavailable. */
+  async expectWaitsFor(home: Host): Promise<void> {
+    const [manager] = this.others(home);
+    await expect
+      .poll(async () => (await manager.shoal('status')).stdout, {
+        timeout: patienceMs,
+        interval: 500,
+      })
+      .toMatch(new RegExp(`pgdata.*${home.name}|${home.name}.*pgdata`));
+  }
+
   async #storedIds(address: string): Promise<ReadonlySet<number>> {
     const server = `host=${address} port=${String(port)} user=postgres`;
     const query = [...this.bed.outside, 'psql', '-XAt', '-c', 'select id from inserted', server];
@@ -95,9 +106,5 @@ export class Database {
     // The official image sets this signal, on which PostgreSQL shuts down without waiting for its clients.
     const flags = `--name db --stop-signal INT -p ${String(port)}:5432 --mount src=pgdata,dst=${postgresData} --restart-delay 1s --update-monitor 1s`;
     await first.mustDocker('service', 'create', '--detach', ...flags.split(' '), image);
-    // Other tasks on the database's node make the scheduler prefer the nodes that lack the data.
-    const { host } = await this.server();
-    const ballast = `--name ballast --replicas 2 --constraint node.hostname==${host.name}`;
-    await first.mustDocker('service', 'create', '--detach', ...ballast.split(' '), this.bed.image);
   }
 }

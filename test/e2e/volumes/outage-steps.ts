@@ -1,28 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
-import type { Host } from '../../integration/testbed/host.ts';
 import type { Database } from './database.ts';
 
 const partitionMs = 45_000;
-const patiently = { timeout: 60_000, interval: 500 };
 
 /** Takes the database's node away for a while. The service must wait for it, and say so. */
 export function outageSteps(db: Database): void {
-  async function expectWaitsFor(home: Host): Promise<void> {
-    const [manager] = db.others(home);
-    const status = async () => (await manager.shoal('status')).stdout;
-    await expect
-      .poll(status, patiently)
-      .toMatch(new RegExp(`pgdata.*${home.name}|${home.name}.*pgdata`));
-  }
-
   test('a partition of 45 s', async () => {
     const old = await db.server();
     const healed = sleep(partitionMs);
     await db.bed.part([old.host], db.others(old.host));
     try {
-      await expectWaitsFor(old.host);
+      await db.expectWaitsFor(old.host);
       // The isolated server still acknowledges rows, which a failover would lose.
       await db.untilWritable([old.host]);
       await healed;
@@ -38,7 +28,7 @@ export function outageSteps(db: Database): void {
     const old = await db.server();
     await db.runs.powerOff(old.host);
     try {
-      await expectWaitsFor(old.host);
+      await db.expectWaitsFor(old.host);
       // A service without a home would be replaced within this time.
       await sleep(10_000);
     } finally {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { outputOf } from '../lib/clients.ts';
 import type { Database } from './database.ts';
@@ -12,6 +12,16 @@ export function restartSteps(db: Database): void {
     await db.expectIntact();
     expect(host.name).toBe(old.host.name);
   }
+
+  // Other tasks on the database's node make the scheduler prefer the nodes that lack the data.
+  beforeAll(async () => {
+    const { host } = await db.server();
+    const flags = `--detach --name ballast --replicas 2 --constraint node.hostname==${host.name}`;
+    await host.mustDocker('service', 'create', ...flags.split(' '), db.bed.image);
+  });
+  afterAll(async () => {
+    await db.bed.host(1).mustDocker('service', 'rm', 'ballast');
+  });
 
   test('a forced update', async () => {
     const beganMs = Date.now();
