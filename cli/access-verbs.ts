@@ -1,10 +1,18 @@
 import type { Command } from 'commander';
 
 import { apiRoles } from '../common/pure/api-roles.ts';
+import type { OutputFlags } from './commands/context.ts';
 import type { TokenCreateFlags } from './commands/tokens.ts';
 import type { ContextFlags } from './context-commands.ts';
 import { writePrivateFiles as writeFiles } from './contexts.ts';
-import { addRemoveVerb, choiceOption, jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+import {
+  addRemoveVerb,
+  choiceOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from './verbs.ts';
 
 /** Adds `token` and `context`, the verbs of the remote API. */
 export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -36,7 +44,8 @@ function addTokenVerbs(group: Command, run: RunBody): void {
     .alias('list')
     .description('list tokens')
     .addOption(jsonOption())
-    .action(async (flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
       const { runTokenLs } = await import('./commands/tokens.ts');
       await run((context, signal) => runTokenLs(context, flags, signal));
     });
@@ -60,10 +69,11 @@ function addContextVerbs(group: Command, run: RunBody): void {
     .command('ls')
     .alias('list')
     .description('list contexts')
-    .action(async () => {
+    .addOption(listFormatOption())
+    .action(async ({ format }: OutputFlags) => {
       const { runContextLs } = await import('./context-commands.ts');
       await run(async (context) => {
-        runContextLs(context);
+        runContextLs(context, format);
       });
     });
   group

@@ -8,7 +8,7 @@ import {
   unknownContext,
   writeContexts,
 } from './contexts.ts';
-import { renderTable } from './render/table.ts';
+import { isPlainTable, renderList } from './render/format.ts';
 import { printable } from './render/text.ts';
 import { openTransport } from './transport.ts';
 
@@ -66,19 +66,19 @@ export async function runContextCreate(
   context.out(`${name}\n`);
 }
 
-/** `ls`: the current context has a `*`. */
-export function runContextLs(context: CommandContext): void {
+/** `ls`: the table marks the current context with a `*`. A template gets the bare name and `.Current`. */
+export function runContextLs(context: CommandContext, format: string | undefined): void {
   const { current, endpoints } = readContexts();
-  const row = (name: string, host: string, login: string): string[] => [
-    name === current ? `${name} *` : name,
-    host,
-    login,
-  ];
+  const isPlain = isPlainTable(format);
+  const row = (name: string, host: string, login: string): (string | boolean)[] =>
+    isPlain
+      ? [name === current ? `${name} *` : name, host, login]
+      : [name, host, login, name === current];
   const rows = [...endpoints].map(([name, { host, token, cert }]) =>
     row(name, host, token === '' ? cert && 'certificate' : 'token'),
   );
-  const header = ['NAME', 'HOST', 'LOGIN'];
-  context.out(renderTable(header, [row(defaultContext, defaultHost, ''), ...rows]));
+  const fields = ['Name', 'Host', 'Login', ...(isPlain ? [] : ['Current'])];
+  context.out(renderList(fields, [row(defaultContext, defaultHost, ''), ...rows], format));
 }
 
 export async function runContextUse(context: CommandContext, name: string): Promise<void> {

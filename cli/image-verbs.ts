@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 
+import type { OutputFlags } from './commands/context.ts';
 import type { PushFlags } from './commands/images.ts';
 import type { LoginFlags } from './commands/registries.ts';
-import { jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from './verbs.ts';
 
 /** Adds `push`, `image` and `registry`. */
 export function addImageVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -33,7 +34,8 @@ function addPushedVerbs(group: Command, run: RunBody): void {
     .alias('list')
     .description('list pushed images and the nodes that hold them')
     .addOption(jsonOption())
-    .action(async (flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
       const { runImageLs } = await import('./commands/images.ts');
       await run((context, signal) => runImageLs(context, flags, signal));
     });
@@ -74,7 +76,8 @@ function addRegistryVerbs(group: Command, run: RunBody): void {
     .alias('list')
     .description('list logins, without their passwords')
     .addOption(jsonOption())
-    .action(async (flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
       const { runRegistryLs } = await import('./commands/registries.ts');
       await run((context, signal) => runRegistryLs(context, flags, signal));
     });

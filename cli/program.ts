@@ -55,6 +55,17 @@ Exit codes:
 Run "shoal daemon --help" for the options of the node itself.
 `;
 
+/** The headings of `shoal --help`, each with its commands. Help keeps the order in which commands are added. */
+const helpGroups: Readonly<Record<string, string>> = {
+  'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node',
+  'Diagnosis:': 'status doctor ps top explain timeline',
+  'Services:': 'service job exec rebalance',
+  'Resources:': 'network volume route secret config',
+  'Images:': 'push image registry',
+  'Remote access:': 'token context',
+  'Help:': 'completion',
+};
+
 /** Builds the tree of commands. Each loads its code only when it runs. */
 export function buildProgram(ports: ProgramPorts): Program {
   const program = new Command('shoal');
@@ -100,6 +111,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addImageVerbs(program, { run, lazy });
   addAccessVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
+  groupCommands(program);
   const describe = (): CommandInfo => {
     lazy.fillAll();
     return describeCommand(program);
@@ -114,6 +126,16 @@ export function buildProgram(ports: ProgramPorts): Program {
     },
     describe,
   };
+}
+
+function groupCommands(program: Command): void {
+  for (const [heading, text] of Object.entries(helpGroups)) {
+    const names = text.split(' ');
+    for (const command of program.commands)
+      if (names.includes(command.name())) command.helpGroup(heading);
+  }
+  // Commander's own `help` command is not in `commands`, and takes the default group.
+  program.commandsGroup('Help:').helpCommand(true);
 }
 
 /** Reports a `--format` template that does not parse as a usage error. */

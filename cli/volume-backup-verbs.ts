@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 
+import type { OutputFlags } from './commands/context.ts';
 import type { RestoreFlags } from './commands/volume-backups.ts';
 import type { RepositoryFlags } from './commands/volume-repository.ts';
-import { collect, jsonOption, yesOption, type RunBody } from './verbs.ts';
+import { collect, jsonOption, listFormatOption, yesOption, type RunBody } from './verbs.ts';
 
 /** Adds the verbs of `volume` that work with backups. */
 export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
@@ -21,7 +22,8 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
     .description("list a volume's backups, the oldest first")
     .argument('<volume>', 'name or host path')
     .addOption(jsonOption())
-    .action(async (name: string, flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (name: string, flags: OutputFlags) => {
       const { runVolumeSnapshots } = await import('./commands/volume-backups.ts');
       await run((context, signal) => runVolumeSnapshots(context, { name, flags }, signal));
     });

@@ -1,8 +1,17 @@
 import { type Command, Option } from 'commander';
 
+import type { OutputFlags } from './commands/context.ts';
 import type { RecoverFlags } from './commands/volume-home.ts';
 import type { VolumeMoveFlags } from './commands/volume-move.ts';
-import { choiceOption, jsonOption, type RunBody, type VerbPorts, yesOption } from './verbs.ts';
+import {
+  choiceOption,
+  inspectFormatOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+  yesOption,
+} from './verbs.ts';
 import { addVolumeBackupVerbs } from './volume-backup-verbs.ts';
 
 /** Adds `volume`. */
@@ -40,7 +49,8 @@ function addListVerbs(group: Command, run: RunBody): void {
     .description('list the volumes of all nodes, with their homes and copies')
     .addOption(jsonOption())
     .option('-q, --quiet', 'print only the names')
-    .action(async (flags: { readonly json?: boolean; readonly quiet?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags & { readonly quiet?: boolean }) => {
       const { runVolumeLs } = await import('./commands/volumes.ts');
       await run((context, signal) => runVolumeLs(context, flags, signal));
     });
@@ -49,7 +59,8 @@ function addListVerbs(group: Command, run: RunBody): void {
     .description("show a volume's home, its copies and its latest operation")
     .argument('<volume>', 'name or host path')
     .addOption(jsonOption())
-    .action(async (name: string, flags: { readonly json?: boolean }) => {
+    .addOption(inspectFormatOption())
+    .action(async (name: string, flags: OutputFlags) => {
       const { runVolumeInspect } = await import('./commands/volumes.ts');
       await run((context, signal) => runVolumeInspect(context, { name, flags }, signal));
     });

@@ -108,6 +108,12 @@ export interface CommandContext {
   readonly readSecret: (prompt: string, signal: AbortSignal) => Promise<string>;
 }
 
+/** The flags that choose how a command prints its result. */
+export interface OutputFlags {
+  readonly json?: boolean;
+  readonly format?: string;
+}
+
 /** The CLI's exit codes. */
 export const exitCodes = {
   ok: 0,

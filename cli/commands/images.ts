@@ -1,8 +1,8 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
+import { isPlainTable, renderList } from '../render/format.ts';
 import { isTrueAt, listAt, numberAt, textAt } from '../render/json-fields.ts';
-import { renderTable } from '../render/table.ts';
 import { printable, shortId } from '../render/text.ts';
-import { CliError, usageError, type CommandContext } from './context.ts';
+import { CliError, usageError, type CommandContext, type OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
 
 const path = '/shoal/images';
@@ -56,7 +56,7 @@ async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator {
 /** `image ls` */
 export async function runImageLs(
   context: CommandContext,
-  flags: { readonly json?: boolean },
+  flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const images = listAt(await context.api.call({ method: 'GET', path }, signal));
@@ -64,16 +64,20 @@ export async function runImageLs(
     printJson(context, images);
     return;
   }
+  // The table marks an older image beside its tag. A template gets the bare tag and `.Current`.
+  const isPlain = isPlainTable(flags.format);
   const rows = images.map((image) => [
-    textAt(image, 'Tag') + (isTrueAt(image, 'Current') ? '' : ' (older)'),
+    textAt(image, 'Tag') + (isPlain && !isTrueAt(image, 'Current') ? ' (older)' : ''),
     shortId(textAt(image, 'ID').replace('sha256:', '')),
     `${textAt(image, 'Platform', 'OS')}/${textAt(image, 'Platform', 'Architecture')}`,
     humanBytes(numberAt(image, 'Size') ?? 0),
     textAt(image, 'PushedAt').replace(/\.\d+/, ''),
     holdersText(listAt(image, 'Nodes')),
     listAt(image, 'Services').map(String).join(', '),
+    ...(isPlain ? [] : [isTrueAt(image, 'Current')]),
   ]);
-  context.out(renderTable(['TAG', 'ID', 'PLATFORM', 'SIZE', 'PUSHED', 'NODES', 'SERVICES'], rows));
+  const fields = ['Tag', 'ID', 'Platform', 'Size', 'Pushed', 'Nodes', 'Services'];
+  context.out(renderList(isPlain ? fields : [...fields, 'Current'], rows, flags.format));
 }
 
 function holdersText(nodes: readonly unknown[]): string {

@@ -1,7 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
+import { renderList } from '../render/format.ts';
 import { listAt, textAt } from '../render/json-fields.ts';
-import { renderTable } from '../render/table.ts';
-import type { CommandContext } from './context.ts';
+import type { CommandContext, OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
 
 const path = '/shoal/registries';
@@ -30,7 +30,7 @@ export async function runRegistryLogin(
 /** `registry ls` */
 export async function runRegistryLs(
   context: CommandContext,
-  flags: { readonly json?: boolean },
+  flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const logins = listAt(await context.api.call({ method: 'GET', path }, signal));
@@ -43,5 +43,5 @@ export async function runRegistryLs(
     textAt(login, 'Username'),
     textAt(login, 'UpdatedAt').replace(/\.\d+/, ''),
   ]);
-  context.out(renderTable(['REGISTRY', 'USERNAME', 'UPDATED'], rows));
+  context.out(renderList(['Registry', 'Username', 'Updated'], rows, flags.format));
 }

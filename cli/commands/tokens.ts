@@ -1,8 +1,8 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
-import { renderTable } from '../render/table.ts';
+import { renderList } from '../render/format.ts';
 import { listAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
-import { type CommandContext, usageError } from './context.ts';
+import { type CommandContext, type OutputFlags, usageError } from './context.ts';
 import { apiPath, idOf, printJson } from './resources.ts';
 import { parseDurationNanoseconds } from './spec/quantities.ts';
 
@@ -74,7 +74,7 @@ function parseTtl(text: string): number {
 /** `token ls` */
 export async function runTokenLs(
   context: CommandContext,
-  flags: { readonly json?: boolean },
+  flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const tokens = listAt(await context.api.call({ method: 'GET', path }, signal));
@@ -93,5 +93,5 @@ export async function runTokenLs(
       isExpired ? 'expired' : time(expiresAt) || 'never',
     ];
   });
-  context.out(renderTable(['ID', 'NAME', 'ROLE', 'KIND', 'CREATED', 'EXPIRES'], rows));
+  context.out(renderList(['ID', 'Name', 'Role', 'Kind', 'Created', 'Expires'], rows, flags.format));
 }

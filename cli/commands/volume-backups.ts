@@ -8,7 +8,7 @@ import type {
 import { printable } from '../render/text.ts';
 import { renderSnapshots, shortSnapshot, timeWithAge } from '../render/volume-backups.ts';
 import { confirm } from './confirm.ts';
-import { CliError, type CommandContext } from './context.ts';
+import { CliError, type CommandContext, type OutputFlags } from './context.ts';
 import { follow, type Observation } from './follow.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { printJson } from './resources.ts';
@@ -54,13 +54,13 @@ export async function runVolumeBackup(
 /** `volume snapshots` */
 export async function runVolumeSnapshots(
   context: CommandContext,
-  { name, flags }: { readonly name: string; readonly flags: { readonly json?: boolean } },
+  { name, flags }: { readonly name: string; readonly flags: OutputFlags },
   signal: AbortSignal,
 ): Promise<void> {
   const request = { method: 'GET', path: `${volumesPath}/snapshots`, query: { name } } as const;
   const snapshots = (await context.api.call(request, signal)) as readonly VolumeSnapshot[];
   if (flags.json === true) printJson(context, snapshots);
-  else context.out(renderSnapshots(snapshots, context.clock.wallMs()));
+  else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
 }
 
 /** `volume restore`, and with `to`, `volume recover --from backup` */

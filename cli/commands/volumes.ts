@@ -1,7 +1,8 @@
 import type { ClusterVolume } from '../../proto/http/volumes.ts';
+import { formatObjects } from '../render/format.ts';
 import { printable } from '../render/text.ts';
 import { renderVolume, renderVolumes } from '../render/volumes.ts';
-import type { CommandContext } from './context.ts';
+import type { CommandContext, OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
 
 export const volumesPath = '/shoal/volumes';
@@ -40,23 +41,24 @@ export async function postVolumes<Result>(
 /** `volume ls` */
 export async function runVolumeLs(
   context: CommandContext,
-  flags: { readonly json?: boolean; readonly quiet?: boolean },
+  flags: OutputFlags & { readonly quiet?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const volumes = await listVolumes(context, { measure: flags.quiet !== true }, signal);
   if (flags.json === true) printJson(context, volumes);
   else if (flags.quiet === true)
     context.out(volumes.map(({ Name }) => `${printable(Name)}\n`).join(''));
-  else context.out(renderVolumes(volumes, context.clock.wallMs()));
+  else context.out(renderVolumes(volumes, context.clock.wallMs(), flags.format));
 }
 
 /** `volume inspect` */
 export async function runVolumeInspect(
   context: CommandContext,
-  { name, flags }: { readonly name: string; readonly flags: { readonly json?: boolean } },
+  { name, flags }: { readonly name: string; readonly flags: OutputFlags },
   signal: AbortSignal,
 ): Promise<void> {
   const volume = await getVolume(context, { name, measure: true }, signal);
   if (flags.json === true) printJson(context, volume);
+  else if (flags.format) context.out(formatObjects([volume], flags.format));
   else context.out(renderVolume(volume, context.clock.wallMs()));
 }

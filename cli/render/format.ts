@@ -10,9 +10,11 @@ import type { Json } from './json-fields.ts';
 import { renderTable } from './table.ts';
 import { printable } from './text.ts';
 
+type Cell = string | boolean;
+
 /** One object of a list, with the field names of the Docker CLI. */
 export interface Row {
-  readonly fields: Readonly<Record<string, string | boolean>>;
+  readonly fields: Readonly<Record<string, Cell>>;
   /** The data for `.Labels` and `.Label "key"` in a template, for object types that have labels. */
   readonly labels?: readonly (readonly [key: string, value: string])[];
 }
@@ -46,6 +48,21 @@ export function formatListing({ headers, rows }: Listing, format: string): strin
   const header = compile(source, headerFunctions)(headerValue(headers)).split('\n');
   const [first = [], ...others] = [...header, ...lines].map((line) => line.split('\t'));
   return renderTable(first, others);
+}
+
+/** A list as a table, or as `format` says. The field `NextRun` has the header `NEXT RUN`. */
+export function renderList(
+  fields: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  format: string | undefined,
+): string {
+  const header = fields.map((field) => field.replaceAll(/(?<=[a-z])[A-Z]/g, ' $&').toUpperCase());
+  if (isPlainTable(format))
+    return renderTable(
+      header,
+      rows.map((cells) => cells.map(String)),
+    );
+  return formatListing(listingOf(fields, header, rows), format);
 }
 
 /** A line for each object, or one JSON list for the format `json`. */
@@ -111,9 +128,9 @@ function objectValue(object: Json): Value {
 export function listingOf(
   fields: readonly string[],
   header: readonly string[],
-  rows: readonly (readonly string[])[],
+  rows: readonly (readonly Cell[])[],
 ): Listing {
-  const named = (cells: readonly string[]): Record<string, string> =>
+  const named = <Item>(cells: readonly Item[]): Record<string, Item | string> =>
     Object.fromEntries(fields.map((name, index) => [name, cells[index] ?? '']));
   return { headers: named(header), rows: rows.map((cells) => ({ fields: named(cells) })) };
 }

@@ -1,8 +1,7 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { humanAgo, humanDuration } from './age.ts';
-import { formatListing, isPlainTable, listingOf } from './format.ts';
+import { renderList } from './format.ts';
 import { type Json, listAt, numberAt, textAt } from './json-fields.ts';
-import { renderTable } from './table.ts';
 import { compareNatural, shortId } from './text.ts';
 import type { TaskView } from './views.ts';
 
@@ -83,7 +82,7 @@ export function renderJobList(jobs: readonly JobView[], { nowMs, format }: ListO
         isCron ? String(job.skippedRuns) : '',
       ];
     });
-  return render(
+  return renderList(
     ['Name', 'Mode', 'Schedule', 'NextRun', 'LastRun', 'State', 'Skipped'],
     rows,
     format,
@@ -117,16 +116,5 @@ export function renderJobHistory(
     ];
   });
   const fields = ['Run', 'Trigger', 'State', 'Started', 'Duration', 'Completed', 'Task', 'Error'];
-  return render(fields, rows, format);
-}
-
-/** The field `NextRun` has the header `NEXT RUN`. */
-function render(
-  fields: readonly string[],
-  rows: readonly (readonly string[])[],
-  format: string | undefined,
-): string {
-  const header = fields.map((field) => field.replaceAll(/\B[A-Z]/g, ' $&').toUpperCase());
-  if (isPlainTable(format)) return renderTable(header, rows);
-  return formatListing(listingOf(fields, header, rows), format);
+  return renderList(fields, rows, format);
 }

@@ -1,13 +1,11 @@
 import { latencyText } from '../../common/pure/latency-text.ts';
-import { formatListing, isPlainTable, listingOf } from './format.ts';
+import { renderList } from './format.ts';
 import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
-import { renderTable } from './table.ts';
 import { compareNatural, printable } from './text.ts';
 
 /** The table of `route ls`. */
 export function renderRouteList(routes: readonly Json[], format: string | undefined): string {
   const fields = ['Service', 'Hosts', 'Path', 'Port', 'TLS', 'Tasks', 'Problems'];
-  const header = fields.map((name) => name.toUpperCase());
   const rows = routes
     .toSorted((left, right) => compareNatural(textAt(left, 'Service'), textAt(right, 'Service')))
     .map((route) => [
@@ -19,8 +17,7 @@ export function renderRouteList(routes: readonly Json[], format: string | undefi
       countAt(route, 'Tasks'),
       textsAt(route, 'Problems').join('; '),
     ]);
-  if (isPlainTable(format)) return renderTable(header, rows);
-  return formatListing(listingOf(fields, header, rows), format);
+  return renderList(fields, rows, format);
 }
 
 /** The text of `route inspect --pretty`. */

@@ -2,7 +2,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { BackupRepositoryInfo, VolumeSnapshot } from '../../proto/http/volume-backups.ts';
 import { humanAgo } from './age.ts';
-import { renderTable } from './table.ts';
+import { renderList } from './format.ts';
 import { printable } from './text.ts';
 
 /** A snapshot's id as restic abbreviates it. */
@@ -16,9 +16,13 @@ export function timeWithAge(time: string, nowMs: number): string {
 }
 
 /** The table of `volume snapshots`. */
-export function renderSnapshots(snapshots: readonly VolumeSnapshot[], nowMs: number): string {
-  return renderTable(
-    ['ID', 'TIME', 'NODE', 'SIZE', 'CONTENT'],
+export function renderSnapshots(
+  snapshots: readonly VolumeSnapshot[],
+  nowMs: number,
+  format?: string,
+): string {
+  return renderList(
+    ['ID', 'Time', 'Node', 'Size', 'Content'],
     snapshots.map(({ ID, Time, Node, Size, Content }) => [
       shortSnapshot(ID),
       timeWithAge(Time, nowMs),
@@ -26,6 +30,7 @@ export function renderSnapshots(snapshots: readonly VolumeSnapshot[], nowMs: num
       humanBytes(Size),
       Content,
     ]),
+    format,
   );
 }
 

@@ -2,6 +2,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { ClusterVolume, VolumeCopyInfo } from '../../proto/http/volumes.ts';
 import { humanAgo } from './age.ts';
+import { renderList } from './format.ts';
 import { renderTable } from './table.ts';
 import { printable } from './text.ts';
 
@@ -11,9 +12,13 @@ const namedCopies = 4;
 const operationVerbs = { move: 'moving', restore: 'restoring', backup: 'backing up' } as const;
 
 /** The table of `volume ls`. */
-export function renderVolumes(volumes: readonly ClusterVolume[], nowMs: number): string {
-  return renderTable(
-    ['NAME', 'HOME', 'POLICY', 'SIZE', 'SERVICES', 'OTHER COPIES', 'LAST BACKUP'],
+export function renderVolumes(
+  volumes: readonly ClusterVolume[],
+  nowMs: number,
+  format?: string,
+): string {
+  return renderList(
+    ['Name', 'Home', 'Policy', 'Size', 'Services', 'OtherCopies', 'LastBackup'],
     volumes.map((volume) => [
       volume.Name,
       homeText(volume) + (isOperating(volume) ? ` (${operationText(volume)})` : ''),
@@ -23,6 +28,7 @@ export function renderVolumes(volumes: readonly ClusterVolume[], nowMs: number):
       otherCopiesText(volume.Copies),
       agoText(volume.LastBackup?.Time, nowMs) ?? '-',
     ]),
+    format,
   );
 }
 

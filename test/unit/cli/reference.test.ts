@@ -32,3 +32,16 @@ test('a verb whose options are made late has them in its help', async () => {
   expect(await shown.run(['service', 'help', 'create'])).toBe(0);
   expect(help).toContain('--publish');
 });
+
+test('help lists every command under a heading of its group', async () => {
+  let help = '';
+  const shown = buildProgram({
+    out: (text) => (help += text),
+    err: ignore,
+    run: () => Promise.resolve(),
+  });
+  expect(await shown.run(['--help'])).toBe(0);
+  expect(help).toMatch(/^Images:\n {2}push .*\n(?: {3}.*\n)* {2}image /m);
+  // Commander puts a command without a group under this heading.
+  expect(help).not.toContain('Commands:');
+});
