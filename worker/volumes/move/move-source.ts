@@ -4,6 +4,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../common/run/streams/move-channel.ts';
 import { decodeMoveEndRequest } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
+import { isLiveAt } from '../local-copies.ts';
 import { MoveEnd, type MoveParts } from './move-end.ts';
 
 /** Serves the home's end of a move. */
@@ -25,6 +26,8 @@ async function send(parts: MoveParts, end: MoveEnd): Promise<void> {
   await copier.check(signal);
   await end.waitForForeignUsers();
   const volume = await homeCopy(end);
+  // This move seals the copy only after the tasks have stopped. An earlier seal shows that the stored home is outdated.
+  if (!end.request.urgent) isLiveAt(volume, end.request);
   await end.sendReady(volume, (await copies.host.measure(volume, signal)).sizeBytes);
   const sender = copier.sender(volume);
   let previous: { readonly wallMs: number; readonly nowMs: number } | undefined;

@@ -173,6 +173,14 @@ describe('a move', () => {
   });
 });
 
+test('a home that only an old backup of the cluster names does not send its stale copy', async () => {
+  const world = new World();
+  world.a.setRecord('data', record(CopyState.copySealed, 1));
+  const error = expect.stringContaining('was given up by a move');
+  expect(await world.move()).toEqual({ home: 'a', generation: 1, error });
+  expect(world.b.names()).toEqual([]);
+});
+
 describe('a home without the volume', () => {
   test('moves without a copy if it never had one', async () => {
     const world = new World({ isCreated: false, established: false });
