@@ -821,6 +821,8 @@ export function readDumpSnapshotJob(reader: Reader): DumpSnapshotJob {
 /** Creates the repository if there is none. */
 export interface StoreFileJob {
   readonly fileName: string;
+  /** As in `BackUpVolumeJob`. */
+  readonly series: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -829,6 +831,7 @@ export interface StoreFileJob {
 export function newStoreFileJob(fields: Partial<StoreFileJob> = {}): StoreFileJob {
   const value: StoreFileJob = {
     fileName: fields.fileName ?? '',
+    series: fields.series ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -847,14 +850,16 @@ export function decodeStoreFileJob(bytes: Uint8Array): StoreFileJob {
 
 export function writeStoreFileJob(writer: Writer, value: StoreFileJob): void {
   if (value.fileName !== '') writer.string(10, value.fileName);
+  if (value.series !== '') writer.string(18, value.series);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const storeFileJobFields: readonly number[] = [1];
+const storeFileJobFields: readonly number[] = [1, 2];
 
 export function readStoreFileJob(reader: Reader): StoreFileJob {
   const value: Draft<StoreFileJob> = {
     fileName: '',
+    series: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -862,6 +867,9 @@ export function readStoreFileJob(reader: Reader): StoreFileJob {
     switch (tag) {
       case 10:
         value.fileName = reader.string('fileName');
+        break;
+      case 18:
+        value.series = reader.string('series');
         break;
       default:
         unknown = reader.skip(tag, storeFileJobFields, unknown);

@@ -46,8 +46,10 @@ export async function backUpCluster(
   const content = async function* (): AsyncGenerator<Uint8Array> {
     yield await parts.takeBackup(signal);
   };
+  // A new cluster at the same location must not age out the snapshots of the lost one.
+  const series = view.clusterId() ?? '';
   const stored = await jobs.run(
-    (client) => client.storeFile(fileName, content(), signal),
+    (client) => client.storeFile({ fileName, series }, content(), signal),
     signal,
     retryForMs,
   );
@@ -55,7 +57,7 @@ export async function backUpCluster(
   if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
   const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes };
   const unpruned = await failureOf(
-    jobs.run((client) => client.forget('', keep, signal), signal),
+    jobs.run((client) => client.forget('', { ...keep, series }, signal), signal),
     signal,
   );
   // An append-only storage always refuses, and these snapshots are small.

@@ -16,6 +16,7 @@ import {
   type KeepPolicy,
   type ResticRepository,
   type RestoreVolumeJob,
+  type StoreFileJob,
   type StoreImageJob,
 } from '../../../proto/gen/backups.ts';
 
@@ -80,11 +81,11 @@ export class NodeBackupClient {
 
   /** Stores `content` as a snapshot of one file. If `content` throws, no snapshot counts. */
   async storeFile(
-    fileName: string,
+    file: StoreFileJob,
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    using stream = await this.#open({ kind: 'storeFile', value: { fileName } }, signal);
+    using stream = await this.#open({ kind: 'storeFile', value: file }, signal);
     for await (const bytes of content) await stream.write(bytes);
     stream.end();
     return await readResult(stream);

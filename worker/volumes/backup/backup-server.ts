@@ -109,7 +109,8 @@ export class BackupServer implements StreamHandler {
       case 'storeFile': {
         await openOrCreate(repository, signal);
         const source = { fileName: job.value.fileName, content: () => chunksOf(stream) };
-        return resultOf(await storeFile(repository, source, [], signal));
+        const tags = factTags('series', job.value.series);
+        return resultOf(await storeFile(repository, source, tags, signal));
       }
       case 'storeImage':
         return resultOf(await this.#storeImage(repository, job.value, signal));

@@ -35,7 +35,7 @@ const idOf = (name: string): string => `sha256:${hash('sha256', name)}`;
 
 /**
  * Backs up a cluster whose images have these holders. The image `stored` is in the repository, and
- * the node `broken` fails. Returns each job as `node kind location`.
+ * the node `broken` fails. Returns each job as `node kind location`, and its series if it has one.
  */
 async function backUp(
   holders: Readonly<Record<string, readonly string[]>>,
@@ -56,7 +56,8 @@ async function backUp(
   const jobs: string[] = [];
   const openStream = async ({ nodeId, request }: StreamTarget): Promise<ByteStream> => {
     const { job, repository: access } = decodeBackupJob(request);
-    jobs.push(`${nodeId} ${job?.kind} ${access?.location}`);
+    const series = job !== undefined && 'series' in job.value ? job.value.series : '';
+    jobs.push(`${nodeId} ${job?.kind} ${access?.location} ${series}`.trim());
     if (nodeId === 'broken') throw new ShoalError('failedPrecondition', 'restic is not installed');
     const snapshot = newBackupSnapshot({ id: 'abc', fileName: imageFileName(idOf('stored')) });
     const unread = [encodeBackupResult(newBackupResult({ snapshots: [snapshot] }))];
@@ -88,8 +89,8 @@ test("only the leader gets the cluster's repository, and the first working holde
   const { taken, jobs } = await backUp({ stored: ['worker'], app: ['broken', 'worker', 'leader'] });
   expect(taken).toEqual({ snapshot: 'abc', sizeBytes: 0 });
   expect(jobs).toEqual([
-    'leader storeFile /b/cluster',
-    'leader forget /b/cluster',
+    'leader storeFile /b/cluster c',
+    'leader forget /b/cluster c',
     'leader list /b/images',
     'broken storeImage /b/images',
     'worker storeImage /b/images',
