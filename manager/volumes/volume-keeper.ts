@@ -99,8 +99,11 @@ export class VolumeKeeper {
     const rows = this.#parts.proposer.view.rows(Table.volumes);
     const active = new Set(rows.flatMap((row) => activeOperation(row)?.id ?? []));
     for (const [id, cancel] of this.#running) if (!active.has(id)) cancel.abort();
+    // An earlier leader has stopped the tasks for these, so they must not wait for others.
+    const urgent = new Set(rows.filter(stopsTasks).map((row) => row.operation?.id));
     for (const id of active) {
-      if (this.#running.has(id) || this.#running.size >= limits.volumeOperations) continue;
+      const isFull = this.#running.size >= limits.volumeOperations;
+      if (this.#running.has(id) || (isFull && !urgent.has(id))) continue;
       const cancel = new AbortController();
       this.#running.set(id, cancel);
       group.spawn('volume operation', async (signal) => {

@@ -52,7 +52,7 @@ export function repositorySpec(
 
 /** The location without the password of a URL. */
 export function shownLocation(location: string): string {
-  return location.replace(/(\/\/[^/:@]*:).*@/, '$1***@');
+  return location.replace(/(\/\/[^/:]*:).*@/, '$1***@');
 }
 
 export function repositoryWarnings(

@@ -86,7 +86,8 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   if (operation?.state !== VolumeOperationState.operationFailed) return [];
   const { kind, error, endedAtMs } = operation;
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
-  if (error.includes('cancelled')) return [];
+  // A person who has cancelled the operation knows of it.
+  if (/^(?:it was )?cancelled/.test(error)) return [];
   const verb = kind === VolumeOperationKind.operationMove ? 'move' : 'restore';
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy: `repeat the ${verb}` }];

@@ -2,6 +2,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
 import { nodeNameOf } from '../../plan/names.ts';
@@ -26,7 +27,7 @@ interface RestoreParts extends NodeJobParts {
  */
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
-    const { id: operationId, toNodeId: nodeId, snapshot } = run.operation;
+    const { id: operationId, toNodeId: nodeId, snapshot, state } = run.operation;
     for (const { id: name, home } of run.volumes) {
       const { view } = parts.proposer;
       const jobs = NodeJobs.ofVolume(parts, { nodeId, nodeName: nodeNameOf(view, nodeId) }, name);
@@ -35,7 +36,9 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       const labels = volumeLabels(view, name);
       const job = { name, lineage, generation, operationId, snapshot, recover, labels };
       try {
-        await jobs.run((client) => client.restore('stage', job, signal), signal, stageRetryMs);
+        // After the stop, an earlier leader may have swapped. A failure here would hide that.
+        if (state === VolumeOperationState.operationPreparing)
+          await jobs.run((client) => client.restore('stage', job, signal), signal, stageRetryMs);
         if (!recover) await run.stopTasks();
         await jobs.run((client) => client.restore('swap', job, signal), signal, swapRetryMs);
       } catch (error) {

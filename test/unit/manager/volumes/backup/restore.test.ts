@@ -47,6 +47,12 @@ describe('the repository', () => {
       expect(visible).not.toContain(secret);
   });
 
+  test('hides the password of a user whose name is a mail address', async () => {
+    const Location = 'rest:https://ada@example.com:secret@host';
+    const response = await new BackupsRig().setRepository({ Location });
+    expect(response.Location).toBe('rest:https://ada@example.com:***@host');
+  });
+
   test('keeps the password for another location, but does not send it the credentials', async () => {
     const rig = new BackupsRig();
     await rig.setRepository({ Password: 'master', Environment: { KEY: 'value' } });
@@ -137,6 +143,38 @@ describe('a restore', () => {
     expect(rig.steps).not.toContain('discard@n2');
     expect(rig.volume().operation.state).toBe(VolumeOperationState.operationDone);
     expect(rig.running('db')).toEqual(['1@n2']);
+  });
+
+  test('needs no repository after a leader change, once the swap may have happened', async () => {
+    const rig = await setUp();
+    rig.hooks.swap = (signal) => rig.clock.sleep(60_000, signal);
+    await rig.restore();
+    rig.hooks = { stage: fails('storageFailed', 'restic failed') };
+    await rig.changeLeader();
+    expect(rig.volume().operation.state).toBe(VolumeOperationState.operationDone);
+  });
+
+  test('with stopped tasks does not queue behind other operations after a leader change', async () => {
+    const rig = await setUp();
+    const hang = (signal) => rig.clock.sleep(60_000, signal);
+    rig.hooks.swap = hang;
+    await rig.restore();
+    rig.hooks.stage = hang;
+    for (const name of ['a1', 'a2', 'a3', 'a4']) {
+      await rig.deploy({}, { name, mounts: [name] });
+      await rig.backUp(name);
+      await rig.restore({ Name: name });
+    }
+    rig.hooks.swap = undefined;
+    await rig.changeLeader();
+    expect(rig.running('db')).toEqual(['1@n2']);
+  });
+
+  test('that fails is a problem, whatever its error says', async () => {
+    const rig = await setUp();
+    rig.hooks.stage = fails('failedPrecondition', 'container cancelled-orders uses volume data');
+    await rig.restore();
+    expect(rig.problems()).toMatchObject([{ Kind: 'operation-failed' }]);
   });
 
   test('repeats a swap whose response was lost', async () => {
