@@ -50,6 +50,7 @@ import { ProcessEngine, type EngineHooks } from './process-engine.ts';
 import { recordEndpoints } from './record-endpoints.ts';
 import type { SimClock } from './sim-clock.ts';
 import { TraceLog, type Trace } from './trace.ts';
+import type { BackupStorage } from './volumes/backups.ts';
 import { volumeParts } from './volumes/worker-parts.ts';
 
 export const identityFolder = '/node';
@@ -94,6 +95,7 @@ export interface DaemonParts {
    */
   readonly raftWatch: (incarnation: number) => RaftWatch;
   readonly autolock: Autolock;
+  readonly backupStorage: BackupStorage;
   readonly hooks: EngineHooks;
   readonly assigned: (nodeId: string, message: AssignmentsMessage) => void;
   readonly dialer: (daemon: Daemon) => RpcDialer;

@@ -84,6 +84,8 @@ export const sometimes: readonly string[] = [
   'manager unlocked with an earlier key',
   ...ofStacks,
   ...ofVolumes,
+  'a backup changed a home',
+  'a task ran beside one that was given up with its node',
   'log: the log of this manager is gone; rejoining as a new Raft member',
   'log: this manager is being demoted; transferring leadership',
   'log: node is down',

@@ -6,12 +6,14 @@ import { runWell, testFixedSeeds } from './seed-tests.ts';
 import { ofVolumes } from './volumes/rare.ts';
 
 /** These seeds give short simulations that together reach each listed rare event several times. */
-const seeds = [2031, 2071, 2095, 2096, 2099, 2104, 2111, 2113];
+const seeds = [
+  10_150, 10_157, 10_238, 10_247, 10_251, 10_313, 10_370, 10_418, 10_424, 10_457, 10_554,
+];
 const set = 'volumeClients=1,stackClients=0,jobClients=0,sharedClients=0,clients=0';
 const freshSeeds = 10;
 
 describe('a simulated cluster keeps each service with its data', () => {
-  testFixedSeeds(seeds, ofVolumes, set);
+  testFixedSeeds(seeds, ofVolumes, `${set},disasters=0`);
 
   test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {
     const first = Date.now() % 1_000_000_000;

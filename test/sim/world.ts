@@ -26,6 +26,7 @@ import { SimClock } from './sim-clock.ts';
 import { probeSockets } from './probe-sockets.ts';
 import { SimNode } from './sim-node.ts';
 import { Trace } from './trace.ts';
+import type { BackupStorage } from './volumes/backups.ts';
 import { Ways } from './ways.ts';
 
 /** A violation that a simulation found: the invariant's code and a description. */
@@ -78,6 +79,7 @@ export class World {
   readonly #parts: WorldParts;
   readonly #connections: Connections;
   readonly #raftWatches = new Map<number, RaftWatch>();
+  readonly #backupStorage: BackupStorage = new Map();
   #keys = 0;
   /** The leader's Raft id, by term. */
   readonly #leaders = new Map<number, number>();
@@ -329,6 +331,7 @@ export class World {
       peers,
       peerSockets: options.probes > 0 ? probeSockets(this, node) : undefined,
       autolock: this.autolock,
+      backupStorage: this.#backupStorage,
       raftWatch: (incarnation) => this.#raftWatch(incarnation),
       hooks: {
         before: (call, container) => {

@@ -79,6 +79,7 @@ export class StoreHistory {
    */
   follow(name: string, manager: Manager): void {
     this.#followers.get(name)?.close();
+    this.#noteRevision(this.#followers.get(name));
     this.#clusterMs.delete(name);
     const { complain, trace, seen } = this.#parts;
     const read = (revision: number, events: readonly StoreEvent[]): void => {
@@ -87,6 +88,8 @@ export class StoreHistory {
     const restarted = (revision: number): void => {
       seen('manager started from a snapshot');
       trace.add(name, `snapshot of revision ${revision}`);
+      for (const [other, follower] of this.#followers)
+        if (other !== name) this.#noteRevision(follower);
       if (revision <= this.#newest) return;
       complain('R8', `${name} begins with revision ${revision}, ${this.#newest} was applied`);
     };
@@ -112,6 +115,11 @@ export class StoreHistory {
       this.#parts.complain('R8', 'cluster time went back');
     }
     this.#clusterMs.set(name, view.clusterMs);
+  }
+
+  /** A change set that changes no row, such as that of a prune, has a revision but no event. */
+  #noteRevision(follower: Follower | undefined): void {
+    this.#newest = Math.max(this.#newest, follower?.manager.view.revision ?? 0);
   }
 
   #read(
@@ -162,9 +170,11 @@ class Follower {
   readonly #parts: FollowerParts;
   readonly #rows = new Map<string, object>();
   readonly #resumed: ResumedWatch;
+  readonly manager: Manager;
   readonly close: () => void;
 
   constructor(manager: Manager, parts: FollowerParts) {
+    this.manager = manager;
     this.#parts = parts;
     this.#resumed = new ResumedWatch(manager.store, manager.view.revision, parts.complain);
     const watcher = manager.store.watch(undefined, () => {

@@ -1,5 +1,11 @@
 import type { StoreEvent } from '../../../manager/store/events.ts';
-import { NodeState, Table, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
+import {
+  NodeState,
+  Table,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
 import type { FakeContainer } from '../../lib/fake-engine/container.ts';
 import { taskIdOf } from '../container-hosts.ts';
 import type { SimNode } from '../sim-node.ts';
@@ -23,6 +29,9 @@ export interface HomeRequest {
 
 /** What the checks know of one volume, across all its copies. */
 interface History {
+  homeId: string;
+  /** The content of the snapshot that was restored last. */
+  restored: readonly number[];
   /** The writes that every exclusive task must find. */
   required: number[];
   /** The tasks that were on other nodes when a person last chose the home. Their writes do not count. */
@@ -35,13 +44,15 @@ interface History {
 
 /**
  * Checks invariants V1 to V3 on the engines' containers and the nodes' copies. The store tells it
- * only when a person's `adopt` or `recover` took effect, which tasks were placed by then, and
+ * only when a person's `adopt`, `recover` or `restore` took effect, which tasks were placed by then, and
  * which nodes are lost.
  */
 export class VolumeWatch {
   readonly #world: Watched;
   readonly #histories = new Map<string, History>();
   readonly #requests = new Set<HomeRequest>();
+  /** The restores that a person has asked for and that have not replaced a copy yet, by operation id. */
+  readonly #restores = new Map<string, { readonly isInPlace: boolean }>();
   /** The node id of every task that was ever placed, by task id. */
   readonly #placed = new Map<string, string>();
   /** The ids of the nodes that are down or were removed. */
@@ -76,21 +87,29 @@ export class VolumeWatch {
       else this.#lost.delete(key);
       this.#abandon();
     }
-    if (table !== Table.volumes || after === undefined) return;
-    const { nodeId } = after.home;
-    if (nodeId === before?.home.nodeId) return;
-    const { operation } = after;
-    if (
-      operation !== before?.operation &&
-      operation?.state === VolumeOperationState.operationDone
-    ) {
+    if (table === Table.volumes && after !== undefined) this.#noteVolume(before, after);
+  }
+
+  #noteVolume(before: VolumeRow | undefined, { id, home, operation }: VolumeRow): void {
+    const history = this.#historyOf(id);
+    history.homeId = home.nodeId;
+    const isRestore = operation?.kind === VolumeOperationKind.operationRestore;
+    if (isRestore && operation.id !== before?.operation?.id)
+      this.#restores.set(operation.id, { isInPlace: operation.toNodeId === home.nodeId });
+    if (home.nodeId === before?.home.nodeId) return;
+    const node = this.#world.nodes.find(({ nodeId }) => nodeId === home.nodeId);
+    const isDone =
+      operation !== before?.operation && operation?.state === VolumeOperationState.operationDone;
+    const request = [...this.#requests].findLast((one) => one.node === node && one.volume === id);
+    if (isDone && isRestore) this.#chooseHome(history, history.restored, 'a backup');
+    else if (isDone)
       this.#world.seen.add(`a volume moved ${operation.automatic ? 'by itself' : 'on request'}`);
-      return;
-    }
-    const request = [...this.#requests].findLast(
-      ({ volume, node }) => node.nodeId === nodeId && volume === key,
-    );
-    if (request !== undefined) this.#chooseHome(key, request);
+    else if (request !== undefined)
+      this.#chooseHome(
+        history,
+        request.keepsContent ? request.node.volumes.writesOf(id) : [],
+        request.kind,
+      );
   }
 
   /** Checks invariant V1: no other task of the container's exclusive slot runs. */
@@ -150,13 +169,26 @@ export class VolumeWatch {
     for (const write of writes) this.#historyOf(volume).released.add(write);
   }
 
-  #chooseHome(volume: string, { kind, node, keepsContent }: HomeRequest): void {
+  /** Checks invariant V3 for a restore: each request replaces one copy once, and only the home or a stale one. */
+  restored(node: SimNode, volume: string, operationId: string, lost: readonly number[]): void {
     const history = this.#historyOf(volume);
-    const elsewhere = [...this.#placed].flatMap(([id, at]) => (at === node.nodeId ? [] : id));
-    history.required = keepsContent ? [...node.volumes.writesOf(volume)] : [];
+    const isInPlace = this.#restores.get(operationId)?.isInPlace;
+    if (!this.#restores.delete(operationId))
+      this.#world.fail('V3', `${volume} on ${node.name} was restored twice, or unasked`);
+    if (isInPlace === true) this.release(volume, lost);
+    else this.erased(node, volume, lost);
+    history.restored = node.volumes.writesOf(volume);
+    if (history.homeId !== node.nodeId) return;
+    history.required = [...history.restored];
+    this.#world.seen.add('a volume was restored in place');
+  }
+
+  #chooseHome(history: History, content: readonly number[], cause: string): void {
+    const elsewhere = [...this.#placed].flatMap(([id, at]) => (at === history.homeId ? [] : id));
+    history.required = [...content];
     history.givenUp = new Set(elsewhere);
     this.#abandon();
-    this.#world.seen.add(`${kind} changed a home`);
+    this.#world.seen.add(`${cause} changed a home`);
   }
 
   #abandon(): void {
@@ -167,6 +199,8 @@ export class VolumeWatch {
 
   #historyOf(volume: string): History {
     const history: History = this.#histories.get(volume) ?? {
+      homeId: '',
+      restored: [],
       required: [],
       givenUp: new Set(),
       named: [],

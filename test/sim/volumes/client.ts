@@ -17,6 +17,9 @@ import { runWriters } from './writers.ts';
 
 /** How long a home that the user wants to give up stays cut off, in virtual milliseconds. */
 const lostMs = 25_000;
+/** How long the user waits for a backup, in virtual milliseconds. */
+const backupMs = 12_000;
+const repository = { Location: 'rest:http://backups.invalid/', Password: 'simulated password' };
 
 /** A command with what the user sees of its volume when it is due. */
 interface Target {
@@ -52,7 +55,7 @@ export class VolumeClient {
     const { clock } = this.#world;
     this.#untilMs = untilMs;
     this.#world.spawn('writers', () => runWriters(this.#world));
-    const running: Promise<void>[] = [];
+    const running: Promise<unknown>[] = [this.#setRepository()];
     for (const operation of this.#operations) {
       await this.#world.sleep(startMs + operation.atMs - clock.nowMs());
       if (clock.nowMs() >= untilMs) break;
@@ -60,6 +63,13 @@ export class VolumeClient {
       running.push(this.#act(operation));
     }
     await Promise.all(running);
+  }
+
+  async #setRepository(): Promise<void> {
+    while (this.#world.clock.nowMs() < this.#untilMs) {
+      if ((await this.#post('repository', repository))?.status === 200) return;
+      await this.#world.sleep(1000);
+    }
   }
 
   async #act({ id, action }: VolumeOperation): Promise<void> {
@@ -94,6 +104,7 @@ export class VolumeClient {
       ]);
     } else if (kind === 'recover') await this.#recover(target);
     else if (kind === 'kill') this.#kill(volume);
+    else if (kind === 'backup' || kind === 'restore') await this.#backUp(target);
     else if (kind !== 'drain') await this.#move(target);
     else if (home !== undefined) this.#nemesis.strike(home, { id, kind, lastsMs: afterMs * 4 });
   }
@@ -105,32 +116,50 @@ export class VolumeClient {
     }
   }
 
-  /** Starts a move, and later cancels it or strikes one of the nodes that take part. */
-  async #move({ id, command, home, other, holder }: Target): Promise<void> {
-    const world = this.#world;
-    const { kind, volume, afterMs, fault } = command;
+  async #move(target: Target): Promise<void> {
+    const { kind, volume } = target.command;
     const Overwrite = kind === 'overwrite';
-    const to = Overwrite ? holder : other;
+    const to = Overwrite ? target.holder : target.other;
     const named = Overwrite ? tiedTo(volume).map((name) => this.#watch.allowLoss(name, to)) : [];
     const answer = await this.#post('move', { Name: volume, Node: to.nodeId, Overwrite }, named);
-    if (answer === undefined || answer.status >= 400) return;
-    await world.sleep(afterMs);
+    if (answer?.status !== 200) return;
+    await this.#strikeLater(target, to);
     if (kind === 'cancel') await this.#post('move', { Name: volume, Cancel: true });
+  }
+
+  async #backUp(target: Target): Promise<void> {
+    const { kind, volume } = target.command;
+    if (kind === 'restore') await this.#ensureSnapshot(volume);
+    const answer = await this.#post(`${kind}?name=${volume}`, { Name: volume });
+    if (answer?.status === 200) await this.#strikeLater(target, target.home);
+  }
+
+  /** Takes a backup unless there is one, and waits a while for it. */
+  async #ensureSnapshot(volume: string): Promise<void> {
+    const endMs = Math.min(this.#untilMs, this.#world.clock.nowMs() + backupMs);
+    for (let isAsked = false; this.#world.clock.nowMs() < endMs; isAsked = true) {
+      if ((await this.#inspect(volume))?.LastBackup !== undefined) return;
+      if (!isAsked) await this.#post(`backup?name=${volume}`, {});
+      await this.#world.sleep(2000);
+    }
+  }
+
+  /** Waits, and then strikes one of the nodes that take part in an operation, if the plan says so. */
+  async #strikeLater({ id, command, home }: Target, to: SimNode | undefined): Promise<void> {
+    const world = this.#world;
+    const { afterMs, fault } = command;
+    await world.sleep(afterMs);
     const victim = fault && { source: home, destination: to, leader: world.leader }[fault.at];
     if (fault && victim && world.options.faults.length > 0)
       this.#nemesis.strike(victim, { id, kind: fault.kind, lastsMs: afterMs });
   }
 
   /** Cuts the home off while its containers run, and gives it up once it is down. */
-  async #recover({
-    id,
-    command: { volume },
-    home,
-    other,
-    holder,
-    hasStale,
-  }: Target): Promise<void> {
+  async #recover({ id, command, home, other, holder, hasStale }: Target): Promise<void> {
     const world = this.#world;
+    const { volume } = command;
+    const isFromBackup = command.afterMs % 2 === 0;
+    if (isFromBackup) await this.#ensureSnapshot(volume);
     if (home !== undefined && world.options.faults.length > 0)
       this.#nemesis.strike(home, { id, kind: 'cut', lastsMs: lostMs });
     const endMs = Math.min(this.#untilMs, world.clock.nowMs() + lostMs);
@@ -139,7 +168,8 @@ export class VolumeClient {
       await world.sleep(2000);
     }
     const node = hasStale ? holder : other;
-    await this.#choose({ kind: 'recover', volume, node, keepsContent: hasStale });
+    if (isFromBackup) await this.#post('restore', { Name: volume, To: node.nodeId });
+    else await this.#choose({ kind: 'recover', volume, node, keepsContent: hasStale });
   }
 
   async #choose(request: HomeRequest): Promise<void> {

@@ -1,9 +1,18 @@
 import type { HostVolume, StoredRecord } from '../../../common/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
+import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
 import { MemoryVolumeHost } from '../../lib/memory-volume-host.ts';
 
 /** The only file of a simulated volume. It lists the numbers of the writes. */
 const file = 'writes';
+
+/** A restore that has filled its directory beside a volume. */
+export interface Staged extends StagedRestore {
+  readonly writes: readonly number[];
+  isSwapped: boolean;
+  /** The volume's former content, from the beginning of the swap until it is settled. */
+  old: readonly number[] | undefined;
+}
 
 /** A machine's volumes. Containers sync each write, but what a move brings is durable only after a flush. */
 export class NodeCopies extends MemoryVolumeHost {
@@ -11,6 +20,9 @@ export class NodeCopies extends MemoryVolumeHost {
   erased: (name: string, lost: readonly number[]) => void = () => undefined;
   /** Called with the writes of each copy that is destroyed with its machine. */
   destroyed: (name: string, lost: readonly number[]) => void = () => undefined;
+  /** Called after a restore has replaced a copy's content. */
+  restored: (name: string, operationId: string, lost: readonly number[]) => void = () => undefined;
+  readonly staged = new Map<string, Staged>();
   readonly #unflushed = new Map<string, ReadonlySet<number>>();
   readonly #leftByMove = new Set<string>();
 
@@ -23,15 +35,19 @@ export class NodeCopies extends MemoryVolumeHost {
     return this.#leftByMove.has(name);
   }
 
+  store(name: string, writes: readonly number[]): void {
+    this.replace(name, new Map(writes.length === 0 ? [] : [[file, JSON.stringify(writes)]]));
+  }
+
   append(name: string, write: number): void {
     this.#leftByMove.delete(name);
-    this.#store(name, [...this.writesOf(name), write]);
+    this.store(name, [...this.writesOf(name), write]);
   }
 
   /** Replaces a copy's content for a move. */
   overwrite(name: string, writes: readonly number[]): void {
     const [before, after] = [new Set(this.writesOf(name)), new Set(writes)];
-    this.#store(name, writes);
+    this.store(name, writes);
     this.#unflushed.set(name, after.difference(before).union(this.#unflushedOf(name)));
     this.erased(name, [...before.difference(after)]);
   }
@@ -40,7 +56,7 @@ export class NodeCopies extends MemoryVolumeHost {
     for (const name of this.names()) {
       const writes = this.writesOf(name);
       const kept = writes.filter((write) => !this.#unflushedOf(name).has(write));
-      if (kept.length < writes.length) this.#store(name, kept);
+      if (kept.length < writes.length) this.store(name, kept);
     }
     this.#unflushed.clear();
   }
@@ -50,12 +66,14 @@ export class NodeCopies extends MemoryVolumeHost {
       this.destroyed(name, this.writesOf(name));
       super.drop(name);
     }
+    this.staged.clear();
   }
 
   override drop(name: string): void {
     const lost = this.writesOf(name);
     super.drop(name);
     this.#unflushed.delete(name);
+    this.staged.delete(name);
     this.erased(name, lost);
   }
 
@@ -76,9 +94,5 @@ export class NodeCopies extends MemoryVolumeHost {
 
   #unflushedOf(name: string): ReadonlySet<number> {
     return this.#unflushed.get(name) ?? new Set();
-  }
-
-  #store(name: string, writes: readonly number[]): void {
-    this.replace(name, new Map(writes.length === 0 ? [] : [[file, JSON.stringify(writes)]]));
   }
 }

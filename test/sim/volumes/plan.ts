@@ -3,12 +3,19 @@ import { oneOf, type FaultKind, type SimOptions } from '../options.ts';
 import {
   hasPerNodeSlots,
   mountsOf,
+  slotTemplate,
   type VolumeService,
   type VolumeServiceName,
 } from './services.ts';
 
-const serviceNames = Object.keys(mountsOf) as readonly VolumeServiceName[];
-const volumeNames = ['data', 'data', 'data', 'shard-1', 'shard-2', 'files', 'cache'];
+/** The services of one run. With fewer volumes, more commands meet on each. */
+const casts: readonly (readonly VolumeServiceName[])[] = [
+  ['pg'],
+  ['pg'],
+  ['shard'],
+  ['app', 'indexer'],
+  ['pg', 'shard', 'app', 'indexer'],
+];
 /** Images that stop at once, slowly or only when killed, and that start late. */
 const images = ['web:1', 'web:1', 'lazy:1', 'stubborn:1', 'app:1', 'checked:1'];
 
@@ -25,11 +32,21 @@ export type VolumeAction =
 
 export interface VolumeCommand {
   /** `overwrite` and `cancel` are moves too. `kill` hits the volume's containers, and `drain` its home. */
-  readonly kind: 'move' | 'overwrite' | 'cancel' | 'adopt' | 'rm' | 'recover' | 'kill' | 'drain';
+  readonly kind:
+    | 'move'
+    | 'overwrite'
+    | 'cancel'
+    | 'adopt'
+    | 'rm'
+    | 'recover'
+    | 'kill'
+    | 'drain'
+    | 'backup'
+    | 'restore';
   readonly volume: string;
   /** Picks one of the nodes that suit the command when it is due. */
   readonly node: number;
-  /** How long after its start a move is cancelled or struck by `fault`. */
+  /** How long after its start a move is cancelled, or a move, backup or restore is struck by `fault`. */
   readonly afterMs: number;
   readonly fault?: {
     readonly kind: FaultKind;
@@ -49,9 +66,10 @@ const kinds: readonly VolumeAction['kind'][] = [
   ...(['deploy', 'deploy', 'deploy', 'deploy', 'deploy', 'recreate', 'remove'] as const),
   ...(['move', 'move', 'move', 'move', 'overwrite', 'cancel', 'cancel'] as const),
   ...(['prune', 'prune', 'rm', 'adopt', 'kill', 'drain', 'drain', 'recover'] as const),
+  ...(['backup', 'restore', 'restore', 'recover'] as const),
 ];
 
-/** The faults that are aimed at a move. The first two hit workers too. */
+/** The faults that are aimed at a volume's operation. The first two hit workers too. */
 const moveFaults: readonly FaultKind[] = [
   'managerKill',
   'managerPowerCut',
@@ -63,7 +81,7 @@ const moveFaults: readonly FaultKind[] = [
 /** Plans the creation of the services, and then about one action every two seconds. */
 export function drawVolumes(random: Random, options: SimOptions): readonly VolumeOperation[] {
   if (options.volumeClients === 0) return [];
-  const shapes = new Map(serviceNames.map((name) => [name, drawService(random, name)]));
+  const shapes = new Map(oneOf(random, casts).map((name) => [name, drawService(random, name)]));
   const operations: Omit<VolumeOperation, 'id'>[] = [...shapes].map(([service, shape]) => ({
     atMs: random.unit() * 500,
     action: { kind: 'deploy', service, shape },
@@ -77,7 +95,7 @@ export function drawVolumes(random: Random, options: SimOptions): readonly Volum
 
 function drawAction(random: Random, shapes: Map<VolumeServiceName, VolumeService>): VolumeAction {
   const kind = oneOf(random, kinds);
-  const service = oneOf(random, [...serviceNames, 'pg'] as const);
+  const service = oneOf(random, [...shapes.keys()]);
   if (kind === 'prune') return { kind };
   if (kind === 'remove') return { kind, service };
   if (kind === 'deploy' || kind === 'recreate') {
@@ -86,9 +104,12 @@ function drawAction(random: Random, shapes: Map<VolumeServiceName, VolumeService
     shapes.set(service, shape);
     return { kind, service, shape };
   }
-  const volume = oneOf(random, volumeNames);
+  const volume = oneOf<string>(random, mountsOf[service]).replace(
+    slotTemplate,
+    String(1 + random.below(2)),
+  );
   const command = { kind, volume, node: random.below(60), afterMs: random.below(4000) };
-  if (kind !== 'move' || random.below(2) === 0) return command;
+  if (!['move', 'backup', 'restore'].includes(kind) || random.below(2) === 0) return command;
   const at = oneOf(random, ['source', 'destination', 'leader'] as const);
   return { ...command, fault: { kind: oneOf(random, moveFaults), at } };
 }
@@ -116,7 +137,9 @@ function drawChange(
     { generation: generation + 1 },
     { generation: generation + 1, order: 'start-first' },
     { image: oneOf(random, images), order: 'stop-first' },
-    { replicas: oneOf(random, mayGrow ? [0, 1, 1, 2, 2] : [0, 1, 1]) },
+    { replicas: oneOf(random, [0, 1, 1]) },
+    { replicas: mayGrow && shape.replicas !== 2 ? 2 : 1 },
+    { replicas: mayGrow && shape.replicas !== 2 ? 2 : 1 },
     { constraints: oneOf(random, [[], [`node.hostname==${node}`], [`node.hostname!=${node}`]]) },
   ]);
 }

@@ -7,6 +7,6 @@ export const ofVolumes: readonly string[] = [
   'a copy that a person named was erased',
   'adopt changed a home',
   'recover changed a home',
-  'a task ran beside one that was given up with its node',
+  'a volume was restored in place',
   'a task waited for its volume in the end',
 ];

@@ -2,10 +2,12 @@ import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { FakeContainer } from '../../lib/fake-engine/container.ts';
 
+export const slotTemplate = '{{.Task.Slot}}';
+
 /** The volumes that each service mounts. `app` ties its two together, and `indexer` shares one of them. */
 export const mountsOf = {
   pg: ['data'],
-  shard: ['shard-{{.Task.Slot}}'],
+  shard: [`shard-${slotTemplate}`],
   app: ['files', 'cache'],
   indexer: ['files'],
 } as const;
@@ -67,7 +69,7 @@ export function mountedVolumes({
   slot,
 }: Pick<TaskRow, 'revision' | 'slot'>): readonly string[] {
   const mounts = revision.spec.task?.container?.mounts ?? [];
-  return mounts.map(({ source }) => source.replace('{{.Task.Slot}}', String(slot)));
+  return mounts.map(({ source }) => source.replace(slotTemplate, String(slot)));
 }
 
 /** Builds the JSON spec of a service as the docker CLI sends it. */
@@ -79,7 +81,10 @@ export function volumeServiceBody(name: VolumeServiceName, shape: VolumeService)
   }));
   return {
     Name: name,
-    Labels: shape.isLabelled ? { 'shoal.volumes': 'exclusive' } : {},
+    Labels: {
+      'shoal.backup.mode': 'stop',
+      ...(shape.isLabelled && { 'shoal.volumes': 'exclusive' }),
+    },
     TaskTemplate: {
       ContainerSpec: {
         Image: shape.image,

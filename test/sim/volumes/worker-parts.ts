@@ -6,13 +6,31 @@ import type { Incarnation } from '../incarnation.ts';
 import type { Machine } from '../machine.ts';
 import type { SimOptions } from '../options.ts';
 import { override } from '../override.ts';
+import {
+  RestoreFiles,
+  simContainers,
+  simRepository,
+  type BackupStorage,
+  type RepositoryParts,
+} from './backups.ts';
 import { SimCopier } from './copier.ts';
+
+/** The longest time that restic takes for a tree, in virtual milliseconds. */
+const resticMsMax = 1000;
+
+export interface VolumeParts {
+  readonly node: Machine;
+  readonly options: SimOptions;
+  readonly random: Random;
+  readonly backupStorage: BackupStorage;
+}
 
 /** What a worker needs for volumes. Other runs leave it out, because serving calls costs steps. */
 export function volumeParts(
-  { node, options, random }: { node: Machine; options: SimOptions; random: Random },
+  parts: VolumeParts,
   { life, clock }: { readonly life: Incarnation; readonly clock: Clock },
 ): Partial<WorkerParts> {
+  const { node, options, random, backupStorage: storage } = parts;
   if (options.volumeClients === 0) return {};
   const latency = random.fork('volumes');
   const { signal } = new AbortController();
@@ -20,10 +38,23 @@ export function volumeParts(
     clock.sleep(latency.unit() * (options.diskMs + node.diskSlowMs), signal);
   const watch: VolumeHost['watch'] = (changed, inner) =>
     node.volumes.watch(() => void life.pass().then(changed), inner);
+  const work = (inner = signal): Promise<void> => clock.sleep(latency.unit() * resticMsMax, inner);
+  const files = new RestoreFiles(node.volumes, work);
+  const stamp: RepositoryParts['stamp'] = () => ({
+    id: latency.u32().toString(16).padStart(8, '0'),
+    timeMs: clock.wallMs(),
+    hostname: node.name,
+  });
+  const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
     volumeHost: held(override<VolumeHost>(node.volumes, { watch }), life, delay),
     volumeCopier: new SimCopier(node.volumes, clock, random.fork('copier')),
+    backupPorts: {
+      repository: ({ location }) => held(simRepository(restic, location), life, delay),
+      containers: simContainers,
+      files: held(files, life, delay),
+    },
   };
 }
 

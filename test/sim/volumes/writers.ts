@@ -24,6 +24,7 @@ export async function runWriters(world: World): Promise<never> {
   for (const node of world.nodes) {
     node.volumes.erased = watch.erased.bind(watch, node);
     node.volumes.destroyed = watch.release.bind(watch);
+    node.volumes.restored = watch.restored.bind(watch, node);
     node.engine.observe(({ kind, container }) => {
       if (kind === 'started') watch.started(node, container);
       if (node.isOn) write(node, container);

@@ -1,0 +1,143 @@
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type {
+  BackupContainers,
+  BackupFiles,
+  Repository,
+  StagedRestore,
+  StoredSnapshot,
+} from '../../../worker/volumes/backup/port.ts';
+import type { NodeCopies, Staged } from './node-copies.ts';
+
+/** The snapshots of each repository, by its location. All nodes reach it at all times. */
+export type BackupStorage = Map<string, Snapshot[]>;
+
+interface Snapshot extends StoredSnapshot {
+  readonly writes: readonly number[];
+}
+
+export interface RepositoryParts {
+  readonly storage: BackupStorage;
+  readonly copies: NodeCopies;
+  readonly files: RestoreFiles;
+  /** Returns the id, time and host name of a new snapshot. */
+  readonly stamp: () => Pick<StoredSnapshot, 'id' | 'timeMs' | 'hostname'>;
+  /** Waits for as long as saving or restoring a tree takes. */
+  readonly work: (signal: AbortSignal) => Promise<void>;
+}
+
+/** A restic repository that holds trees. Simulated users set no retention and no backup command. */
+export function simRepository(parts: RepositoryParts, location: string): Repository {
+  const { storage, copies, files, stamp, work } = parts;
+  const all = (): Snapshot[] => storage.get(location) ?? [];
+  const find = (id: string): Snapshot => {
+    const found = all().find((snapshot) => snapshot.id === id);
+    if (found === undefined) throw new ShoalError('notFound', `no snapshot ${id}`);
+    return found;
+  };
+  return {
+    snapshots: async () => storage.get(location)?.slice(),
+    create: async () => void storage.set(location, all()),
+    saveTree: async ({ directory, tag }, signal) => {
+      const writes = copies.writesOf(copies.nameOf(directory));
+      await work(signal);
+      const snapshot = { ...stamp(), originalId: '', tags: [tag], writes };
+      all().push(snapshot);
+      return { id: snapshot.id, sizeBytes: writes.length, gaps: '' };
+    },
+    setTags: async (id, tags) => {
+      const old = find(id);
+      all()[all().indexOf(old)] = { ...old, id: stamp().id, originalId: id, tags };
+    },
+    remove: async (ids) => {
+      const kept = all().filter(({ id }) => !ids.includes(id));
+      storage.set(location, kept);
+    },
+    restore: async (id, target, signal) => {
+      await work(signal);
+      files.filled.set(target, find(id).writes);
+    },
+    saveFile: notSimulated,
+    applyPolicy: notSimulated,
+    dump: notSimulated,
+  };
+}
+
+/** Simulated services back up in the mode `stop`, because the fake engine cannot pause a container. */
+export const simContainers: BackupContainers = {
+  pause: notSimulated,
+  output: notSimulated,
+  resumeLeftovers: async () => undefined,
+  wasMounted: async () => false,
+};
+
+/** The file operations of restores. A swap has two steps, and the volume is empty between them. */
+export class RestoreFiles implements BackupFiles {
+  /** What the repository has restored, by target directory. */
+  readonly filled = new Map<string, readonly number[]>();
+  readonly #copies: NodeCopies;
+  readonly #staged: Map<string, Staged>;
+  readonly #between: () => Promise<void>;
+
+  /** @param between waits between the two steps of a swap */
+  constructor(copies: NodeCopies, between: () => Promise<void>) {
+    this.#between = between;
+    this.#copies = copies;
+    this.#staged = copies.staged;
+  }
+
+  async renewChangeTimes(): Promise<boolean> {
+    return true;
+  }
+
+  async staged({ name }: HostVolume): Promise<Staged | undefined> {
+    return this.#staged.get(name);
+  }
+
+  async stage(
+    { name }: HostVolume,
+    restore: StagedRestore,
+    fill: (target: string) => Promise<void>,
+  ): Promise<void> {
+    await fill(restore.operationId);
+    const writes = this.filled.get(restore.operationId) ?? [];
+    this.#staged.set(name, { ...restore, writes, isSwapped: false, old: undefined });
+  }
+
+  async swap({ name }: HostVolume): Promise<void> {
+    const staged = this.#staged.get(name);
+    if (staged === undefined) throw new ShoalError('notFound', 'nothing is staged');
+    const old = this.#copies.writesOf(name);
+    staged.old = old;
+    this.#copies.store(name, []);
+    await this.#between();
+    const lost = [...old, ...this.#copies.writesOf(name)];
+    this.#copies.store(name, staged.writes);
+    staged.isSwapped = true;
+    this.#copies.restored(name, staged.operationId, lost);
+  }
+
+  async isUnsettled({ name }: HostVolume): Promise<boolean> {
+    return this.#staged.get(name)?.old !== undefined;
+  }
+
+  hasLeftovers(volume: HostVolume): Promise<boolean> {
+    return this.isUnsettled(volume);
+  }
+
+  async settle({ name }: HostVolume): Promise<void> {
+    const staged = this.#staged.get(name);
+    if (staged?.old === undefined) return;
+    if (!staged.isSwapped) this.#copies.store(name, staged.old);
+    staged.old = undefined;
+  }
+
+  async discard(volume: HostVolume): Promise<void> {
+    await this.settle(volume);
+    this.#staged.delete(volume.name);
+  }
+}
+
+function notSimulated(): never {
+  throw new ShoalError('failedPrecondition', 'this kind of backup is not simulated');
+}
