@@ -316,7 +316,8 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     expect(await node.forget('renewed', { last: 1, series: '2' }, signal)).toEqual([old, newest]);
   });
 
-  it('counts on a storage that refuses to delete', async () => {
+  // restic 0.14 repeats each refused deletion for most of a minute.
+  it('counts on a storage that refuses to delete', { timeout: 240_000 }, async () => {
     await newVolume('appended');
     const node = client(await startAppendOnlyServer());
     const { snapshots } = await node.backUp({ name: 'appended', ...home }, signal);
