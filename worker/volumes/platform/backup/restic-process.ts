@@ -1,4 +1,5 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -45,6 +46,7 @@ export class ResticProcess implements AsyncDisposable {
       detached: true,
     });
     this.#child = child;
+    offerToOomKiller(child.pid);
     ({ stdin: this.stdin, stdout: this.stdout } = child);
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -121,5 +123,14 @@ export class ResticProcess implements AsyncDisposable {
     return setInterval(() => {
       void readFile(`/proc/${this.#child.pid}/io`, 'utf8').then(check, () => undefined);
     }, stallMs);
+  }
+}
+
+/** restic can need gigabytes. With the low OOM score that it inherits from the daemon, the kernel would kill a service instead. */
+function offerToOomKiller(pid: number | undefined): void {
+  try {
+    if (pid !== undefined) writeFileSync(`/proc/${pid}/oom_score_adj`, '1000');
+  } catch {
+    // The process has ended.
   }
 }

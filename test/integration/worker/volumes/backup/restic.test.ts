@@ -4,9 +4,11 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { detailOf } from '../../../../../worker/volumes/platform/backup/restic-errors.ts';
+import { ResticProcess } from '../../../../../worker/volumes/platform/backup/restic-process.ts';
 import {
   Restic,
   type ResticOptions,
@@ -82,4 +84,13 @@ describe('a repository', () => {
     const stderr = `Fatal: the-password, the-key, ${access.location}\n`;
     expect(detailOf(stderr, access)).toBe('***, ***, rest:https://user:***@vault/db');
   });
+});
+
+it('lets the kernel kill restic before a service when memory runs out', async () => {
+  const args = ['-c', 'read -r _; cat /proc/$$/oom_score_adj'];
+  const environment = { PATH: '/usr/bin:/bin' };
+  const command = { program: 'sh', args, environment, directory: '/', stallMs: 60_000 };
+  await using restic = new ResticProcess(command, signal);
+  restic.stdin.end();
+  expect(await text(restic.stdout)).toBe('1000\n');
 });
