@@ -32,9 +32,9 @@ import { reasonWith } from '../plan/timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
+import { LeaderWriter } from './leader-writer.ts';
 import type { OperationRunners } from './operation.ts';
 
-const retryMs = 1000;
 /** How often copies whose marking failed are tried again. */
 const markRetryMs = 10_000;
 
@@ -61,7 +61,7 @@ export interface VolumeKeeperParts {
 /** Runs the stored volume operations during one leader term, and has each home record its generation. */
 export class VolumeKeeper {
   readonly #parts: VolumeKeeperParts;
-  readonly #term: number;
+  readonly #writer: LeaderWriter;
   readonly #volumesChanged = new Wakeup();
   readonly #copiesChanged = new Wakeup();
   readonly #storeChanged = new Wakeup();
@@ -70,7 +70,7 @@ export class VolumeKeeper {
 
   constructor(parts: VolumeKeeperParts, term: number) {
     this.#parts = parts;
-    this.#term = term;
+    this.#writer = new LeaderWriter(parts, term, 'volumes');
   }
 
   /** Runs until `signal` aborts. */
@@ -180,25 +180,15 @@ export class VolumeKeeper {
     change: (row: VolumeRow, nowMs: number) => readonly Op[],
     signal: AbortSignal,
   ): Promise<void> {
-    const { proposer, clock, newSetId } = this.#parts;
-    for (; ; await clock.sleep(retryMs, signal)) {
-      const { view } = proposer;
+    await this.#writer.write((view) => {
       const volumes = this.#volumesOf(id);
-      const nowMs = Math.max(view.clusterMs, Math.floor(clock.wallMs()));
+      const { nowMs } = this.#writer;
       const ops = volumes.flatMap((row) => change(row, nowMs));
-      if (ops.length === 0) return;
-      const set = {
-        id: newSetId(),
-        term: this.#term,
-        actor: { kind: 'controller', name: 'volumes' } as const,
-        reason: reasonWith(reason, volumes.map((row) => row.id).join(', ')),
-        traceId: '',
-        reads: volumes.flatMap((row) => readVolume(view, row.id)),
-        claims: [],
-        ops,
-      };
-      if ((await proposer.submit(set, signal)).kind === 'done') return;
-    }
+      if (ops.length === 0) return undefined;
+      const names = volumes.map((row) => row.id);
+      const reads = names.flatMap((name) => readVolume(view, name));
+      return { reason: reasonWith(reason, names.join(', ')), reads, ops };
+    }, signal);
   }
 
   #volumesOf(operationId: string): readonly VolumeRow[] {

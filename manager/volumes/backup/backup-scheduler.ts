@@ -26,7 +26,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
-import { LeaderWriter, type Write } from './leader-writer.ts';
+import { LeaderWriter, type Write } from '../leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
@@ -64,7 +64,7 @@ export class BackupScheduler {
 
   constructor(parts: BackupSchedulerParts, term: number) {
     this.#parts = parts;
-    this.#writer = new LeaderWriter(parts, term);
+    this.#writer = new LeaderWriter(parts, term, 'backups');
     this.#volumes = new VolumeBackups({
       ...parts,
       writer: this.#writer,
@@ -207,13 +207,13 @@ export class BackupScheduler {
     change: (state: BackupState) => BackupState | undefined,
     signal: AbortSignal,
   ): Promise<void> {
+    const reason = reasonWith(action, name === clusterTarget ? 'the cluster' : name);
     const compute = (view: StoreView): Write | undefined => {
       const stored = storedBackups(view, name);
       const next = stored && change(stored.state);
-      return stored && next && { reads: [stored.read], ops: [stored.put(next)] };
+      return stored && next && { reason, reads: [stored.read], ops: [stored.put(next)] };
     };
-    const reason = reasonWith(action, name === clusterTarget ? 'the cluster' : name);
-    await this.#writer.write(reason, compute, signal);
+    await this.#writer.write(compute, signal);
   }
 }
 

@@ -21,7 +21,7 @@ import { reasonWith } from '../../plan/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
-import type { LeaderWriter, Write } from './leader-writer.ts';
+import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 
 const retryForMs = 10_000;
@@ -115,9 +115,9 @@ export class VolumeBackups {
       if (row === undefined || activeOperation(row) || row.operation?.id === fields.id)
         return undefined;
       const ops = beginOperation([row], { ...fields, startedAtMs: writer.nowMs });
-      return { reads: readVolume(view, name), ops };
+      return { reason: reasonWith('volume backup', name), reads: readVolume(view, name), ops };
     };
-    await writer.write(reasonWith('volume backup', name), begin, signal);
+    await writer.write(begin, signal);
     return fields.id;
   }
 

@@ -55,7 +55,7 @@ export async function removeRecordFile(path: string): Promise<void> {
   await unless(['ENOENT'], removal);
 }
 
-async function syncDirectory(path: string): Promise<void> {
+export async function syncDirectory(path: string): Promise<void> {
   await using directory = await open(path, 'r');
   await directory.sync();
 }

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { lstat, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { member } from '../../../../common/platform/engine/parse.ts';
@@ -7,6 +7,7 @@ import type { HostVolume } from '../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { BackupFiles, StagedRestore } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
+import { syncDirectory } from '../record-file.ts';
 
 const run = promisify(execFile);
 const renewAttempts = 3;
@@ -151,11 +152,6 @@ async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(from));
   await syncDirectory(dirname(to));
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  await using handle = await open(path, 'r');
-  await handle.sync();
 }
 
 /** `rm` needs constant memory for any tree, and does not enter mounts. */

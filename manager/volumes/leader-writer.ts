@@ -1,8 +1,8 @@
-import type { Clock } from '../../../common/ports/clock.ts';
-import type { SetId } from '../../../common/pure/ids.ts';
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
-import type { ProposerPort } from '../../proposer/port.ts';
-import type { StoreView } from '../../store/view.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { SetId } from '../../common/pure/ids.ts';
+import type { Op, Read } from '../../proto/gen/changeset.ts';
+import type { ProposerPort } from '../proposer/port.ts';
+import type { StoreView } from '../store/view.ts';
 
 const retryMs = 1000;
 
@@ -13,18 +13,21 @@ export interface LeaderWriterParts {
 }
 
 export interface Write {
+  readonly reason: string;
   readonly reads: readonly Read[];
   readonly ops: readonly Op[];
 }
 
-/** Commits the change sets of backups during one leader term. */
+/** Commits the change sets of one controller during one leader term. */
 export class LeaderWriter {
   readonly #parts: LeaderWriterParts;
   readonly #term: number;
+  readonly #name: string;
 
-  constructor(parts: LeaderWriterParts, term: number) {
+  constructor(parts: LeaderWriterParts, term: number, name: string) {
     this.#parts = parts;
     this.#term = term;
+    this.#name = name;
   }
 
   /** The cluster's time. The stored one advances only with change sets. */
@@ -33,17 +36,13 @@ export class LeaderWriter {
   }
 
   /** Computes and submits a change set, until one is applied or `compute` returns undefined. */
-  async write(
-    reason: string,
-    compute: (view: StoreView) => Write | undefined,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async write(compute: (view: StoreView) => Write | undefined, signal: AbortSignal): Promise<void> {
     const { proposer, clock, newSetId } = this.#parts;
-    const actor = { kind: 'controller', name: 'backups' } as const;
+    const actor = { kind: 'controller', name: this.#name } as const;
     for (; ; await clock.sleep(retryMs, signal)) {
       const write = compute(proposer.view);
       if (write === undefined) return;
-      const set = { ...write, id: newSetId(), term: this.#term, actor, reason, traceId: '' };
+      const set = { ...write, id: newSetId(), term: this.#term, actor, traceId: '' };
       if ((await proposer.submit({ ...set, claims: [] }, signal)).kind === 'done') return;
     }
   }
