@@ -10,7 +10,7 @@ import { deleteFacetOp, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { secretReads } from './secret.ts';
-import { withVolumeSettings } from './service-volumes.ts';
+import { checkRunsAtHome, withVolumeSettings } from './service-volumes.ts';
 import { findService } from './service.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './service-labels.ts';
 import { resolveNetworks } from './service-networks.ts';
@@ -51,6 +51,7 @@ export function updateServiceChange(
   if (row.current.version !== version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   const given = update.kind === 'rollback' ? previousSpec(row) : newSpec(view, row, update.spec);
+  checkRunsAtHome(view, row, given);
   checkDependencies(view, given, row.current.spec);
   const networks = resolveNetworks(view, given, row.current.spec);
   const wanted = networks.spec;

@@ -17,7 +17,7 @@ import { askedVolumeLabels, checkVolumeLabels } from './validate/volume-labels.t
  * volume. A service that an older release stored has no settings until one of its labels changes.
  *
  * @param row the service that gets the spec, unless it is new
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`, `failedPrecondition`
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
  */
 export function withVolumeSettings(
   view: StoreView,
@@ -45,7 +45,6 @@ export function withVolumeSettings(
   const firstSlot = row === undefined ? 1 : firstSlotIn(view, row);
   const spec = { ...given, volumes: newVolumeSettings({ labels, defaultPolicy, firstSlot }) };
   checkVolumeLabels(spec);
-  if (row !== undefined) checkRunsAtHome(view, row, spec);
   return spec;
 }
 
@@ -76,18 +75,23 @@ function defaultPolicyOf(spec: ServiceSpec): VolumePolicy {
     : VolumePolicy.volumesExclusive;
 }
 
-/** The only replica of a service that was scaled down may have any slot number. */
+/** A service that was scaled down while no slot kept the home may have any slot numbers left. */
 function firstSlotIn(view: StoreView, { id, current }: ServiceRow): number {
-  const stored = current.spec.volumes;
-  const mode = current.spec.mode?.mode;
-  const isSingle = mode?.kind === 'replicated' && mode.value.replicas === 1;
-  const tasks = isSingle ? view.tasksOfService(id).filter(isLive) : [];
-  const [only, second] = new Set(tasks.map(({ slot }) => slot));
-  return only !== undefined && second === undefined ? only : (stored?.firstSlot ?? 1);
+  const stored = current.spec.volumes?.firstSlot ?? 1;
+  if (current.spec.mode?.mode?.kind !== 'replicated' || firstSlotOf(current.spec) !== undefined)
+    return stored;
+  const slots = view
+    .tasksOfService(id)
+    .filter(isLive)
+    .map(({ slot }) => slot);
+  return slots.includes(stored)
+    ? stored
+    : (slots.toSorted((left, right) => left - right)[0] ?? stored);
 }
 
-/** Refuses a policy that would silently take a running task from its own copy to the home's. */
-function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceSpec): void {
+/** Refuses a policy that would silently take a running task from its own copy to the home's. @throws ShoalError `failedPrecondition` */
+export function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceSpec): void {
+  if (spec.volumes === undefined) return;
   // The first replica of such a service is at the home already, and the warning about its other replicas asks for the label.
   if (firstSlotOf(row.current.spec) !== undefined) return;
   for (const task of view.tasksOfService(row.id).filter((one) => isLive(one) && isPlaced(one))) {

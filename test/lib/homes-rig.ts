@@ -66,6 +66,8 @@ export function volumeSpec(name, options = {}) {
 export class HomesRig extends DeciderRig {
   /** Nodes that start tasks but do not report that one has stopped. */
   slowToStop = new Set();
+  /** Nodes that reject every task, as if they could not pull its image. */
+  rejecting = new Set();
   readonly #deciders = standardDeciders();
   readonly #watcher = this.fixture.store.watch(undefined, () => undefined);
   #timers = [];
@@ -105,6 +107,12 @@ export class HomesRig extends DeciderRig {
     this.fixture.change(change);
     this.run();
     return change.result;
+  }
+
+  rollBack(name) {
+    const { id, current } = this.serviceNamed(name);
+    this.fixture.change(updateServiceChange(this.view, id, current.version, { kind: 'rollback' }));
+    this.run();
   }
 
   remove(name) {
@@ -219,7 +227,8 @@ export class HomesRig extends DeciderRig {
       if (desiredState > TaskState.running && !this.slowToStop.has(nodeId))
         this.report(task, TaskState.shutdown);
       if (desiredState !== TaskState.running || reportedState === TaskState.running) continue;
-      this.report(task, TaskState.running);
+      this.report(task, this.rejecting.has(nodeId) ? TaskState.rejected : TaskState.running);
+      if (this.rejecting.has(nodeId)) continue;
       for (const { name, isReadOnly } of usesOfTask(this.view, task))
         if (!name.startsWith('/') && copyOn(this.view.node(nodeId), name) === undefined)
           this.copy(nodeId, name, { empty: isReadOnly });

@@ -89,7 +89,13 @@ function idleWarning(spec: ServiceSpec): string | undefined {
 
 /** A volume to which several replicas would write. */
 function sharedByReplicas(spec: ServiceSpec): LocalMount | undefined {
-  const mode = spec.mode?.mode;
-  if (mode?.kind !== 'replicated' || mode.value.replicas < 2) return undefined;
+  if (slotsAtOnce(spec) < 2) return undefined;
   return localMountsOf(spec).find(({ isReadOnly, isOfSlot }) => !isReadOnly && !isOfSlot);
+}
+
+function slotsAtOnce(spec: ServiceSpec): number {
+  const mode = spec.mode?.mode;
+  if (mode?.kind === 'replicatedJob')
+    return Math.min(mode.value.maxConcurrent, mode.value.totalCompletions);
+  return mode?.kind === 'replicated' ? mode.value.replicas : 1;
 }

@@ -23,6 +23,9 @@ const startFirst = { update: newUpdateConfig({ order: UpdateOrder.startFirst, pa
 const drain = { availability: NodeAvailability.drain };
 const active = { availability: NodeAvailability.active };
 const exclusive = { 'shoal.volumes': 'exclusive' };
+const parallelJob = {
+  mode: { mode: { kind: 'replicatedJob', value: { maxConcurrent: 2, totalCompletions: 2 } } },
+};
 
 /** `db` runs on n1, which is also the busiest node, so plain spreading would pick another. */
 function withDatabase(options = {}) {
@@ -237,6 +240,31 @@ describe('policies', () => {
     expect(rig.running('db')).toEqual(['1@n1', '2@n3']);
   });
 
+  test('a replica keeps the home when the label goes, whichever slots are left', () => {
+    const rig = new HomesRig();
+    const labels = { 'shoal.volumes': 'shared' };
+    rig.create('db');
+    rig.change('db', { labels, replicas: 3 });
+    rig.report(rig.tasks('db1')[0], TaskState.failed);
+    rig.change('db', { labels, replicas: 2 });
+    rig.change('db', { replicas: 1 });
+    rig.report(rig.live('db'), TaskState.failed);
+    rig.run(10_000);
+    expect(rig.running('db')).toEqual(['2@n1']);
+  });
+
+  test('a rollback does not take a per-node task from its copy to the home', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.change('db', { labels: { 'shoal.volumes': 'per-node' } });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(1000);
+    expect(() => rig.rollBack('db')).toThrow(/volume adopt data n2/);
+    rig.adopt('data', 'n2');
+    rig.rollBack('db');
+    expect(rig.running('db')).toContain('1@n2');
+  });
+
   test('a per-node slot returns to its node, and fails over', () => {
     const rig = withDatabase({ labels: { 'shoal.volumes': 'per-node' } });
     rig.change('db', { labels: { 'shoal.volumes': 'per-node' }, image: 'db:2' });
@@ -261,6 +289,7 @@ describe('policies', () => {
 
   test.each([
     [{ labels: exclusive, replicas: 2 }, /only one replica/],
+    [{ labels: exclusive, spec: parallelJob }, /only one replica/],
     [{ labels: { 'shoal.volumes': 'yes' } }, /must be exclusive, shared or per-node/],
     [{ labels: exclusive, spec: { mode: { mode: { kind: 'global', value: {} } } } }, /global/],
     [{ labels: { 'shoal.volumes.paths': 'srv' } }, /absolute path/],
