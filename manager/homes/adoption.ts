@@ -6,6 +6,7 @@ import type { StoreView } from '../store/view.ts';
 import {
   copiesOf,
   copyOn,
+  homeName,
   homeNode,
   isDown,
   isReporting,
@@ -64,23 +65,38 @@ export function adoptionOf(view: StoreView, name: string): Adoption {
 /**
  * Returns the copy that shows the stored home to be out of date: one of a later generation, as
  * after the restore of an old cluster backup, or the home's own copy on a node that has rejoined
- * under a new id.
+ * under a new id and the same hostname.
  */
 export function newerCopy(view: StoreView, volume: VolumeRow): ReportedCopy | undefined {
-  const { lineage, generation, nodeId } = volume.home;
-  const isLost = isDown(homeNode(view, volume));
-  const generationOf = ({ copy }: ReportedCopy): number => copy.record?.generation ?? 0;
-  return copiesOf(view, volume.id)
-    .filter(({ copy: { record } }) => record?.lineage === lineage && isLive(record))
-    .filter(
-      (one) =>
-        generationOf(one) > generation ||
-        (generationOf(one) === generation &&
-          isLost &&
-          one.node.id !== nodeId &&
-          isReporting(one.node)),
-    )
-    .toSorted((left, right) => generationOf(right) - generationOf(left))[0];
+  const [newest] = liveCopies(view, volume)
+    .filter((one) => generationOf(one) > volume.home.generation)
+    .toSorted((left, right) => generationOf(right) - generationOf(left));
+  return (
+    newest ??
+    twinsOfLostHome(view, volume).find(({ node }) => nodeName(node) === homeName(view, volume))
+  );
+}
+
+/**
+ * Lists the copies with the same record as a lost home's. Under another hostname, such a copy may be
+ * an old one, because a cloned disk has the record too.
+ */
+export function twinsOfLostHome(view: StoreView, volume: VolumeRow): readonly ReportedCopy[] {
+  const { generation, nodeId } = volume.home;
+  if (!isDown(homeNode(view, volume))) return [];
+  return liveCopies(view, volume).filter(
+    (one) => generationOf(one) === generation && one.node.id !== nodeId && isReporting(one.node),
+  );
+}
+
+function liveCopies(view: StoreView, { id, home }: VolumeRow): readonly ReportedCopy[] {
+  return copiesOf(view, id).filter(
+    ({ copy: { record } }) => record?.lineage === home.lineage && isLive(record),
+  );
+}
+
+function generationOf({ copy }: ReportedCopy): number {
+  return copy.record?.generation ?? 0;
 }
 
 function isLive({ state }: CopyRecord): boolean {

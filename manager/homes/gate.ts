@@ -83,6 +83,9 @@ function lastNodeOf(
   if (written.length === 0 || slot === 0) return undefined;
   const placed = view.tasksOfSlot(serviceId, slot).filter(isPlaced);
   const last = placed.toSorted((left, right) => left.createdAtMs - right.createdAtMs).at(-1);
+  // The start-first update of an earlier release's service never aimed at the copy that is in use.
+  const isOld = view.service(serviceId)?.current.spec.volumes === undefined;
+  if (isOld && last !== undefined && isLive(last)) return undefined;
   const node = last && view.node(last.nodeId);
   const hasRun = placed.some((task) => task.nodeId === node?.id && task.runningSinceMs > 0);
   const hasData = written.some(({ name }) => copyOn(node, name)?.empty === false);

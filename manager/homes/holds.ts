@@ -11,7 +11,7 @@ import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
-import { newerCopy, type Adoption } from './adoption.ts';
+import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
 import { copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
 import { describeVolume, isHostPath, keepVolumesLabel } from './policy.ts';
@@ -67,7 +67,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy: `${wait}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(volume)}"`,
+    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(volume)}"`,
   });
   if (row.home.nodeId === '') return unrestoredHold(row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
@@ -79,6 +79,13 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
     : undefined;
+}
+
+function orAdoptTwin(view: StoreView, row: VolumeRow): string {
+  const [twin] = twinsOfLostHome(view, row);
+  if (twin === undefined) return '';
+  const name = nodeName(twin.node);
+  return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${row.id} ${name}"`;
 }
 
 /** A volume that this cluster knows only from a backup has no node until its restore has succeeded. */
@@ -149,9 +156,11 @@ export function keepsVolumes({ spec }: NodeRow): boolean {
   return isAsked && spec.availability === NodeAvailability.drain;
 }
 
-/** The way out that moves the volume; empty for a host path, which never moves. */
+/** The way out that takes the volume to another node. */
 export function orMove(volume: string): string {
-  return isHostPath(volume) ? '' : `, or "shoal volume move ${volume} NODE"`;
+  return isHostPath(volume)
+    ? `, or copy the directory yourself and run "shoal volume adopt ${volume} NODE"`
+    : `, or "shoal volume move ${volume} NODE"`;
 }
 
 function busyHold(volume: string, node: NodeRow, container: string): VolumeHold {

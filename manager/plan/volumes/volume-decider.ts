@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { Facet, Table, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../../homes/adoption.ts';
 import { beginSeries } from '../../homes/backups.ts';
 import {
@@ -11,11 +11,12 @@ import {
   setHome,
 } from '../../homes/changes.ts';
 import { copyOn, homeNode, isReporting, nodeName } from '../../homes/copies.ts';
-import { needsHome } from '../../homes/mounts.ts';
+import { needsHome, usesOfTask } from '../../homes/mounts.ts';
 import { isHostPath } from '../../homes/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../homes/users.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
 import { serviceKey } from '../../orchestrator/slot/keys.ts';
+import { nodeBucket } from '../../store/buckets.ts';
 import {
   noDecision,
   type Budget,
@@ -26,6 +27,7 @@ import {
 } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
+import { deleteOp, readBucket } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -73,7 +75,11 @@ export class VolumeDecider implements Decider {
     budget.spend(1);
     if (key.startsWith(servicePrefix)) {
       const service = view.service(asId<'service'>(key.slice(servicePrefix.length)));
-      return { ...noDecision, sets: service === undefined ? [] : adoptions(view, service, now) };
+      if (service === undefined) return noDecision;
+      const sets = homedNames(view, service).flatMap(
+        (name) => adoption(view, name, now) ?? release(view, name) ?? [],
+      );
+      return { ...noDecision, sets };
     }
     const volume = volumeRow(view, key.slice(volumePrefix.length));
     if (!key.startsWith(volumePrefix) || volume === undefined) return noDecision;
@@ -83,15 +89,48 @@ export class VolumeDecider implements Decider {
   }
 }
 
-function adoptions(view: StoreView, service: ServiceRow, now: DecideTime): readonly Draft[] {
+function homedNames(view: StoreView, service: ServiceRow): readonly string[] {
   const uses = slotUsesOf(view, service).flatMap((slot) => slot.uses.filter(needsHome));
-  return [...new Set(uses.map(({ name }) => name))].flatMap((name) => {
-    const adoption = volumeRow(view, name) === undefined ? adoptionOf(view, name) : undefined;
-    if (adoption?.kind !== 'adopt') return [];
-    const { node } = adoption;
-    const ops = [setHome(view, name, node, now.clusterMs)];
-    return [draftOf(view, { action: 'volume adopted', name, node }, ops)];
-  });
+  return [...new Set(uses.map(({ name }) => name))];
+}
+
+function adoption(view: StoreView, name: string, now: DecideTime): Draft | undefined {
+  const found = volumeRow(view, name) === undefined ? adoptionOf(view, name) : undefined;
+  if (found?.kind !== 'adopt') return undefined;
+  const { node } = found;
+  const ops = [setHome(view, name, node, now.clusterMs)];
+  return draftOf(view, { action: 'volume adopted', name, node }, ops);
+}
+
+/**
+ * Gives up a first home that has rejected every task before the volume was created, for example for
+ * lack of the image. It has no data, so the next task may try another node.
+ */
+function release(view: StoreView, name: string): Draft | undefined {
+  const volume = volumeRow(view, name);
+  if (volume === undefined || !isUnused(volume)) return undefined;
+  const node = homeNode(view, volume);
+  if (!isReporting(node) || !lacksCopy(node, name)) return undefined;
+  const tasks = view
+    .tasksOfNode(node.id)
+    .filter((task) => usesOfTask(view, task).some((use) => use.name === name));
+  if (tasks.length === 0 || tasks.some((task) => task.reportedState !== TaskState.rejected))
+    return undefined;
+  const action = 'volume was never created, so the next task may use another node';
+  const draft = draftOf(view, { action, name, node }, [deleteOp(Table.volumes, name)]);
+  const bucket = nodeBucket(node.id);
+  return { ...draft, reads: [...draft.reads, readBucket(bucket, view.bucketVersion(bucket))] };
+}
+
+/** True when the home is unchanged since its claim. A copy that has vanished may return with its disk. */
+function isUnused({ id, home, operation, placementVersion, rowVersion }: VolumeRow): boolean {
+  const isFirst = home.generation === 1 && placementVersion === rowVersion;
+  return isFirst && !home.established && operation === undefined && !isHostPath(id);
+}
+
+/** True when the node's inventory is complete and does not list the volume. */
+function lacksCopy(node: NodeRow, name: string): boolean {
+  return node.status.description?.volumes?.truncated === false && copyOn(node, name) === undefined;
 }
 
 function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | undefined {
@@ -115,7 +154,7 @@ function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
   if (!isReporting(node) || isHostPath(name) || activeOperation(volume) !== undefined)
     return undefined;
   const established = copyOn(node, name) !== undefined;
-  const isKnown = established || node.status.description?.volumes?.truncated === false;
+  const isKnown = established || lacksCopy(node, name);
   if (!isKnown || established === home.established) return undefined;
   const action = established ? 'volume created' : 'volume is gone, so the next task starts empty';
   const draft = draftOf(view, { action, name, node }, [putHome(name, { ...home, established })]);

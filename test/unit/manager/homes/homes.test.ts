@@ -122,9 +122,33 @@ describe('a new single replica', () => {
     rig.copy('n2', 'data', { record: { lineage: 'other', generation: 9, state: 0 } });
     rig.run(10_000);
     expect(rig.error('db')).toMatch(/^volume data is on n1, which was removed/);
-    rig.copy('n3', 'data', { record: { lineage, generation: 1, state: CopyState.copyLive } });
+    rig.node('n4', { description: { hostname: 'n1', volumes: newVolumeInventory() } });
+    rig.copy('n4', 'data', { record: { lineage, generation: 1, state: CopyState.copyLive } });
     rig.run();
-    expect(rig.running('db')).toEqual(['1@n3']);
+    expect(rig.running('db')).toEqual(['1@n4']);
+  });
+
+  test('does not fail over to a node that was cloned from its home', () => {
+    const rig = withDatabase();
+    rig.copy('n3', 'data', { record: { ...rig.volume().home, state: CopyState.copyLive } });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(10_000);
+    expect(rig.running('db')).toEqual(['1@n1']);
+    expect(rig.error('db')).toMatch(/if n3 is that machine .*"shoal volume adopt data n3"/);
+  });
+
+  test('tries another node if the first one rejects it before the volume exists', () => {
+    const rig = new HomesRig();
+    rig.rejecting.add('n1');
+    rig.create('db');
+    rig.run(10_000);
+    expect(rig.running('db')).toEqual(['1@n2']);
+    rig.rejecting.add('n2');
+    rig.copy('n2', 'data', undefined);
+    rig.change('db', { image: 'db:2' });
+    rig.run(400_000);
+    expect(rig.running('db')).toEqual([]);
+    expect(rig.volume().home).toMatchObject({ nodeId: 'n2', generation: 1 });
   });
 
   test('does not run on a copy that was moved away, as after the restore of an old backup', () => {
@@ -326,6 +350,14 @@ describe('a service of an earlier release', () => {
     expect(rig.live('db').id).toBe(id);
   });
 
+  test('is not steered onto the copy that its running task uses by a start-first update', () => {
+    const rig = new HomesRig();
+    rig.createOld('db', { spec: startFirst });
+    rig.slowToStop.add('n1');
+    rig.change('db', { spec: startFirst, image: 'db:2' });
+    expect(rig.running('db').toSorted()).toEqual(['1@n1', '1@n2']);
+  });
+
   test('ignores a label that it was stored with', () => {
     const rig = new HomesRig();
     rig.createOld('db', { labels: exclusive });
@@ -421,6 +453,8 @@ describe('leaving a home', () => {
     expect([...rig.running('db'), ...rig.running('files')]).toEqual([]);
     expect(rig.volume().operation).toBeUndefined();
     expect(rig.error('db')).toMatch(/is on n1, which is drained/);
-    expect(rig.error('files')).toMatch(/never moves the host path \/srv\/pg\)/);
+    expect(rig.error('files')).toMatch(
+      /never moves the host path \/srv\/pg\).*adopt \/srv\/pg NODE/,
+    );
   });
 });
