@@ -49,7 +49,7 @@ export interface TreeUsage {
 export interface VolumeHost {
   /** The engine's volumes except anonymous ones, and the host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
-  /** The names of the `local` driver's volumes that have a `device` option, which `list` leaves out. */
+  /** The names of the volumes that have a `device` option or another driver, which `list` leaves out. */
   deviceVolumes(signal: AbortSignal): Promise<readonly string[]>;
   /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */
   find(name: string, signal: AbortSignal): Promise<HostVolume | undefined>;

@@ -33,6 +33,12 @@ export class EngineVolumeClient {
     return listOf(body, 'Volumes').map(readVolume);
   }
 
+  /** Lists the volumes of all drivers. The engine asks every volume plugin, which may take long. */
+  async listAll(limitMs: number, signal: AbortSignal): Promise<readonly EngineVolume[]> {
+    const body = await this.#json({ ...get('/volumes'), limitMs }, signal);
+    return listOf(body, 'Volumes').map(readVolume);
+  }
+
   async find(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
     const call = { ...get(volumePath(name)), accept: [404] };
     const { statusCode, text } = await this.#transport.request(call, signal);

@@ -37,6 +37,8 @@ const outOfReach = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'];
 const reconnectBackoff = { firstMs: 250, maxMs: 2_000 };
 /** Past events that are replayed, because the engine starts a subscription only after it has responded. */
 const overlapMs = 2_000;
+/** How long a slow volume plugin may delay the inventory. */
+const pluginsMs = 1_000;
 
 export interface EngineVolumeHostParts {
   readonly engine: Pick<EngineApi, 'events'>;
@@ -76,7 +78,11 @@ export class EngineVolumeHost implements VolumeHost {
   }
 
   async deviceVolumes(signal: AbortSignal): Promise<readonly string[]> {
-    const volumes = await this.#parts.volumes.listLocal(signal);
+    const client = this.#parts.volumes;
+    const volumes = await client.listAll(pluginsMs, signal).catch((error: unknown) => {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return client.listLocal(signal);
+    });
     return volumes.filter((volume) => !isPlain(volume)).map(({ name }) => name);
   }
 
