@@ -4,14 +4,15 @@ import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
-import { NodeState, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import {
   encodeServiceSpec,
   newServiceSpec,
   NodeAvailability,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
+import { homedVolumes } from '../volumes/services.ts';
+import { isDisplaced } from './displaced.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -51,7 +52,7 @@ export class CauseRule {
     if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
     const service = this.#services.get(task.serviceId);
     if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
-    if (this.#isDisplaced(task)) return;
+    if (isDisplaced(task, this.#volumes)) return;
     if (service.job !== undefined && !isInActiveRun(service, task)) return;
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =
@@ -59,16 +60,6 @@ export class CauseRule {
         ? hasSurplus(service, tasks)
         : !isSameWork(task.revision.spec, service.current.spec) || sharesSlot(task, tasks);
     if (!hasCause) this.#complain('T11', `task ${task.id} runs, and is given up without a cause`);
-  }
-
-  /** True if a move needs the task's copy to be at rest, or its home is another node. */
-  #isDisplaced(task: TaskRow): boolean {
-    return mountedVolumes(task).some((name) => {
-      const { home, operation } = this.#volumes.get(name) ?? {};
-      return home?.nodeId === task.nodeId
-        ? operation?.state === VolumeOperationState.operationStopping
-        : home !== undefined && homedVolumes(task).includes(name);
-    });
   }
 }
 

@@ -1,6 +1,7 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
+import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
 import { NodeState, Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type { ServiceLifecycle } from '../../../proto/gen/objects.ts';
@@ -19,6 +20,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { deadImages } from '../images.ts';
 import { hasVolumes } from '../volumes/services.ts';
+import { isDisplaced } from './displaced.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -75,6 +77,7 @@ export class RolloutRules {
   readonly #isTimeTrue: boolean;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Map<string, ServiceRow>();
+  readonly #volumes = new Map<string, VolumeRow>();
   /** Every spec that each service has had, by service id and then spec version. */
   readonly #specs = new Map<string, Map<number, ServiceSpec>>();
   /** The tasks in each slot, keyed by service and slot, then by task id. */
@@ -111,6 +114,7 @@ export class RolloutRules {
     const { table, key } = event;
     if (table === Table.nodes) put(this.#nodes, key, event.after);
     else if (table === Table.services) this.#noteService(event);
+    else if (table === Table.volumes) put(this.#volumes, key, event.after);
     else if (table === Table.tasks) this.#noteTask(event);
   }
 
@@ -266,10 +270,11 @@ export class RolloutRules {
   }
 
   /**
-   * False if something other than an update may shut the task down: a down or drained node, or a
-   * placement constraint.
+   * False if something other than an update may shut the task down: a down or drained node, a
+   * placement constraint, or a volume.
    */
   #mayStay(service: ServiceRow, task: TaskRow): boolean {
+    if (isDisplaced(task, this.#volumes)) return false;
     const node = this.#nodes.get(task.nodeId);
     const isHere = node?.status.state !== NodeState.nodeDown && node !== undefined;
     const isFree = (service.current.spec.task?.placement?.constraints ?? []).length === 0;

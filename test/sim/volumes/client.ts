@@ -1,3 +1,4 @@
+import { Table } from '../../../proto/gen/objects.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import type { HomeRequest, VolumeWatch } from '../checks/volume-watch.ts';
 import { HttpClient, type Answer } from '../http-client.ts';
@@ -117,14 +118,16 @@ export class VolumeClient {
   }
 
   async #move(target: Target): Promise<void> {
-    const { kind, volume } = target.command;
+    const { kind, volume, afterMs } = target.command;
     const Overwrite = kind === 'overwrite';
     const to = Overwrite ? target.holder : target.other;
     const named = Overwrite ? tiedTo(volume).map((name) => this.#watch.allowLoss(name, to)) : [];
     const answer = await this.#post('move', { Name: volume, Node: to.nodeId, Overwrite }, named);
     if (answer?.status !== 200) return;
     await this.#strikeLater(target, to);
-    if (kind === 'cancel') await this.#post('move', { Name: volume, Cancel: true });
+    if (kind !== 'cancel') return;
+    await this.#world.sleep(afterMs);
+    await this.#post('move', { Name: volume, Cancel: true });
   }
 
   async #backUp(target: Target): Promise<void> {
@@ -144,14 +147,17 @@ export class VolumeClient {
     }
   }
 
-  /** Waits, and then strikes one of the nodes that take part in an operation, if the plan says so. */
+  /** If the plan says so, strikes one of an operation's nodes soon after the operation has reached a state. */
   async #strikeLater({ id, command, home }: Target, to: SimNode | undefined): Promise<void> {
     const world = this.#world;
-    const { afterMs, fault } = command;
-    await world.sleep(afterMs);
-    const victim = fault && { source: home, destination: to, leader: world.leader }[fault.at];
-    if (fault && victim && world.options.faults.length > 0)
-      this.#nemesis.strike(victim, { id, kind: fault.kind, lastsMs: afterMs });
+    const { volume, afterMs, fault } = command;
+    if (fault === undefined || world.options.faults.length === 0) return;
+    const stateNow = (): number =>
+      world.manager?.view.row(Table.volumes, volume)?.operation?.state ?? 0;
+    while (stateNow() < fault.state && world.clock.nowMs() < this.#untilMs) await world.sleep(100);
+    await world.sleep(afterMs / 4);
+    const victim = { source: home, destination: to, leader: world.leader }[fault.at];
+    if (victim) this.#nemesis.strike(victim, { id, kind: fault.kind, lastsMs: afterMs });
   }
 
   /** Cuts the home off while its containers run, and gives it up once it is down. */

@@ -1,4 +1,5 @@
 import type { Random } from '../../../common/pure/random.ts';
+import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { oneOf, type FaultKind, type SimOptions } from '../options.ts';
 import {
   hasPerNodeSlots,
@@ -46,11 +47,13 @@ export interface VolumeCommand {
   readonly volume: string;
   /** Picks one of the nodes that suit the command when it is due. */
   readonly node: number;
-  /** How long after its start a move is cancelled, or a move, backup or restore is struck by `fault`. */
+  /** How long after its start a move is cancelled. It also scales the time and length of faults. */
   readonly afterMs: number;
   readonly fault?: {
     readonly kind: FaultKind;
     readonly at: 'source' | 'destination' | 'leader';
+    /** The state that the operation must have reached. */
+    readonly state: VolumeOperationState;
   };
 }
 
@@ -69,9 +72,10 @@ const kinds: readonly VolumeAction['kind'][] = [
   ...(['backup', 'restore', 'restore', 'recover'] as const),
 ];
 
-/** The faults that are aimed at a volume's operation. The first two hit workers too. */
+/** The faults that are aimed at a volume's operation. Those named after managers hit workers too. */
 const moveFaults: readonly FaultKind[] = [
   'managerKill',
+  'managerPowerCut',
   'managerPowerCut',
   'cut',
   'pause',
@@ -110,8 +114,10 @@ function drawAction(random: Random, shapes: Map<VolumeServiceName, VolumeService
   );
   const command = { kind, volume, node: random.below(60), afterMs: random.below(4000) };
   if (!['move', 'backup', 'restore'].includes(kind) || random.below(2) === 0) return command;
-  const at = oneOf(random, ['source', 'destination', 'leader'] as const);
-  return { ...command, fault: { kind: oneOf(random, moveFaults), at } };
+  const at = oneOf(random, ['source', 'destination', 'destination', 'leader'] as const);
+  const { operationPreparing, operationStopping, operationDone } = VolumeOperationState;
+  const state = oneOf(random, [operationPreparing, operationStopping, operationDone]);
+  return { ...command, fault: { kind: oneOf(random, moveFaults), at, state } };
 }
 
 function drawService(random: Random, name: VolumeServiceName): VolumeService {

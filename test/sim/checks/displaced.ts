@@ -1,0 +1,14 @@
+import type { TaskRow } from '../../../manager/store/rows.ts';
+import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
+import { VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
+
+/** True if a placed task must stop because an operation needs its copy at rest, or its home is another node. */
+export function isDisplaced(task: TaskRow, volumes: ReadonlyMap<string, VolumeRow>): boolean {
+  return mountedVolumes(task).some((name) => {
+    const { home, operation } = volumes.get(name) ?? {};
+    return home?.nodeId === task.nodeId
+      ? operation?.state === VolumeOperationState.operationStopping
+      : home !== undefined && homedVolumes(task).includes(name);
+  });
+}
