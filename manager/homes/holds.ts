@@ -13,7 +13,7 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
-import { copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
 import { describeVolume, isHostPath, keepVolumesLabel } from './policy.ts';
 
 /** Why a volume keeps a task from running. */
@@ -143,6 +143,18 @@ export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | unde
 export function operationHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
   const operation = activeOperation(row);
   return operation && transientHold(row.id, `is being ${participleOf(view, operation)}`);
+}
+
+/** Returns the container that is not a task and for which the volume's move waits. */
+export function blockedMoveHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const operation = activeOperation(row);
+  if (operation?.kind !== VolumeOperationKind.operationMove) return undefined;
+  const ends = [row.home.nodeId, operation.toNodeId];
+  const busy = copiesOf(view, row.id).find(
+    ({ node, copy }) => ends.includes(node.id) && copy.foreignContainer !== '',
+  );
+  const hold = busy && busyHold(row.id, busy.node, busy.copy.foreignContainer);
+  return hold && { ...hold, reason: `a move waits: ${hold.reason}` };
 }
 
 /** True when the automatic move off a drained or unsuitable home has failed, so its tasks stop and wait. */

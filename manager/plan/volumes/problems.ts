@@ -6,6 +6,7 @@ import { copiesOf, homeName, isReporting, nodeName, standingOf } from '../../hom
 import { gateOf, volumeHoldOf } from '../../homes/gate.ts';
 import {
   adoptionHold,
+  blockedMoveHold,
   evictionHold,
   isStranded,
   lostHomeHold,
@@ -49,7 +50,7 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
 
 function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): readonly Finding[] {
   return [
-    ...ofHold(lostHomeHold(view, row)),
+    ...ofHold(lostHomeHold(view, row) ?? blockedMoveHold(view, row)),
     ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(row, nowMs)),
     ...diverged(view, row),
   ];

@@ -401,6 +401,16 @@ describe('leaving a home', () => {
     expect(rig.running('db')).toEqual(['1@n3']);
   });
 
+  test('a move that waits for a plain container is a problem', () => {
+    const rig = withDatabase();
+    rig.copy('n1', 'data', { foreignContainer: 'shop-db-1' });
+    rig.nodeSpec('n1', drain);
+    rig.run();
+    expect(rig.problems()).toMatchObject([
+      { Kind: 'waiting', Message: expect.stringMatching(/^a move waits: .* on n1 .*shop-db-1/) },
+    ]);
+  });
+
   test('changed constraints move the volumes that a service ties together', () => {
     const rig = withDatabase({ mounts: ['data', 'wal'] });
     rig.change('db', { mounts: ['data', 'wal'], constraints: ['node.hostname==n3'] });
