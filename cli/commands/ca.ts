@@ -1,4 +1,4 @@
-import { renewExpiredLabel } from '../../common/pure/certificate-policy.ts';
+import { renewExpiredLabel } from '../../common/pure/labels.ts';
 import { nextCount } from '../../common/pure/wide-integer.ts';
 import { at, isTrueAt, listAt, pairsAt, textAt, type Json } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';

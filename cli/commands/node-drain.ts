@@ -1,3 +1,4 @@
+import { keepVolumesLabel } from '../../common/pure/labels.ts';
 import type { DrainedTask } from '../../proto/http/moves.ts';
 import { at, type Json, textAt } from '../render/json-fields.ts';
 import { drainProgress, renderDrainedVolumes, renderDrainPlan } from '../render/moves.ts';
@@ -15,8 +16,6 @@ const startingStates = new Set('new pending assigned accepted preparing ready st
  * find a node once the old task has released its resources.
  */
 const stuckMs = 2000;
-
-const keepVolumesLabel = 'shoal.keep-volumes';
 
 interface DrainFlags {
   readonly wait?: boolean;

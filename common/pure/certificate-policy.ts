@@ -1,6 +1,3 @@
-/** Label of the cluster's spec: `false` forbids nodes to renew a certificate that is no longer valid. `docker swarm update` keeps labels. */
-export const renewExpiredLabel = 'shoal.ca.renew-expired';
-
 interface ExpirySettings {
   readonly nodeCertExpiryNs: number;
   readonly longNodeCertExpiryMs: number;

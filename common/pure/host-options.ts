@@ -1,15 +1,7 @@
 import { parseByteSize } from './byte-size.ts';
-import { ShoalError } from './errors.ts';
+import { HostOptionLabel, labelValueError } from './labels.ts';
 
-/** Labels for the options of `docker run` that swarm mode lacks. These names are stored: never rename one. */
-export const HostOptionLabel = {
-  privileged: 'shoal.container.privileged',
-  devices: 'shoal.container.devices',
-  gpus: 'shoal.container.gpus',
-  shmSize: 'shoal.container.shm-size',
-  pid: 'shoal.container.pid',
-} as const;
-
+/** Labels for the options of `docker run` that swarm mode lacks. */
 export const hostOptionLabels: readonly string[] = Object.values(HostOptionLabel);
 
 interface DeviceMapping {
@@ -49,20 +41,18 @@ export function isOptionOff(name: string, value: string): boolean {
 export function parseHostOptions(labels: ReadonlyMap<string, string>): HostOptions {
   const read = <Value>(
     name: string,
-    expected: string,
     parse: (text: string) => Value | undefined,
   ): Value | undefined => {
     const text = labels.get(name);
     const value = text === undefined ? undefined : parse(text);
     if (text === undefined || value !== undefined) return value;
-    const message = `invalid value ${JSON.stringify(text)} for label ${name}: must be ${expected}`;
-    throw new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
+    throw labelValueError(name, text);
   };
-  const privileged = read(HostOptionLabel.privileged, 'true or false', only('true'));
-  const pid = read(HostOptionLabel.pid, 'host', only('host'));
-  const shmSize = read(HostOptionLabel.shmSize, 'a size above 0, such as 256m', parseShmSize);
-  const gpus = read(HostOptionLabel.gpus, 'all, a count, or device=ID[,ID...]', parseGpus);
-  const devices = read(HostOptionLabel.devices, devicesSyntax, parseDevices);
+  const privileged = read(HostOptionLabel.privileged, only('true'));
+  const pid = read(HostOptionLabel.pid, only('host'));
+  const shmSize = read(HostOptionLabel.shmSize, parseShmSize);
+  const gpus = read(HostOptionLabel.gpus, parseGpus);
+  const devices = read(HostOptionLabel.devices, parseDevices);
   const requests = [...(gpus === undefined ? [] : [gpus]), ...(devices?.requests ?? [])];
   return {
     ...(privileged === undefined ? {} : { Privileged: true }),
@@ -102,7 +92,6 @@ function parseGpus(text: string): DeviceRequest | undefined {
   return DeviceIDs.length === 0 ? undefined : { DeviceIDs, Capabilities };
 }
 
-const devicesSyntax = 'a comma-separated list of /HOST-PATH[:/CONTAINER-PATH][:rwm] or CDI names';
 const cdiName = /^[a-z][\w.-]*\/[\w.-]+=[\w.:-]+$/i;
 
 interface Devices {

@@ -1,7 +1,7 @@
 import { encodeBase64 } from '../../common/pure/base64.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { renewExpiredLabel } from '../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import { renewExpiredLabel } from '../../common/pure/labels.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

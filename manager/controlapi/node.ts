@@ -1,11 +1,11 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
+import { keepVolumesLabel } from '../../common/pure/labels.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../proto/gen/specs.ts';
-import { keepVolumesLabel } from '../homes/policy.ts';
 import { nodeName } from '../plan/names.ts';
 import { nodeUpdateReason, reasonWith } from '../plan/timeline/reasons.ts';
 import { nodeBucket } from '../store/buckets.ts';

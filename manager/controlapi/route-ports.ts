@@ -2,6 +2,7 @@
 // the later one is refused and computed again: the change that opens a port requires its claim to be free and rewrites the allocation of
 // the ingress network, whose version the change that publishes the port reads.
 import { ShoalError } from '../../common/pure/errors.ts';
+import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import type { Claim, Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import { PortProtocol, type RouteSettings, type ServiceSpec } from '../../proto/gen/specs.ts';
@@ -9,7 +10,6 @@ import { ingressNetwork } from '../allocator/attachments.ts';
 import { portSpace } from '../allocator/spaces.ts';
 import { hasFeature } from '../store/levels.ts';
 import { giveBack, readOf, take } from '../store/ops.ts';
-import { RouteLabel, routeLabelError } from '../store/route-labels.ts';
 import { portsOfRoute, routeSettingsOf } from '../store/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -58,7 +58,7 @@ export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChan
   for (const port of added) {
     const publisher = tcpPorts(after).has(port) ? after : publisherOf(view, port, id);
     if (publisher === undefined) continue;
-    throw routeLabelError(
+    throw labelError(
       `label ${labelOf(port, settings)} needs port ${port} on every node, but service ${publisher.name} publishes it: stop publishing it, or change the port with "shoal route config"`,
     );
   }

@@ -1,13 +1,9 @@
 // The checks of `shoal.http.tls=secret:NAME`.
+import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../https/secret-certificate.ts';
-import {
-  hasSameRouteLabels,
-  parseRouteLabels,
-  RouteLabel,
-  routeLabelError,
-} from '../store/route-labels.ts';
+import { hasSameRouteLabels, parseRouteLabels } from '../store/route-labels.ts';
 import type { StoreView } from '../store/view.ts';
 
 /**
@@ -19,7 +15,7 @@ export function withSecretId(view: StoreView, route: HttpRoute | undefined): Htt
   if (route?.tls !== RouteTls.secret) return route;
   const [secret] = view.named(Table.secrets, route.tlsSecret);
   if (secret === undefined)
-    throw routeLabelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} not found`);
+    throw labelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} not found`);
   return { ...route, tlsSecretId: secret.id };
 }
 
@@ -37,5 +33,5 @@ export function checkRouteSecret(
   if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels)) return;
   const route = parseRouteLabels(spec.labels);
   const read = route?.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
-  if (typeof read === 'string') throw routeLabelError(`label ${RouteLabel.tls}: ${read}`);
+  if (typeof read === 'string') throw labelError(`label ${RouteLabel.tls}: ${read}`);
 }

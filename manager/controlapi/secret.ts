@@ -2,13 +2,13 @@ import type { Filters } from '../../common/ports/cluster-api.ts';
 import type { SecretInput } from '../../common/ports/secret-api.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { fileKinds, fileReferences, type FileKind } from '../../common/pure/file-references.ts';
+import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
 import { reasonWith } from '../plan/timeline/reasons.ts';
 import { configBucket, secretBucket } from '../store/buckets.ts';
 import { createOp, deleteOp, giveBack, putOp, readBucket, readOf, take } from '../store/ops.ts';
-import { RouteLabel, routeLabelError } from '../store/route-labels.ts';
 import type { SecretRow } from '../store/tables/secrets.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
@@ -171,7 +171,7 @@ function routeSecretReads(view: StoreView, route: HttpRoute | undefined): Read[]
   if (route === undefined || route.tlsSecretId === '') return [];
   const row = view.row(Table.secrets, route.tlsSecretId);
   if (row !== undefined) return [existenceRead('secret', row)];
-  throw routeLabelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} was removed`);
+  throw labelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} was removed`);
 }
 
 /**

@@ -1,9 +1,10 @@
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import { BackupLabel } from '../../common/pure/labels.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { BackupLabel, backupLabel, backupSettingsOf } from '../homes/backup-labels.ts';
+import { backupLabel, backupSettingsOf } from '../homes/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../homes/backups.ts';
 import { isBound, usesOfSpec } from '../homes/mounts.ts';
 import { describeVolume } from '../homes/policy.ts';

@@ -1,7 +1,7 @@
 import { hostOptionLabels, isOptionOff, parseHostOptions } from '../../common/pure/host-options.ts';
-import { labelWarnings } from '../../common/pure/known-labels.ts';
+import { labelWarnings } from '../../common/pure/label-warnings.ts';
+import { RouteLabel } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { RouteLabel } from '../store/route-labels.ts';
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.

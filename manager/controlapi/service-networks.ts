@@ -1,4 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
+import { RouteLabel } from '../../common/pure/labels.ts';
 import { isPredefinedNetwork, predefinedNetworkIds } from '../../common/pure/network-kinds.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
@@ -10,7 +11,6 @@ import {
   publishesIngress,
 } from '../allocator/attachments.ts';
 import { putOp, readOf } from '../store/ops.ts';
-import { RouteLabel } from '../store/route-labels.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { findNetwork } from './network.ts';

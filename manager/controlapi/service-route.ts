@@ -1,19 +1,14 @@
-import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
+import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
 import { isJobSpec } from '../store/job.ts';
-import { hasFeature } from '../store/levels.ts';
-import {
-  hasSameRouteLabels,
-  parseRouteLabels,
-  RouteLabel,
-  routeLabelError,
-} from '../store/route-labels.ts';
+import { hasSameRouteLabels, parseRouteLabels } from '../store/route-labels.ts';
 import { routeClaims, routeOwner } from '../store/routes.ts';
 import type { StoreView } from '../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from './route-ports.ts';
 import { withSecretId } from './route-secret.ts';
 import type { SpecChange } from './service-ports.ts';
+import { checkLabelLevel } from './validate/labels.ts';
 
 /**
  * Sets a spec's route from its `shoal.http.*` labels.
@@ -28,13 +23,8 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
     return { ...spec, route: withSecretId(view, current.route) };
   const route = parseRouteLabels(spec.labels);
   if (route !== undefined && isJobSpec(spec))
-    throw routeLabelError(`label ${RouteLabel.host} cannot be used with a job`);
-  if (route !== undefined && !hasFeature(view, 'routes')) {
-    throw new ShoalError(
-      'levelTooLow',
-      `label ${RouteLabel.host} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,
-    );
-  }
+    throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
+  if (route !== undefined) checkLabelLevel(view, RouteLabel.host);
   return { ...spec, route: withSecretId(view, route) };
 }
 
@@ -62,7 +52,7 @@ function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: Http
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === id || known.includes(host)) continue;
     const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
-    throw routeLabelError(
+    throw labelError(
       `label ${RouteLabel.host}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
     );
   }

@@ -17,15 +17,14 @@ import { resolveNetworks } from './service-networks.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import { guardRoute, withRoute } from './service-route.ts';
 import type { Change } from './submit.ts';
-import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
-import { checkMoveLabels } from './validate/move-labels.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { checkServiceUpdate } from './validate/service-update.ts';
 import { putJob, readJob } from '../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
 import { isPushed, withPushedImage } from './service-image.ts';
+import { checkLabels } from './validate/labels.ts';
 import { volumeWarnings } from './validate/volume-labels.ts';
 
 /** A service update request: a new spec, or a rollback to the previous one. */
@@ -115,8 +114,7 @@ function previousSpec(row: ServiceRow): ServiceSpec {
  */
 function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSpec {
   checkServiceSpec(spec, row.current.spec);
-  checkBalancing(spec, { level: view.level, current: row.current.spec });
-  checkMoveLabels(spec, { level: view.level, current: row.current.spec });
+  checkLabels(spec, { level: view.level, current: row.current.spec });
   checkServiceUpdate(row.current.spec, spec);
   checkRunnable(view, spec, row.current.spec);
   const pinned = withPushedImage(view, spec);

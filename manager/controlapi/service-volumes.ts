@@ -9,6 +9,7 @@ import { hasFeature } from '../store/levels.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { checkLabelLevel } from './validate/labels.ts';
 import { askedVolumeLabels, checkVolumeLabels } from './validate/volume-labels.ts';
 
 /**
@@ -27,12 +28,8 @@ export function withVolumeSettings(
   const current = row?.current.spec;
   const labels = labelsInEffect(given, current);
   if (!hasFeature(view, 'volumes')) {
-    const [name] = labels.keys();
-    if (name === undefined) return given;
-    throw new ShoalError(
-      'levelTooLow',
-      `label ${name} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,
-    );
+    for (const name of labels.keys()) checkLabelLevel(view, name);
+    return given;
   }
   const labelled = { ...given, volumes: newVolumeSettings({ labels }) };
   const isUndecided = decidesDefault(labelled, current);

@@ -20,12 +20,11 @@ import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
 import { guardRoute, withRoute } from './service-route.ts';
 import { withVolumeSettings } from './service-volumes.ts';
 import type { Change } from './submit.ts';
-import { checkBalancing } from './validate/balancing.ts';
 import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
-import { checkMoveLabels } from './validate/move-labels.ts';
 import { checkRunnable } from './validate/runnable.ts';
 import { checkServiceSpec } from './validate/service-spec.ts';
 import { isPushed, withPushedImage } from './service-image.ts';
+import { checkLabels } from './validate/labels.ts';
 
 /** Claim space for service names, which are unique ignoring case. */
 const nameSpace = 'service-name';
@@ -64,8 +63,7 @@ export function createServiceChange(
   checkServiceSpec(given);
   checkRunnable(view, given);
   checkDependencies(view, given);
-  checkBalancing(given, { level: view.level });
-  checkMoveLabels(given, { level: view.level });
+  checkLabels(given, { level: view.level });
   const { spec, reads: networkReads } = resolveNetworks(
     view,
     withVolumeSettings(view, withRoute(view, withHostOptions(withPushedImage(view, given)))),

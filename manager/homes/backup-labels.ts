@@ -1,16 +1,8 @@
+import { BackupLabel, isAllowedWord } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { parseRetention, type Retention } from './retention.ts';
 
-export const BackupLabel = {
-  schedule: 'shoal.backup.schedule',
-  keep: 'shoal.backup.keep',
-  mode: 'shoal.backup.mode',
-  command: 'shoal.backup.command',
-} as const;
-
 export type BackupMode = 'pause' | 'stop' | 'command';
-
-const modes: readonly BackupMode[] = ['pause', 'stop', 'command'];
 
 /** The `shoal.backup.*` labels of a service that are in effect, with defaults. */
 export interface BackupSettings {
@@ -40,7 +32,8 @@ export function backupSettingsOf(spec: ServiceSpec): BackupSettings | undefined 
 }
 
 export function parseBackupMode(value: string): BackupMode | undefined {
-  return modes.find((mode) => mode === value.toLowerCase());
+  const word = value.toLowerCase();
+  return isAllowedWord(BackupLabel.mode, word) ? (word as BackupMode) : undefined;
 }
 
 /** Separates the fields of a cron pattern by single spaces. */

@@ -1,4 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
+import { keepVolumesLabel } from '../../common/pure/labels.ts';
 import {
   CopyState,
   NodeState,
@@ -14,7 +15,7 @@ import type { StoreView } from '../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
 import { copiesOf, copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
-import { describeVolume, isHostPath, keepVolumesLabel } from './policy.ts';
+import { describeVolume, isHostPath } from './policy.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {

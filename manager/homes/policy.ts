@@ -1,9 +1,8 @@
+import { VolumeLabel } from '../../common/pure/labels.ts';
 import { VolumePolicy, type ServiceSpec } from '../../proto/gen/specs.ts';
 
-export const policyLabel = 'shoal.volumes';
-export const pathsLabel = 'shoal.volumes.paths';
-/** The node label with which a drain stops the node's tasks without moving their volumes. */
-export const keepVolumesLabel = 'shoal.keep-volumes';
+export const policyLabel: string = VolumeLabel.policy;
+export const pathsLabel: string = VolumeLabel.paths;
 
 /** The values of `shoal.volumes`. */
 const policies: ReadonlyMap<string, VolumePolicy> = new Map([

@@ -1,17 +1,10 @@
 import type { Schedule } from '../../common/pure/calendar.ts';
+import { CronLabel, isAllowedWord } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isJobSpec } from './job.ts';
 
-export const CronLabel = {
-  schedule: 'shoal.cron.schedule',
-  timeZone: 'shoal.cron.timezone',
-  overlap: 'shoal.cron.overlap',
-} as const;
-
 /** What happens when a run is due while an earlier one is active. */
 export type Overlap = 'skip' | 'replace' | 'allow';
-
-const overlaps: readonly Overlap[] = ['skip', 'replace', 'allow'];
 
 /** The `shoal.cron.*` labels of a job, with defaults. */
 export interface Cron extends Schedule {
@@ -37,5 +30,5 @@ export function cronOf(spec: ServiceSpec): Cron | undefined {
 /** Returns undefined for an unknown value. An absent or empty label means `skip`. */
 export function parseOverlap(value: string | undefined): Overlap | undefined {
   const word = value?.trim().toLowerCase() || 'skip';
-  return overlaps.find((overlap) => overlap === word);
+  return isAllowedWord(CronLabel.overlap, word) ? (word as Overlap) : undefined;
 }

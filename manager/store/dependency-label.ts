@@ -1,6 +1,5 @@
+import { dependsOnLabel, labelRule } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-
-export const dependsOnLabel = 'shoal.depends-on';
 
 /** The label by which `docker stack deploy` marks the services of a stack. */
 export const stackLabel = 'com.docker.stack.namespace';
@@ -31,7 +30,7 @@ export function parseDependencies({ labels }: ServiceSpec): readonly Dependency[
   for (const entry of entries) {
     const [, name, condition] = entryPattern.exec(entry) ?? [];
     if (name === undefined)
-      return `invalid entry ${JSON.stringify(entry.slice(0, 100))} in label ${dependsOnLabel}: must be SERVICE, SERVICE:healthy or SERVICE:completed, separated by commas`;
+      return `invalid entry ${JSON.stringify(entry.slice(0, 100))} in label ${dependsOnLabel}: ${labelRule(dependsOnLabel)}`;
     dependencies.push({
       name: stack === '' ? name : `${stack}_${name}`,
       condition: condition?.toLowerCase() === 'completed' ? 'completed' : 'healthy',

@@ -1,20 +1,15 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import {
+  isAllowedWord,
+  labelError,
+  labelValueError,
+  labelWord,
+  RouteLabel,
+} from '../../common/pure/labels.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newHttpRoute, RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 
 type Labels = ReadonlyMap<string, string>;
 
-export const RouteLabel = {
-  host: 'shoal.http.host',
-  path: 'shoal.http.path',
-  stripPath: 'shoal.http.strip-path',
-  port: 'shoal.http.port',
-  protocol: 'shoal.http.protocol',
-  sticky: 'shoal.http.sticky',
-  tls: 'shoal.http.tls',
-} as const;
-
-const defaultTaskPort = 80;
 const hostCharsMax = 253;
 /** Keeps an error message short whatever the label holds. */
 const quotedCharsMax = 100;
@@ -34,15 +29,15 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
   const route = newHttpRoute({
     hosts: parseHosts(hosts),
     path: parsePath(labels),
-    stripPath: choice(labels, RouteLabel.stripPath, ['false', 'true']) === 'true',
+    stripPath: choice(labels, RouteLabel.stripPath) === 'true',
     port: parsePort(labels),
-    h2c: choice(labels, RouteLabel.protocol, ['http', 'h2c']) === 'h2c',
-    sticky: choice(labels, RouteLabel.sticky, ['none', 'cookie']) === 'cookie',
+    h2c: choice(labels, RouteLabel.protocol) === 'h2c',
+    sticky: choice(labels, RouteLabel.sticky) === 'cookie',
     ...parseTls(labels),
   });
   const wildcard = route.hosts.find((host) => host.startsWith('*'));
   if (wildcard !== undefined && route.tls === RouteTls.auto) {
-    throw routeLabelError(
+    throw labelError(
       `label ${RouteLabel.tls}=auto cannot be used with the wildcard ${wildcard} in ${RouteLabel.host}: an HTTP-01 challenge cannot prove a wildcard; use internal or secret:NAME`,
     );
   }
@@ -61,14 +56,9 @@ export function tlsLabelValue({ tls, tlsSecret }: HttpRoute): string {
   return tls === RouteTls.internal ? 'internal' : 'off';
 }
 
-/** The error for a route that cannot be accepted. The message must name the label. */
-export function routeLabelError(message: string): ShoalError {
-  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
-}
-
 function parseHosts(value: string): string[] {
   const names = value.split(/[\s,]+/).filter((name) => name !== '');
-  if (names.length === 0) refuse(RouteLabel.host, value, 'must be a list of host names');
+  if (names.length === 0) refuse(RouteLabel.host, value);
   const hosts = [...new Set(names.map(parseHost))];
   if (hosts.length > limits.routeHosts)
     refuse(RouteLabel.host, value, `must have at most ${limits.routeHosts} host names`);
@@ -112,10 +102,9 @@ function parsePath(labels: Labels): string {
 }
 
 function parsePort(labels: Labels): number {
-  const value = labels.get(RouteLabel.port);
-  if (value === undefined) return defaultTaskPort;
-  const port = /^\d{1,5}$/.test(value.trim()) ? Number(value) : 0;
-  if (port < 1 || port > 65_535) refuse(RouteLabel.port, value, 'must be a port from 1 to 65535');
+  const word = labelWord(labels, RouteLabel.port) ?? '';
+  const port = /^\d{1,5}$/.test(word) ? Number(word) : 0;
+  if (port < 1 || port > 65_535) refuse(RouteLabel.port, labels.get(RouteLabel.port));
   return port;
 }
 
@@ -125,20 +114,15 @@ function parseTls(labels: Labels): Pick<HttpRoute, 'tls' | 'tlsSecret'> {
   if (word === 'off' || word === 'auto' || word === 'internal')
     return { tls: RouteTls[word], tlsSecret: '' };
   const tlsSecret = word.startsWith('secret:') ? value.trim().slice('secret:'.length).trim() : '';
-  if (!secretName.test(tlsSecret))
-    refuse(RouteLabel.tls, value, 'must be off, auto, internal or secret:NAME');
+  if (!secretName.test(tlsSecret)) refuse(RouteLabel.tls, value);
   return { tls: RouteTls.secret, tlsSecret };
 }
 
-/** Reads a label that has one of a few values, ignoring case and the spaces or carriage return that a label file may leave. */
-function choice(labels: Labels, name: string, allowed: readonly string[]): string | undefined {
-  const value = labels.get(name);
-  if (value === undefined) return undefined;
-  const word = value.trim().toLowerCase();
-  return allowed.includes(word) ? word : refuse(name, value, `must be ${allowed.join(' or ')}`);
+function choice(labels: Labels, name: string): string {
+  const word = labelWord(labels, name) ?? '';
+  return isAllowedWord(name, word) ? word : refuse(name, labels.get(name));
 }
 
-function refuse(name: string, value: string, rule: string): never {
-  const quoted = JSON.stringify(value.slice(0, quotedCharsMax));
-  throw routeLabelError(`invalid value ${quoted} for label ${name}: ${rule}`);
+function refuse(name: string, value = '', rule?: string): never {
+  throw labelValueError(name, value.slice(0, quotedCharsMax), rule);
 }

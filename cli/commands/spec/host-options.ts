@@ -1,4 +1,5 @@
-import { HostOptionLabel, listItems } from '../../../common/pure/host-options.ts';
+import { listItems } from '../../../common/pure/host-options.ts';
+import { HostOptionLabel } from '../../../common/pure/labels.ts';
 import { at, type Json, textAt } from '../../render/json-fields.ts';
 import { type Draft, draftIfAny, given } from './template.ts';
 

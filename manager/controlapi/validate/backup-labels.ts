@@ -1,10 +1,6 @@
+import { BackupLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import {
-  BackupLabel,
-  backupLabel,
-  backupSettingsOf,
-  parseBackupMode,
-} from '../../homes/backup-labels.ts';
+import { backupLabel, backupSettingsOf, parseBackupMode } from '../../homes/backup-labels.ts';
 import { parseRetention } from '../../homes/retention.ts';
 import { patternProblem, refuse, type CronContext } from './cron.ts';
 
@@ -21,15 +17,10 @@ export function checkBackupLabels(spec: ServiceSpec, context: Omit<CronContext, 
   const { schedule, mode, command } = settings;
   const problem = schedule === '' ? undefined : patternProblem(schedule, context);
   if (problem !== undefined) refuse(spec, BackupLabel.schedule, problem);
-  if (parseRetention(backupLabel(spec, BackupLabel.keep)) === undefined) {
-    refuse(
-      spec,
-      BackupLabel.keep,
-      'must be a number of snapshots such as 10, counts of hours, days, weeks, months and years such as 24h,7d,4w,6m,1y, or all',
-    );
-  }
+  if (parseRetention(backupLabel(spec, BackupLabel.keep)) === undefined)
+    refuse(spec, BackupLabel.keep);
   if (parseBackupMode(backupLabel(spec, BackupLabel.mode) || mode) === undefined)
-    refuse(spec, BackupLabel.mode, 'must be pause, stop or command');
+    refuse(spec, BackupLabel.mode);
   if (mode === 'command' && command === '')
     refuse(spec, BackupLabel.mode, `needs the label ${BackupLabel.command}`);
   if (command.length > commandLengthMax || command.includes('\0')) {

@@ -1,8 +1,6 @@
-import {
-  certificateValidityMs,
-  renewExpiredLabel,
-} from '../../../common/pure/certificate-policy.ts';
+import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { renewExpiredLabel } from '../../../common/pure/labels.ts';
 import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { checkSpecSize } from './spec-size.ts';

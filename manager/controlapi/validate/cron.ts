@@ -1,7 +1,7 @@
 import type { Calendar } from '../../../common/pure/calendar.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { CronLabel, labelError, labelRule } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { CronLabel, cronOf, parseOverlap } from '../../store/cron-labels.ts';
+import { cronOf, parseOverlap } from '../../store/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 
 const patternLengthMax = 500;
@@ -29,7 +29,7 @@ export function checkCron(spec: ServiceSpec, { calendar, nowMs, current }: CronC
     return;
   }
   if (parseOverlap(spec.labels.get(CronLabel.overlap)) === undefined)
-    refuse(spec, CronLabel.overlap, 'must be skip, replace or allow');
+    refuse(spec, CronLabel.overlap);
   const problem = patternProblem(cron.pattern, { calendar, nowMs });
   if (problem !== undefined) refuse(spec, CronLabel.schedule, problem);
   if (calendar.next(cron, nowMs).kind === 'badTimeZone')
@@ -62,9 +62,11 @@ function checkUnused(spec: ServiceSpec, current: ServiceSpec | undefined): void 
 }
 
 /** @throws ShoalError `invalidSpec {field}` with a message that names the label and its value */
-export function refuse({ labels }: ServiceSpec, label: string, problem: string): never {
+export function refuse(
+  { labels }: ServiceSpec,
+  label: string,
+  problem: string = labelRule(label),
+): never {
   const value = JSON.stringify(labels.get(label)?.slice(0, shownLengthMax) ?? '');
-  throw new ShoalError('invalidSpec', `label ${label}=${value} ${problem}`, {
-    fields: { field: 'Labels' },
-  });
+  throw labelError(`label ${label}=${value} ${problem}`);
 }

@@ -1,9 +1,9 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { dependsOnLabel, labelError } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { dependenciesOf, dependsOnLabel, parseDependencies } from '../../store/dependency-label.ts';
-import { hasFeature } from '../../store/levels.ts';
+import { dependenciesOf, parseDependencies } from '../../store/dependency-label.ts';
 import type { StoreView } from '../../store/view.ts';
+import { checkLabelLevel } from './labels.ts';
 
 /**
  * Validates `shoal.depends-on`. An unchanged label passes, so that a service can still be updated
@@ -15,14 +15,10 @@ import type { StoreView } from '../../store/view.ts';
 export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): void {
   if (spec.labels.get(dependsOnLabel) === current?.labels.get(dependsOnLabel)) return;
   const parsed = parseDependencies(spec);
-  if (typeof parsed === 'string') throw refusal(parsed);
+  if (typeof parsed === 'string') throw labelError(parsed);
   const cycle = findCycle(view, spec);
-  if (cycle !== undefined) throw refusal(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
-  if (hasFeature(view, 'startOrder') || parsed.length === 0) return;
-  throw new ShoalError(
-    'levelTooLow',
-    `label ${dependsOnLabel} needs a newer version of Shoal on every manager: upgrade all managers, then try again`,
-  );
+  if (cycle !== undefined) throw labelError(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
+  if (parsed.length > 0) checkLabelLevel(view, dependsOnLabel);
 }
 
 /** True when the spec has dependencies. The search for a cycle then needs an up-to-date view. */
@@ -44,8 +40,4 @@ function findCycle(view: StoreView, spec: ServiceSpec): string | undefined {
     }
   }
   return undefined;
-}
-
-function refusal(message: string): ShoalError {
-  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
 }

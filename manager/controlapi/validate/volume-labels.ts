@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { labelError, labelRule } from '../../../common/pure/labels.ts';
 import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { firstSlotOf, isExclusive, localMountsOf, type LocalMount } from '../../homes/mounts.ts';
 import {
@@ -23,8 +23,7 @@ export function askedVolumeLabels({ labels }: ServiceSpec): Map<string, string> 
 /** Validates the labels that are in effect in `spec.volumes`. @throws ShoalError `invalidSpec {field}` */
 export function checkVolumeLabels(spec: ServiceSpec): void {
   const problem = policyProblem(spec) ?? pathsProblem(spec);
-  if (problem !== undefined)
-    throw new ShoalError('invalidSpec', problem, { fields: { field: 'Labels' } });
+  if (problem !== undefined) throw labelError(problem);
 }
 
 /** Warnings about what the volume policy changes, and about labels that have no effect. */
@@ -43,7 +42,7 @@ function policyProblem(spec: ServiceSpec): string | undefined {
   const policy = labelledPolicy(spec);
   if (value === undefined || policy === VolumePolicy.volumesPerNode) return undefined;
   if (policy === undefined)
-    return `invalid value ${JSON.stringify(value)} for label ${policyLabel}: must be exclusive, shared or per-node`;
+    return `invalid value ${JSON.stringify(value)} for label ${policyLabel}: ${labelRule(policyLabel)}`;
   const mode = spec.mode?.mode?.kind;
   if (mode === 'global' || mode === 'globalJob')
     return `label ${policyLabel} must be per-node for a global service, which runs on every node`;

@@ -1,3 +1,4 @@
+import { MoveLabel } from '../../../common/pure/labels.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import {
   MountType,
@@ -10,7 +11,7 @@ import { isExclusive } from '../../homes/mounts.ts';
 import { tieOf } from '../../homes/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { asksToStopFirst, drainLabel } from '../../store/move-labels.ts';
+import { asksToStopFirst } from '../../store/move-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeLoss } from '../restart/node-health.ts';
@@ -30,7 +31,7 @@ export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
   if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
-  if (asksToStopFirst(spec)) return `label ${drainLabel}=stop-first`;
+  if (asksToStopFirst(spec)) return `label ${MoveLabel.drain}=stop-first`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
   if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;

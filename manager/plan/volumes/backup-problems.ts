@@ -1,7 +1,8 @@
+import { BackupLabel } from '../../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { Table, type BackupState } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
-import { BackupLabel, backupLabel } from '../../homes/backup-labels.ts';
+import { backupLabel } from '../../homes/backup-labels.ts';
 import { backupRepository, backupSources, type BackupSource } from '../../homes/backups.ts';
 import { isBound, needsHome } from '../../homes/mounts.ts';
 import { describeVolume, policyLabel } from '../../homes/policy.ts';

@@ -1,7 +1,7 @@
 // Certificate lifetimes, and which nodes get a certificate by proof of their key. Real keys, a store in this process.
 import { beforeEach, expect, test } from 'vitest';
+import { renewExpiredLabel } from '../../../../common/pure/labels.ts';
 
-import { renewExpiredLabel } from '../../../../common/pure/certificate-policy.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { certificateDer, certificateFacts } from '../../../../node/identity/certificate.ts';
 import { nodeKeyOf } from '../../../../node/identity/node-key.ts';

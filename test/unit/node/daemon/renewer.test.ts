@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { noMetrics } from '../../../../common/ports/metrics.ts';
-import { renewExpiredLabel } from '../../../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { renewExpiredLabel } from '../../../../common/pure/labels.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';

@@ -1,6 +1,6 @@
 // Shows which values of `shoal.drain` and `shoal.rebalance` are refused.
 import { expect, test } from 'vitest';
-import { checkMoveLabels } from '../../../../../manager/controlapi/validate/move-labels.ts';
+import { checkLabels } from '../../../../../manager/controlapi/validate/labels.ts';
 import { asksToRebalance, asksToStopFirst } from '../../../../../manager/store/move-labels.ts';
 import { newServiceSpec } from '../../../../../proto/gen/specs.ts';
 
@@ -8,7 +8,7 @@ const spec = (labels) => newServiceSpec({ labels: new Map(Object.entries(labels)
 
 test('case, spaces and a carriage return do not matter', () => {
   const labelled = spec({ 'shoal.drain': ' Stop-First\r', 'shoal.rebalance': 'AUTO ' });
-  checkMoveLabels(labelled, { level: 2 });
+  checkLabels(labelled, { level: 2 });
   expect([asksToStopFirst(labelled), asksToRebalance(labelled)]).toEqual([true, true]);
 });
 
@@ -17,12 +17,12 @@ test.each([
   ['shoal.rebalance', '', 'invalid value "" for label shoal.rebalance: must be auto or manual'],
 ])('%s=%s is refused, unless the service has it already', (name, value, message) => {
   const labelled = spec({ [name]: value });
-  expect(() => checkMoveLabels(labelled, { level: 2 })).toThrow(message);
-  checkMoveLabels(labelled, { level: 2, current: labelled });
+  expect(() => checkLabels(labelled, { level: 2 })).toThrow(message);
+  checkLabels(labelled, { level: 2, current: labelled });
 });
 
 test('automatic rebalancing cannot be turned on at level 1', () => {
   const labelled = spec({ 'shoal.rebalance': 'auto' });
-  expect(() => checkMoveLabels(labelled, { level: 1 })).toThrow('upgrade all managers');
-  checkMoveLabels(labelled, { level: 1, current: labelled });
+  expect(() => checkLabels(labelled, { level: 1 })).toThrow('upgrade all managers');
+  checkLabels(labelled, { level: 1, current: labelled });
 });

@@ -1,31 +1,4 @@
-import { hostOptionLabels } from './host-options.ts';
-
-/** Every `shoal.*` label of a service, and whether it also works as a container label. A feature with a new label adds it here. */
-const knownLabels: ReadonlyMap<string, 'service' | 'both'> = new Map<string, 'service' | 'both'>([
-  ['shoal.depends-on', 'service'],
-  ['shoal.lb.mode', 'service'],
-  ['shoal.lb.proxy-protocol', 'service'],
-  ['shoal.lb.affinity', 'service'],
-  ['shoal.cron.schedule', 'service'],
-  ['shoal.cron.timezone', 'service'],
-  ['shoal.cron.overlap', 'service'],
-  ['shoal.http.host', 'service'],
-  ['shoal.http.path', 'service'],
-  ['shoal.http.strip-path', 'service'],
-  ['shoal.http.port', 'service'],
-  ['shoal.http.protocol', 'service'],
-  ['shoal.http.sticky', 'service'],
-  ['shoal.http.tls', 'service'],
-  ['shoal.drain', 'service'],
-  ['shoal.rebalance', 'service'],
-  ['shoal.volumes', 'service'],
-  ['shoal.volumes.paths', 'service'],
-  ['shoal.backup.schedule', 'service'],
-  ['shoal.backup.keep', 'service'],
-  ['shoal.backup.mode', 'service'],
-  ['shoal.backup.command', 'service'],
-  ...hostOptionLabels.map((name) => [name, 'both'] as const),
-]);
+import { serviceLabels } from './labels.ts';
 
 /** Bound the work and the response for a spec with many or long labels. */
 const warningsMax = 20;
@@ -33,12 +6,12 @@ const nameLengthMax = 100;
 
 /** Returns a warning for each `shoal.*` label that is unknown or in the wrong place. */
 export function labelWarnings(
-  serviceLabels: Iterable<string>,
+  ofService: Iterable<string>,
   containerLabels: Iterable<string>,
 ): string[] {
   const ofContainer = [...containerLabels];
-  const unknown = [...new Set([...serviceLabels, ...ofContainer])]
-    .filter((name) => /^\s*shoal\./i.test(name) && !knownLabels.has(name))
+  const unknown = [...new Set([...ofService, ...ofContainer])]
+    .filter((name) => /^\s*shoal\./i.test(name) && !serviceLabels.has(name))
     .slice(0, warningsMax)
     .map((name) => name.slice(0, nameLengthMax))
     .map(
@@ -46,7 +19,7 @@ export function labelWarnings(
         `unknown label ${JSON.stringify(name)} has no effect: did you mean ${nearestLabel(name)}?`,
     );
   const misplaced = ofContainer
-    .filter((name) => knownLabels.get(name) === 'service')
+    .filter((name) => serviceLabels.has(name) && serviceLabels.get(name)?.on === undefined)
     .map(
       (name) =>
         `container label ${name} has no effect: set it on the service (--label, or deploy.labels in a stack file)`,
@@ -60,7 +33,7 @@ export function labelWarnings(
  */
 function nearestLabel(name: string): string {
   const given = name.toLowerCase();
-  const distances = [...knownLabels.keys()].map((known) => ({
+  const distances = [...serviceLabels.keys()].map((known) => ({
     known,
     distance: editDistance(given, known) + 2 * editDistance(lastPart(given), lastPart(known)),
   }));

@@ -1,0 +1,232 @@
+// Every `shoal.*` label that users set. The names are stored: never rename one. docs/labels.md is generated from this file.
+import type { Capability } from './capabilities.ts';
+import { ShoalError } from './errors.ts';
+
+export interface LabelDescription {
+  readonly name: string;
+  /** The allowed words, or a phrase that completes "must be". */
+  readonly values: readonly string[] | string;
+  readonly default?: string;
+  /** Set if a change of the label replaces the service's tasks. */
+  readonly replacesTasks?: 'yes' | 'when added or removed';
+}
+
+/** The labels of one feature. */
+export interface LabelGroup<Feature extends string = string> {
+  /** The page of the manual that explains the labels. */
+  readonly page: string;
+  /** The key in `featureLevel` of the cluster level that the labels need. */
+  readonly feature: Feature;
+  /** What carries the labels; a service by default. */
+  readonly on?: 'service or container' | 'node' | 'cluster';
+  /** What a node needs to run the tasks, besides the capability `labels`. */
+  readonly capability?: Capability;
+  /** True if the feature's parser checks the values. Otherwise admission checks the allowed words. */
+  readonly hasParser?: true;
+  readonly labels: Readonly<Record<string, LabelDescription>>;
+}
+
+const groups = {
+  startOrder: {
+    page: 'services.md#start-order',
+    feature: 'startOrder',
+    labels: {
+      dependsOn: {
+        name: 'shoal.depends-on',
+        values: 'SERVICE, SERVICE:healthy or SERVICE:completed, separated by commas',
+      },
+    },
+  },
+  balancing: {
+    page: 'load-balancing.md',
+    feature: 'balancing',
+    labels: {
+      mode: { name: 'shoal.lb.mode', values: ['kernel', 'proxy'], default: 'kernel' },
+      proxyProtocol: { name: 'shoal.lb.proxy-protocol', values: ['v1', 'v2'] },
+      affinity: { name: 'shoal.lb.affinity', values: ['client-ip', 'none'], default: 'none' },
+    },
+  },
+  cron: {
+    page: 'jobs.md#cron',
+    feature: 'jobs',
+    hasParser: true,
+    labels: {
+      schedule: {
+        name: 'shoal.cron.schedule',
+        values: 'five cron fields, or a name such as @daily',
+      },
+      timeZone: { name: 'shoal.cron.timezone', values: 'an IANA time zone', default: 'UTC' },
+      overlap: {
+        name: 'shoal.cron.overlap',
+        values: ['skip', 'replace', 'allow'],
+        default: 'skip',
+      },
+    },
+  },
+  routes: {
+    page: 'http-routes.md',
+    feature: 'routes',
+    hasParser: true,
+    labels: {
+      host: {
+        name: 'shoal.http.host',
+        values: 'a list of host names',
+        replacesTasks: 'when added or removed',
+      },
+      path: { name: 'shoal.http.path', values: 'one path prefix', default: '/' },
+      stripPath: { name: 'shoal.http.strip-path', values: ['false', 'true'], default: 'false' },
+      port: {
+        name: 'shoal.http.port',
+        values: 'a port from 1 to 65535',
+        default: '80',
+        replacesTasks: 'yes',
+      },
+      protocol: { name: 'shoal.http.protocol', values: ['http', 'h2c'], default: 'http' },
+      sticky: { name: 'shoal.http.sticky', values: ['none', 'cookie'], default: 'none' },
+      tls: { name: 'shoal.http.tls', values: 'off, auto, internal or secret:NAME', default: 'off' },
+    },
+  },
+  moves: {
+    page: 'nodes.md#draining-a-node',
+    feature: 'moves',
+    labels: {
+      drain: { name: 'shoal.drain', values: ['auto', 'stop-first'], default: 'auto' },
+      rebalance: { name: 'shoal.rebalance', values: ['auto', 'manual'], default: 'manual' },
+    },
+  },
+  volumes: {
+    page: 'volumes.md#policies',
+    feature: 'volumes',
+    hasParser: true,
+    labels: {
+      policy: { name: 'shoal.volumes', values: ['exclusive', 'shared', 'per-node'] },
+      paths: { name: 'shoal.volumes.paths', values: 'bind-mounted paths, separated by commas' },
+    },
+  },
+  backups: {
+    page: 'volume-backups.md',
+    feature: 'volumes',
+    hasParser: true,
+    labels: {
+      schedule: {
+        name: 'shoal.backup.schedule',
+        values: 'five cron fields, or a name such as @daily',
+      },
+      keep: {
+        name: 'shoal.backup.keep',
+        values:
+          'a number of snapshots such as 10, counts of hours, days, weeks, months and years such as 24h,7d,4w,6m,1y, or all',
+        default: 'all',
+      },
+      mode: { name: 'shoal.backup.mode', values: ['pause', 'stop', 'command'] },
+      command: { name: 'shoal.backup.command', values: 'a shell command' },
+    },
+  },
+  hostOptions: {
+    page: 'containers.md',
+    feature: 'containerOptions',
+    on: 'service or container',
+    capability: 'container-options',
+    hasParser: true,
+    labels: {
+      privileged: {
+        name: 'shoal.container.privileged',
+        values: ['true', 'false'],
+        default: 'false',
+        replacesTasks: 'yes',
+      },
+      devices: {
+        name: 'shoal.container.devices',
+        values: 'a comma-separated list of /HOST-PATH[:/CONTAINER-PATH][:rwm] or CDI names',
+        replacesTasks: 'yes',
+      },
+      gpus: {
+        name: 'shoal.container.gpus',
+        values: 'all, a count, or device=ID[,ID...]',
+        replacesTasks: 'yes',
+      },
+      shmSize: {
+        name: 'shoal.container.shm-size',
+        values: 'a size above 0, such as 256m',
+        replacesTasks: 'yes',
+      },
+      pid: { name: 'shoal.container.pid', values: ['host'], replacesTasks: 'yes' },
+    },
+  },
+  node: {
+    page: 'volumes.md#move-it',
+    feature: 'volumes',
+    on: 'node',
+    labels: {
+      keepVolumes: { name: 'shoal.keep-volumes', values: ['true', 'false'], default: 'false' },
+    },
+  },
+  cluster: {
+    page: 'security.md#after-expiry',
+    feature: 'certificateRotation',
+    on: 'cluster',
+    labels: {
+      renewExpired: { name: 'shoal.ca.renew-expired', values: ['true', 'false'], default: 'true' },
+    },
+  },
+} as const;
+
+type Groups = typeof groups;
+type Group = LabelGroup<Groups[keyof Groups]['feature']>;
+type Names<Key extends keyof Groups> = Readonly<Record<keyof Groups[Key]['labels'], string>>;
+export type KnownLabel = LabelDescription & Omit<Group, 'labels'>;
+
+export const dependsOnLabel: string = groups.startOrder.labels.dependsOn.name;
+export const BalancingLabel: Names<'balancing'> = namesOf('balancing');
+export const CronLabel: Names<'cron'> = namesOf('cron');
+export const RouteLabel: Names<'routes'> = namesOf('routes');
+export const MoveLabel: Names<'moves'> = namesOf('moves');
+export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
+export const BackupLabel: Names<'backups'> = namesOf('backups');
+export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
+export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
+export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
+
+export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).flatMap(
+  ({ labels, ...group }) => Object.values(labels).map((label) => ({ ...group, ...label })),
+);
+
+/** The labels that a service may carry, by name. */
+export const serviceLabels: ReadonlyMap<string, KnownLabel> = new Map(
+  knownLabels.filter(({ on }) => on !== 'node' && on !== 'cluster').map((one) => [one.name, one]),
+);
+
+function namesOf<Key extends keyof Groups>(key: Key): Names<Key> {
+  const labels = Object.entries<LabelDescription>(groups[key].labels);
+  return Object.fromEntries(labels.map(([id, { name }]) => [id, name])) as Names<Key>;
+}
+
+/** Reads a label or its default, ignoring case and the spaces or carriage return that a label file may leave. */
+export function labelWord(labels: ReadonlyMap<string, string>, name: string): string | undefined {
+  return labels.get(name)?.trim().toLowerCase() ?? serviceLabels.get(name)?.default;
+}
+
+/** False when the label has a list of allowed words and `word` is not in it. */
+export function isAllowedWord(name: string, word: string): boolean {
+  const values = serviceLabels.get(name)?.values;
+  return typeof values !== 'object' || values.includes(word);
+}
+
+/** Says which values a label takes, such as `must be skip, replace or allow`. */
+export function labelRule(name: string): string {
+  const values = serviceLabels.get(name)?.values ?? '';
+  return `must be ${typeof values === 'string' ? values : values.join(', ').replace(/, (?=[^,]*$)/, ' or ')}`;
+}
+
+/** The error for labels that cannot be accepted. The message must name the label. */
+export function labelError(message: string): ShoalError {
+  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
+}
+
+export function labelValueError(
+  name: string,
+  value: string,
+  rule: string = labelRule(name),
+): ShoalError {
+  return labelError(`invalid value ${JSON.stringify(value)} for label ${name}: ${rule}`);
+}

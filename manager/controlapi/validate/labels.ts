@@ -1,0 +1,59 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  BalancingLabel,
+  isAllowedWord,
+  labelError,
+  labelValueError,
+  labelWord,
+  MoveLabel,
+  serviceLabels,
+} from '../../../common/pure/labels.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { balancingOf, isSameBalancing } from '../../store/balancing-labels.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { asksToRebalance } from '../../store/move-labels.ts';
+
+/**
+ * Validates the labels that have no parser of their own. An unchanged label passes, because an
+ * older release stored it unchecked.
+ *
+ * @param context the cluster level, and the spec that this one replaces, if any
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ */
+export function checkLabels(
+  spec: ServiceSpec,
+  context: { readonly level: number; readonly current?: ServiceSpec | undefined },
+): void {
+  const { labels } = spec;
+  const stored = context.current?.labels ?? new Map<string, string>();
+  const isChanged = (name: string): boolean => labels.get(name) !== stored.get(name);
+  for (const [name, value] of labels) {
+    if (serviceLabels.get(name)?.hasParser === true || !isChanged(name)) continue;
+    if (!isAllowedWord(name, value.trim().toLowerCase())) throw labelValueError(name, value);
+  }
+  const { mode, proxyProtocol } = BalancingLabel;
+  const isKernel = labels.has(mode) && labelWord(labels, mode) === 'kernel';
+  const hasHeader = isAllowedWord(proxyProtocol, labelWord(labels, proxyProtocol) ?? '');
+  if (isKernel && hasHeader && [mode, proxyProtocol].some(isChanged))
+    throw labelError(
+      `label ${proxyProtocol} cannot be used with ${mode}=kernel: only the proxy sends the header`,
+    );
+  if (balancingOf(labels) !== undefined && !isSameBalancing(labels, stored))
+    checkLabelLevel(context, mode, 'shoal.lb.* labels need');
+  if (asksToRebalance(spec) && isChanged(MoveLabel.rebalance))
+    checkLabelLevel(context, MoveLabel.rebalance);
+}
+
+/** @throws ShoalError `levelTooLow` while a manager that ignores the label could become the leader */
+export function checkLabelLevel(
+  cluster: { readonly level: number },
+  name: string,
+  subject: string = `label ${name} needs`,
+): void {
+  // A mistyped `shoal.backup.*` label is stored with the volume settings too.
+  if (hasFeature(cluster, serviceLabels.get(name)?.feature ?? 'volumes')) return;
+  throw new ShoalError(
+    'levelTooLow',
+    `${subject} a newer version of Shoal on every manager: upgrade all managers, then try again`,
+  );
+}
