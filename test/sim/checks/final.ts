@@ -3,7 +3,6 @@ import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
 import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
-import { heldMessage } from '../../../manager/orchestrator/update/held-update.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
 import { nodeMatcher } from '../../../manager/store/constraint.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
@@ -29,6 +28,7 @@ import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';
 import { unsettledVolumes } from './final-volumes.ts';
 import { heldAddresses } from './holders.ts';
+import { dependencyOf, mustUpdateWait } from './dependency-state.ts';
 import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
 
@@ -218,8 +218,12 @@ function mayEnd(tasks: readonly TaskRow[]): boolean {
 function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
   const { current, lifecycle } = service;
   if (!isInProgress(lifecycle)) return false;
-  // The update waits for a dependency. `needlessWait` checks that the dependency is really missing.
-  if (heldMessage(lifecycle) !== undefined) return true;
+  // An update that has to wait for a dependency must also name it to the user.
+  if (
+    mustUpdateWait(view, service) &&
+    lifecycle?.message.includes(` ${dependencyOf(current.spec)} `) === true
+  )
+    return true;
   const { update, rollback } = current.spec;
   const config = lifecycle?.updateState === UpdateState.updating ? update : rollback;
   // An update tolerates endless failures only with the `continue` action or a maximum failure ratio

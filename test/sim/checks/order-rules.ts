@@ -2,8 +2,8 @@ import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import { Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { Table, TaskState } from '../../../proto/gen/objects.ts';
+import { dependencyOf, hasUnfinishedUpdate } from './dependency-state.ts';
 import type { Complain } from './task-rules.ts';
 
 const backoffMsMax = 60_000;
@@ -89,19 +89,8 @@ export function needlessWait(view: StoreView, service: ServiceRow): string[] {
   const isMet =
     dependency !== undefined &&
     view.tasksOfService(dependency.id).some(isRunning) &&
-    finished.includes(dependency.lifecycle?.updateState ?? UpdateState.updateNone);
+    !hasUnfinishedUpdate(dependency);
   return name === undefined || isMet ? [`L2: ${spec.name} still says "${wait}"`] : [];
-}
-
-const finished: readonly UpdateState[] = [
-  UpdateState.updateNone,
-  UpdateState.completed,
-  UpdateState.rollbackCompleted,
-];
-
-/** A simulated service has at most one dependency, with the condition `healthy`. */
-function dependencyOf({ labels }: ServiceSpec): string | undefined {
-  return labels.get('shoal.depends-on')?.split(':')[0];
 }
 
 function isRunning(task: TaskRow): boolean {

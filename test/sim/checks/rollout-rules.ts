@@ -21,6 +21,7 @@ import {
 import { deadImages } from '../images.ts';
 import { hasVolumes } from '../volumes/services.ts';
 import { isDisplaced } from './displaced.ts';
+import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -85,6 +86,9 @@ export class RolloutRules {
   readonly #taken = new Map<string, Taken>();
   /** The number of tasks created so far, for each service, slot and spec version. */
   readonly #made = new Map<string, number>();
+  /** The cluster time until which each service's dependency was unmet, by service id. Infinity while it is. */
+  readonly #heldUntilMs = new Map<string, number>();
+  #nowMs = 0;
   #tasks: TaskChange[] = [];
   #changes: ServiceChange[] = [];
 
@@ -112,6 +116,7 @@ export class RolloutRules {
 
   note(event: StoreEvent): void {
     const { table, key } = event;
+    this.#nowMs = Math.max(this.#nowMs, event.after?.updatedAtMs ?? 0);
     if (table === Table.nodes) put(this.#nodes, key, event.after);
     else if (table === Table.services) this.#noteService(event);
     else if (table === Table.volumes) put(this.#volumes, key, event.after);
@@ -150,6 +155,7 @@ export class RolloutRules {
     const [tasks, changes] = [this.#tasks, this.#changes];
     this.#tasks = [];
     this.#changes = [];
+    this.#noteHolds();
     for (const change of changes) this.#checkService(change);
     const bySlot = Map.groupBy(tasks, ({ before, after }) => slotKey((after ?? before) as TaskRow));
     const taken = new Map<string, TaskRow[]>();
@@ -161,6 +167,30 @@ export class RolloutRules {
       if (task !== undefined) taken.set(service.id, [...(taken.get(service.id) ?? []), task]);
     }
     for (const made of taken.values()) this.#checkWorkers(made);
+  }
+
+  #noteHolds(): void {
+    const rows: DependencyRows = {
+      services: () => [...this.#services.values()],
+      tasksOfService: (id) =>
+        [...this.#slots].flatMap(([key, slot]) =>
+          key.startsWith(`${id}/`) ? [...slot.values()] : [],
+        ),
+      node: (id) => this.#nodes.get(id),
+    };
+    for (const [id, service] of this.#services) {
+      if (mustUpdateWait(rows, service)) this.#heldUntilMs.set(id, Infinity);
+      else if (this.#heldUntilMs.get(id) === Infinity) this.#heldUntilMs.set(id, this.#nowMs);
+    }
+  }
+
+  /**
+   * True if the service's dependency may have been unmet when the updater decided, which is shortly
+   * before the commit. If clocks jump, any time since the spec was written counts.
+   */
+  #mayBeHeld({ id, current }: ServiceRow): boolean {
+    const sinceMs = this.#isTimeTrue ? this.#nowMs - slackMs : current.writtenAtMs;
+    return (this.#heldUntilMs.get(id) ?? -Infinity) >= sinceMs;
   }
 
   #checkService({ before, after }: ServiceChange): void {
@@ -414,7 +444,7 @@ export class RolloutRules {
     const busy = this.#withoutPassed(
       [...taken.slots].filter((key) => this.#isBusy(key, status, settledMs)),
       made,
-      status.message.includes('waiting for'),
+      this.#mayBeHeld(service),
     );
     if (busy.length > 1) this.#seen('several slots updated at the same time');
     if (busy.length > parallelism) {
