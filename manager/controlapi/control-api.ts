@@ -55,25 +55,17 @@ import {
   updateNodeChange,
   type ManagersSeen,
 } from './node.ts';
-import { withVolumeSettings } from './service-volumes.ts';
-import {
-  createServiceChange,
-  filterServices,
-  findService,
-  removeServiceChange,
-} from './service.ts';
+import { filterServices, findService, removeServiceChange } from './service.ts';
+import { admitService, type ServiceRequest } from './service-admission.ts';
 import { MoveControl } from './move-control.ts';
 import { RouteControl } from './route-control.ts';
-import { checkRouteSecret } from './route-secret.ts';
 import { SecretControl } from './secret-control.ts';
 import { ViewList } from './row-list.ts';
-import { updateServiceChange, type ServiceUpdate } from './service-update.ts';
 import { submitAnyway, submitChange } from './submit.ts';
 import { TaskContainers } from './task-containers.ts';
 import { taskView } from './task-view.ts';
 import { timelineReport } from './timeline.ts';
 import { filterTasks, findTask } from './task.ts';
-import { volumeWarnings } from './validate/volume-labels.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -82,15 +74,12 @@ import {
   serviceView,
   type ManagersView,
 } from './views.ts';
-import { serviceLabelWarnings } from './service-labels.ts';
 import { TokenControl } from './token-control.ts';
 import { UsageControl } from './usage-control.ts';
-import { withBackups } from './service-backups.ts';
 import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
-import { newJobWarnings, runJobChange } from './job.ts';
-import { checkCron } from './validate/cron.ts';
+import { runJobChange } from './job.ts';
 import { ImageControl } from './image-control.ts';
 import { LoginControl } from './login-control.ts';
 
@@ -247,23 +236,14 @@ export class ControlApi implements ClusterApi {
     context: RequestContext,
     spec: ServiceSpec,
   ): Promise<{ readonly id: string; readonly warnings: readonly string[] }> {
-    const serviceId = this.#parts.newServiceId();
-    const warnings = await submitChange(this.#parts, context, (view) => {
-      checkCron(spec, {
-        calendar: this.#parts.calendar,
-        nowMs: view.clusterMs,
-        current: undefined,
-      });
-      const change = createServiceChange(view, serviceId, spec);
-      checkRouteSecret(view, this.#parts.certificates?.secrets, spec);
-      const result = volumeWarnings(withVolumeSettings(view, spec));
-      const admission = { ...this.#parts, role: context.role, before: undefined };
-      return withBackups(view, { ...change, result }, admission);
-    });
-    return {
-      id: serviceId,
-      warnings: [...serviceLabelWarnings(spec), ...newJobWarnings(spec), ...warnings],
-    };
+    const id = this.#parts.newServiceId();
+    return { id, warnings: await this.#admit(context, { kind: 'create', id, spec }) };
+  }
+
+  #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
+    const { calendar, certificates } = this.#parts;
+    const parts = { calendar, role: context.role, secrets: certificates?.secrets };
+    return submitChange(this.#parts, context, (view) => admitService(view, request, parts));
   }
 
   listServices(
@@ -292,19 +272,8 @@ export class ControlApi implements ClusterApi {
     spec: ServiceSpec,
     options?: ServiceUpdateOptions,
   ): Promise<{ readonly warnings: readonly string[] }> {
-    const update: ServiceUpdate =
-      options?.rollback === true ? { kind: 'rollback' } : { kind: 'spec', spec };
-    const warnings = await submitChange(this.#parts, context, (view) => {
-      const change = updateServiceChange(view, ref, version, update);
-      if (update.kind === 'spec') {
-        const { spec: current } = findService(view, ref).current;
-        checkCron(spec, { calendar: this.#parts.calendar, nowMs: view.clusterMs, current });
-        checkRouteSecret(view, this.#parts.certificates?.secrets, spec, current);
-      }
-      const before = findService(view, ref);
-      return withBackups(view, change, { ...this.#parts, role: context.role, before });
-    });
-    return { warnings };
+    const kind = options?.rollback === true ? 'rollback' : 'update';
+    return { warnings: await this.#admit(context, { kind, ref, version, spec }) };
   }
 
   removeService(context: RequestContext, ref: string): Promise<void> {

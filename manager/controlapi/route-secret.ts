@@ -3,7 +3,7 @@ import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../https/secret-certificate.ts';
-import { hasSameRouteLabels, parseRouteLabels } from '../store/route-labels.ts';
+import { hasSameRouteLabels } from '../store/route-labels.ts';
 import type { StoreView } from '../store/view.ts';
 
 /**
@@ -31,7 +31,7 @@ export function checkRouteSecret(
   current?: ServiceSpec,
 ): void {
   if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels)) return;
-  const route = parseRouteLabels(spec.labels);
+  const { route } = spec;
   const read = route?.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
   if (typeof read === 'string') throw labelError(`label ${RouteLabel.tls}: ${read}`);
 }

@@ -2,7 +2,6 @@ import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { BackupLabel } from '../../common/pure/labels.ts';
-import type { Op } from '../../proto/gen/changeset.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../homes/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../homes/backups.ts';
@@ -16,6 +15,8 @@ import type { Change } from './submit.ts';
 import { checkBackupLabels } from './validate/backup-labels.ts';
 
 interface BackupAdmission {
+  readonly serviceId: string;
+  readonly spec: ServiceSpec;
   readonly calendar: Calendar;
   readonly role: ApiRole | undefined;
   /** The service that the change updates or rolls back; undefined for a new one. */
@@ -32,15 +33,14 @@ interface BackupAdmission {
 export function withBackups(
   view: StoreView,
   change: Change<readonly string[]>,
-  { calendar, role, before }: BackupAdmission,
+  admission: BackupAdmission,
 ): Change<readonly string[]> {
-  const written = change.ops.map(writtenSpec).find((each) => each !== undefined);
-  const settings = written && backupSettingsOf(written.spec);
-  if (written === undefined || settings === undefined) return change;
-  const { spec } = written;
+  const { calendar, role, spec, before } = admission;
+  const settings = backupSettingsOf(spec);
+  if (settings === undefined) return change;
   const { keep } = settings;
   checkBackupLabels(spec, { calendar, nowMs: view.clusterMs });
-  const names = volumesOf(view, written, before);
+  const names = volumesOf(view, admission);
   const isSameLabel =
     backupLabel(spec, BackupLabel.keep) === backupLabel(before?.current.spec, BackupLabel.keep);
   const known = before && isSameLabel ? boundVolumes(view, before) : [];
@@ -62,27 +62,13 @@ export function withBackups(
   };
 }
 
-interface WrittenSpec {
-  readonly serviceId: string;
-  readonly spec: ServiceSpec;
-}
-
-function writtenSpec({ op }: Op): WrittenSpec | undefined {
-  if (op?.kind === 'put' && op.value.value?.kind === 'serviceSpec')
-    return { serviceId: op.value.key, spec: op.value.value.value };
-  if (op?.kind !== 'create' || op.value.object?.kind !== 'service') return undefined;
-  const { id, spec } = op.value.object.value;
-  return spec && { serviceId: id, spec };
-}
-
 /** Bounds the slots whose volumes a request checks. The others keep their stored retention. */
 const slotsMax = 1000;
 
 /** The volumes at whose home the spec's tasks will run. */
 function volumesOf(
   view: StoreView,
-  { serviceId, spec }: WrittenSpec,
-  before: ServiceRow | undefined,
+  { serviceId, spec, before }: BackupAdmission,
 ): readonly string[] {
   const mode = spec.mode?.mode;
   const replicas = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, slotsMax) : 0;

@@ -8,86 +8,27 @@ import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../orchestrator/update/update-status.ts';
 import { deleteFacetOp, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
-import type { StoreView } from '../store/view.ts';
-import { secretReads } from './secret.ts';
-import { checkRunsAtHome, withVolumeSettings } from './service-volumes.ts';
-import { findService } from './service.ts';
-import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './service-labels.ts';
-import { resolveNetworks } from './service-networks.ts';
-import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
-import { guardRoute, withRoute } from './service-route.ts';
-import type { Change } from './submit.ts';
-import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
-import { checkRunnable } from './validate/runnable.ts';
-import { checkServiceSpec } from './validate/service-spec.ts';
-import { checkServiceUpdate } from './validate/service-update.ts';
 import { putJob, readJob } from '../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
-import { isPushed, withPushedImage } from './service-image.ts';
-import { checkLabels } from './validate/labels.ts';
-import { volumeWarnings } from './validate/volume-labels.ts';
-
-/** A service update request: a new spec, or a rollback to the previous one. */
-export type ServiceUpdate =
-  | { readonly kind: 'spec'; readonly spec: ServiceSpec }
-  | { readonly kind: 'rollback' };
+import type { SpecWrite } from './service.ts';
 
 /**
- * Builds the change for a service update or rollback. Its result is a list of warnings for the
- * user.
- *
- * `version` is the spec version that the client read; only a spec change since then is a conflict.
- * A new spec resets the update status, which resumes a paused update. A spec that does not affect
- * the tasks leaves a running update alone.
+ * Replaces a service's spec. A new spec resets the update status, which resumes a paused update. A
+ * spec that does not affect the tasks leaves a running update alone.
  */
-export function updateServiceChange(
-  view: StoreView,
-  ref: string,
-  version: number,
-  update: ServiceUpdate,
-): Change<readonly string[]> {
-  const row = findService(view, ref);
-  if (row.current.version !== version)
-    throw new ShoalError('outOfSequence', 'update out of sequence');
-  const given = update.kind === 'rollback' ? previousSpec(row) : newSpec(view, row, update.spec);
-  checkRunsAtHome(view, row, given);
-  checkDependencies(view, given, row.current.spec);
-  const networks = resolveNetworks(view, given, row.current.spec);
-  const wanted = networks.spec;
-  checkPortsFree(view, wanted, row.id);
-  const change = { id: row.id, before: row.current.spec, after: wanted };
-  const route = guardRoute(view, change);
+export function updateWrite(row: ServiceRow, spec: ServiceSpec, isRollback: boolean): SpecWrite {
   const facet = { table: Table.services, key: row.id, facet: Facet.spec };
   return {
-    reason: update.kind === 'rollback' ? 'service rollback' : 'service update',
     reads: [
-      readOf(facet, version),
+      readOf(facet, row.current.version),
       readOf(lifecycleOf(row), row.lifecycleVersion),
       ...readJob(row),
-      ...networks.reads,
-      ...secretReads(view, wanted),
-      ...route.reads,
     ],
-    claims: [...portClaims(view, change), ...route.claims],
+    claims: [],
     ops: [
-      putOp(facet, { kind: 'serviceSpec', value: wanted }),
-      ...(update.kind === 'rollback' && row.job === undefined
-        ? [rollbackOp(row)]
-        : statusOps(row, wanted)),
-      ...networks.ops,
-      ...route.ops,
+      putOp(facet, { kind: 'serviceSpec', value: spec }),
+      ...(isRollback && row.job === undefined ? [rollbackOp(row)] : statusOps(row, spec)),
     ],
-    result: [
-      ...serviceLabelWarnings(wanted),
-      ...dormantLabelWarnings(wanted),
-      ...volumeWarnings(wanted),
-    ],
-    needsFreshView:
-      isPushed(wanted) ||
-      publishesPorts(wanted) ||
-      wanted.route !== undefined ||
-      wanted.volumes !== undefined ||
-      hasDependencies(wanted),
   };
 }
 
@@ -100,26 +41,12 @@ export function previousRevision({ previous, lifecycle }: ServiceRow): SpecRevis
   return previous?.version === failedVersion ? undefined : previous;
 }
 
-function previousSpec(row: ServiceRow): ServiceSpec {
+export function previousSpec(row: ServiceRow): ServiceSpec {
   const previous = previousRevision(row);
   if (previous !== undefined) return previous.spec;
   throw new ShoalError('failedPrecondition', 'service does not have a previous spec', {
     fields: { service: row.id },
   });
-}
-
-/**
- * Validates a replacement spec. Nothing is merged from the old one, so the caller must include
- * registry credentials that should stay.
- */
-function newSpec(view: StoreView, row: ServiceRow, spec: ServiceSpec): ServiceSpec {
-  checkServiceSpec(spec, row.current.spec);
-  checkLabels(spec, { level: view.level, current: row.current.spec });
-  checkServiceUpdate(row.current.spec, spec);
-  checkRunnable(view, spec, row.current.spec);
-  const pinned = withPushedImage(view, spec);
-  const routed = withRoute(view, withHostOptions(pinned, row.current.spec), row.current.spec);
-  return withVolumeSettings(view, routed, row);
 }
 
 function lifecycleOf(row: ServiceRow): {

@@ -4,27 +4,14 @@ import type { ServiceId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { localMountsOf } from '../homes/mounts.ts';
 import { reasonWith } from '../plan/timeline/reasons.ts';
-import { hasFeature } from '../store/levels.ts';
 import { createOp, deleteOp, giveBack, readOf, take, type FacetKey } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { jobAfterDeploy } from './job.ts';
 import { lookUp } from './lookup.ts';
-import { withHostOptions } from './service-labels.ts';
-import { resolveNetworks } from './service-networks.ts';
-import { secretReads } from './secret.ts';
-import { checkPortsFree, portClaims, publishesPorts } from './service-ports.ts';
-import { guardRoute, withRoute } from './service-route.ts';
-import { withVolumeSettings } from './service-volumes.ts';
 import type { Change } from './submit.ts';
-import { checkDependencies, hasDependencies } from './validate/dependencies.ts';
-import { checkRunnable } from './validate/runnable.ts';
-import { checkServiceSpec } from './validate/service-spec.ts';
-import { isPushed, withPushedImage } from './service-image.ts';
-import { checkLabels } from './validate/labels.ts';
 
 /** Claim space for service names, which are unique ignoring case. */
 const nameSpace = 'service-name';
@@ -55,47 +42,23 @@ export function findService(view: StoreView, ref: string): ServiceRow {
   );
 }
 
-export function createServiceChange(
-  view: StoreView,
-  id: ServiceId,
-  given: ServiceSpec,
-): Change<string> {
-  checkServiceSpec(given);
-  checkRunnable(view, given);
-  checkDependencies(view, given);
-  checkLabels(given, { level: view.level });
-  const { spec, reads: networkReads } = resolveNetworks(
-    view,
-    withVolumeSettings(view, withRoute(view, withHostOptions(withPushedImage(view, given)))),
-  );
+/** The part of a change that stores a service's spec. */
+export type SpecWrite = Pick<Change<void>, 'reads' | 'claims' | 'ops'>;
+
+/** Creates a service and claims its name. @throws ShoalError `nameConflict` */
+export function createWrite(view: StoreView, id: ServiceId, spec: ServiceSpec): SpecWrite {
   const taken = serviceNamed(view, spec.name);
   if (taken !== undefined) {
     throw new ShoalError('nameConflict', 'service name is taken', {
       fields: { kind: 'service', name: spec.name, id: taken.id },
     });
   }
-  checkPortsFree(view, spec, id);
-  const change = { id, before: undefined, after: spec };
-  const route = guardRoute(view, change);
   return {
-    reason: 'service create',
-    reads: [...networkReads, ...secretReads(view, spec), ...route.reads],
-    claims: [
-      take(nameSpace, spec.name.toLowerCase(), id),
-      ...portClaims(view, change),
-      ...route.claims,
-    ],
+    reads: [],
+    claims: [take(nameSpace, spec.name.toLowerCase(), id)],
     ops: [
       createOp({ kind: 'service', value: newService({ id, spec, job: jobAfterDeploy(spec) }) }),
-      ...route.ops,
     ],
-    result: id,
-    needsFreshView:
-      isPushed(spec) ||
-      (!hasFeature(view, 'volumes') && localMountsOf(spec).length > 0) ||
-      publishesPorts(spec) ||
-      spec.route !== undefined ||
-      hasDependencies(spec),
   };
 }
 

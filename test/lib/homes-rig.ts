@@ -1,6 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
-import { createServiceChange, removeServiceChange } from '../../manager/controlapi/service.ts';
-import { updateServiceChange } from '../../manager/controlapi/service-update.ts';
+import { removeServiceChange } from '../../manager/controlapi/service.ts';
 import { standardDeciders } from '../../manager/deciders.ts';
 import { failOperation, putOperation, setHome } from '../../manager/homes/changes.ts';
 import { copyOn } from '../../manager/homes/copies.ts';
@@ -30,6 +29,7 @@ import {
   newServiceSpec,
   newTaskSpec,
 } from '../../proto/gen/specs.ts';
+import { admit } from './admission.ts';
 import { DeciderRig } from './decider-rig.ts';
 
 /** Builds a spec. A mount is `NAME`, `NAME:ro` or `/HOST/PATH`. */
@@ -89,7 +89,7 @@ export class HomesRig extends DeciderRig {
   create(name, options) {
     this.#count += 1;
     const id = asId(`${name}${this.#count}`);
-    this.fixture.change(createServiceChange(this.view, id, volumeSpec(name, options)));
+    this.fixture.change(admit(this.view, { kind: 'create', id, spec: volumeSpec(name, options) }));
     this.run();
   }
 
@@ -102,8 +102,13 @@ export class HomesRig extends DeciderRig {
   /** Updates a service through the control API's checks, and returns the warnings. */
   change(name, options) {
     const { id, current } = this.serviceNamed(name);
-    const update = { kind: 'spec', spec: volumeSpec(name, options) };
-    const change = updateServiceChange(this.view, id, current.version, update);
+    const update = {
+      kind: 'update',
+      ref: id,
+      version: current.version,
+      spec: volumeSpec(name, options),
+    };
+    const change = admit(this.view, update);
     this.fixture.change(change);
     this.run();
     return change.result;
@@ -111,7 +116,7 @@ export class HomesRig extends DeciderRig {
 
   rollBack(name) {
     const { id, current } = this.serviceNamed(name);
-    this.fixture.change(updateServiceChange(this.view, id, current.version, { kind: 'rollback' }));
+    this.fixture.change(admit(this.view, { kind: 'rollback', ref: id, version: current.version }));
     this.run();
   }
 

@@ -1,7 +1,10 @@
-/** Shows that docs/labels.md matches the label registry; `vitest -u` rewrites the page. */
+/** Shows that the label registry matches admission and docs/labels.md; `vitest --update` rewrites the page. */
 import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
+import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { featureLevel } from '../../../../manager/store/levels.ts';
+import { admit } from '../../../lib/admission.ts';
+import { HomesRig, volumeSpec } from '../../../lib/homes-rig.ts';
 
 const introduction = `# Labels
 
@@ -33,4 +36,28 @@ test('docs/labels.md describes every label', async () => {
   const page = introduction + knownLabels.map(renderRow).join('');
   const file = new URL('../../../../docs/labels.md', import.meta.url);
   await expect(page).toMatchFileSnapshot(file.pathname);
+});
+
+test.each([
+  ['shoal.lb.mode', 'proxy'],
+  ['shoal.drain', 'stop-first'],
+  ['shoal.volumes', 'shared'],
+  ['shoal.backup.keep', '7'],
+  ['shoal.container.shm-size', '1g'],
+])('%s=%s can be planned, and has the described effect on tasks', (name, value) => {
+  const rig = new HomesRig();
+  rig.create('db');
+  const before = rig.serviceNamed('db');
+  const taskIds = () => rig.view.tasksOfService(before.id).map(({ id }) => id);
+  const [first] = taskIds();
+  const options = { labels: { [name]: value } };
+  const request = { kind: 'update', ref: 'db', version: before.current.version };
+  const plan = admit(rig.view, { ...request, spec: volumeSpec('db', options) });
+  expect(rig.serviceNamed('db')).toBe(before);
+
+  expect(rig.change('db', options)).toEqual(plan.result);
+  expect(rig.serviceNamed('db').current.spec).toEqual(plan.spec);
+  const { capability = [], replacesTasks } = knownLabels.find((label) => label.name === name);
+  expect(neededCapabilities(rig.view, plan.spec)).toEqual([capability, 'labels'].flat());
+  expect(taskIds().some((id) => id !== first)).toBe(replacesTasks === 'yes');
 });

@@ -9,8 +9,6 @@ import {
   createNetworkChange,
   removeNetworkChange,
 } from '../../../../manager/controlapi/network.ts';
-import { updateServiceChange } from '../../../../manager/controlapi/service-update.ts';
-import { createServiceChange } from '../../../../manager/controlapi/service.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import type { Decider } from '../../../../manager/store/decider.ts';
@@ -36,6 +34,7 @@ import {
   newPortConfig,
   type NetworkSpec,
 } from '../../../../proto/gen/specs.ts';
+import { admit } from '../../../lib/admission.ts';
 import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
 import { putValue } from '../../../lib/store-fixture.ts';
 
@@ -306,8 +305,8 @@ describe('removing a network', () => {
       const version = view().services()[0]?.current.version ?? 0;
       const join =
         verb === 'create'
-          ? createServiceChange(view(), asId<'service'>('new'), wanted)
-          : updateServiceChange(view(), 'web', version, { kind: 'spec', spec: wanted });
+          ? admit(view(), { kind: 'create', id: 'new', spec: wanted })
+          : admit(view(), { kind: 'update', ref: 'web', version, spec: wanted });
       const remove = removeNetworkChange(view(), name);
       rig.proposer.fixture.change(isRemovalFirst ? remove : join);
       expect(isRefused(isRemovalFirst ? join : remove)).toBe(true);

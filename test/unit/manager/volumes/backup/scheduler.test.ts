@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { volumeSamples } from '../../../../../manager/cluster/volume-samples.ts';
-import { createServiceChange } from '../../../../../manager/controlapi/service.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { admit } from '../../../../lib/admission.ts';
 import { admin, BackupsRig, operator } from '../../../../lib/backups-rig.ts';
 import { volumeSpec } from '../../../../lib/homes-rig.ts';
 
@@ -245,7 +245,9 @@ describe('the retention', () => {
     await rig.backUp();
     rig.remove('db');
     const spec = volumeSpec('db', { labels: { 'shoal.backup.keep': '1' } });
-    rig.fixture.change(createServiceChange(rig.view, 'unchecked', spec));
+    const change = admit(rig.view, { kind: 'create', id: 'unchecked', spec });
+    // Only the service is created: the other operations would lower the stored retention.
+    rig.fixture.change({ ...change, ops: change.ops.slice(0, 1) });
     await rig.deploy({ keep: '1' }, { image: 'db:2' });
     expect(await applied(rig)).toBe(7);
   });
