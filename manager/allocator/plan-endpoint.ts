@@ -2,7 +2,7 @@ import { newServiceEndpoint, type ServiceEndpoint } from '../../proto/gen/object
 import { EndpointMode, type PortConfig } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { giveBack, take, withUnknown } from '../store/ops.ts';
-import { routeClaims } from '../store/routes.ts';
+import { routeClaims } from '../specs/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressKey, type AddressPool, type NetworkAddress } from './address-pool.ts';

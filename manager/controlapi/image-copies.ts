@@ -8,7 +8,7 @@ import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Platform } from '../../proto/gen/specs.ts';
-import { normaliseArchitecture } from '../store/architecture.ts';
+import { normaliseArchitecture } from '../specs/architecture.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { holderOf } from './pushed-image.ts';
 

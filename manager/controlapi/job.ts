@@ -4,7 +4,7 @@ import { JobTrigger, newServiceJob, type ServiceJob } from '../../proto/gen/obje
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from '../orchestrator/job/runs.ts';
 import { readServiceSpec } from '../orchestrator/slot/drafts.ts';
-import { cronOf, isScheduled } from '../store/cron-labels.ts';
+import { cronOf, isScheduled } from '../specs/cron-labels.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { Change } from './submit.ts';

@@ -13,7 +13,7 @@ import { internalCaId, stateOf } from '../https/records.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
 import { hasFeature } from '../store/levels.ts';
 import { putOp } from '../store/ops.ts';
-import { routeSettingsOf, withDefaultPorts } from '../store/routes.ts';
+import { routeSettingsOf, withDefaultPorts } from '../specs/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { requireCluster } from './cluster.ts';

@@ -10,7 +10,7 @@ import { ingressNetwork } from '../allocator/attachments.ts';
 import { portSpace } from '../allocator/spaces.ts';
 import { hasFeature } from '../store/levels.ts';
 import { giveBack, readOf, take } from '../store/ops.ts';
-import { portsOfRoute, routeSettingsOf } from '../store/routes.ts';
+import { portsOfRoute, routeSettingsOf } from '../specs/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { touchNetwork } from './service-networks.ts';

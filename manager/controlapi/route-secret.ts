@@ -3,7 +3,7 @@ import { labelError, RouteLabel } from '../../common/pure/labels.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../https/secret-certificate.ts';
-import { hasSameRouteLabels } from '../store/route-labels.ts';
+import { hasSameRouteLabels } from '../specs/route-labels.ts';
 import type { StoreView } from '../store/view.ts';
 
 /**

@@ -4,8 +4,8 @@ import { RouteTls, type HttpRoute, type RouteSettings } from '../../proto/gen/sp
 import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../proto/http/routes.ts';
 import { endpointSetOf } from '../dispatcher/endpoint-set.ts';
 import { certificateProblems } from '../https/status.ts';
-import { tlsLabelValue } from '../store/route-labels.ts';
-import { routeOwner } from '../store/routes.ts';
+import { tlsLabelValue } from '../specs/route-labels.ts';
+import { routeOwner } from '../specs/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 

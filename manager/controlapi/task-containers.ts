@@ -5,7 +5,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { NodeState, TaskState, taskStateName } from '../../proto/gen/objects.ts';
 import { nodeNameOf, taskName as shortName } from '../plan/names.ts';
 import { accessReason } from '../plan/timeline/reasons.ts';
-import { shownSlot } from '../store/job.ts';
+import { shownSlot } from '../specs/job.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { serviceNamed } from './service.ts';

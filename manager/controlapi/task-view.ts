@@ -4,10 +4,11 @@ import type { TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
 import { newTaskSpec } from '../../proto/gen/specs.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { shownError } from '../orchestrator/slot/hold-reason.ts';
+import { shownDesiredState, shownSlot } from '../specs/job.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { taskState } from '../store/task-state.ts';
-import { isJobSpec, shownDesiredState, shownSlot } from '../store/job.ts';
+import { isJobSpec } from '../store/job.ts';
 
 /** A task as the API shows it. */
 export function taskView(task: TaskRow, view: StoreView): TaskView {

@@ -3,13 +3,13 @@ import { asId, type ServiceId } from '../../common/pure/ids.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import { TaskState, taskStateName } from '../../proto/gen/objects.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
+import { latestRun, shownDesiredState, shownSlot } from '../specs/job.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from './filters.ts';
 import { lookUp } from './lookup.ts';
 import { findNode } from './node.ts';
 import { findService } from './service.ts';
-import { latestRun, shownDesiredState, shownSlot } from '../store/job.ts';
 
 /**
  * Returns swarm mode's task name: `web.1.<task id>` for a replica, `web.<node id>.<task id>` for a

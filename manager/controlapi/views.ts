@@ -10,8 +10,8 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from './node-status.ts';
 import { previousRevision } from './service-update.ts';
-import { cronOf } from '../store/cron-labels.ts';
-import { latestRun } from '../store/job.ts';
+import { cronOf } from '../specs/cron-labels.ts';
+import { latestRun } from '../specs/job.ts';
 import { isLive } from '../store/task-state.ts';
 
 export function clusterView(row: ClusterRow): ClusterView {

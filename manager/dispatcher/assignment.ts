@@ -6,10 +6,10 @@ import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { networkWithId } from '../allocator/predefined-networks.ts';
 import { boundUses } from '../homes/mounts.ts';
 import { volumeRow } from '../homes/users.ts';
+import { shownSlot } from '../specs/job.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { shownSlot } from '../store/job.ts';
 import { withLogin } from './task-login.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { Table } from '../../proto/gen/objects.ts';
-import { isSameBalancing } from '../store/balancing-labels.ts';
+import { isSameBalancing } from '../specs/balancing-labels.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { servesTraffic } from './endpoint-set.ts';

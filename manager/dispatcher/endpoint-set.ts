@@ -4,8 +4,8 @@ import { TaskState } from '../../proto/gen/objects.ts';
 import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NetworkId, ServiceId } from '../../common/pure/ids.ts';
-import { balancingOf } from '../store/balancing-labels.ts';
-import { servedRoute } from '../store/routes.ts';
+import { balancingOf } from '../specs/balancing-labels.ts';
+import { servedRoute } from '../specs/routes.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 

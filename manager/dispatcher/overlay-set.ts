@@ -2,13 +2,13 @@ import { asId, type ServiceId } from '../../common/pure/ids.ts';
 import { newEndpointSet, newNetworkMember, newServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import { EndpointMode } from '../../proto/gen/specs.ts';
-import { balancingOf } from '../store/balancing-labels.ts';
+import { balancingOf } from '../specs/balancing-labels.ts';
+import { shownSlot } from '../specs/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
-import { shownSlot } from '../store/job.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the

@@ -9,7 +9,7 @@ import {
   newRouteSettings,
   type RouteSettings,
 } from '../../proto/gen/specs.ts';
-import { routeSettingsOf } from '../store/routes.ts';
+import { routeSettingsOf } from '../specs/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';

@@ -1,7 +1,7 @@
 import { asId } from '../../common/pure/ids.ts';
 import { Table } from '../../proto/gen/objects.ts';
+import { shownSlot } from '../specs/job.ts';
 import { mountsKey } from '../store/buckets.ts';
-import { shownSlot } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';

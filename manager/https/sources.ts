@@ -1,7 +1,7 @@
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import { servedRoute } from '../store/routes.ts';
+import { servedRoute } from '../specs/routes.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** Where the certificate of a host comes from. */

@@ -20,7 +20,7 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
-import { dependentsAffectedBy, placementHold } from '../store/dependencies.ts';
+import { dependentsAffectedBy, placementHold } from '../specs/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import { hasFeature } from '../store/levels.ts';

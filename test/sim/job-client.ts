@@ -1,5 +1,6 @@
 import type { Random } from '../../common/pure/random.ts';
-import { isActiveRun, latestRun } from '../../manager/store/job.ts';
+import { latestRun } from '../../manager/specs/job.ts';
+import { isActiveRun } from '../../manager/store/job.ts';
 import type { ServiceRow } from '../../manager/store/rows.ts';
 import { HttpClient } from './http-client.ts';
 import { oneOf } from './options.ts';

@@ -42,13 +42,8 @@ function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
 const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const managerPure = [
-  'manager/store',
-  'manager/homes',
-  'manager/liveness',
-  ...deciders,
-  'manager/plan',
-];
+const model = ['manager/store', 'manager/specs', 'manager/homes'];
+const managerPure = [...model, 'manager/liveness', ...deciders, 'manager/plan'];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -139,9 +134,10 @@ function manager(): Folder[] {
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
     folder('pure', 'manager/liveness', shapes),
-    folder('pure', 'manager/homes', [...shapes, 'manager/store']),
-    ...deciders.map((path) => folder('pure', path, [...shapes, 'manager/store', 'manager/homes'])),
-    folder('pure', 'manager/plan', [...shapes, 'manager/store', 'manager/homes', ...deciders], {
+    folder('pure', 'manager/specs', [...shapes, 'manager/store']),
+    folder('pure', 'manager/homes', [...shapes, 'manager/store', 'manager/specs']),
+    ...deciders.map((path) => folder('pure', path, [...shapes, ...model])),
+    folder('pure', 'manager/plan', [...shapes, ...model, ...deciders], {
       packages: ['microdiff'],
     }),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),

@@ -9,9 +9,9 @@ import {
   serviceLabels,
 } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { balancingOf, isSameBalancing } from '../../store/balancing-labels.ts';
+import { balancingOf, isSameBalancing } from '../../specs/balancing-labels.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { asksToRebalance } from '../../store/move-labels.ts';
+import { asksToRebalance } from '../../specs/move-labels.ts';
 
 /**
  * Validates the labels that have no parser of their own. An unchanged label passes, because an

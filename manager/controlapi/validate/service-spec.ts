@@ -18,7 +18,7 @@ import type {
   TaskSpec,
   UpdateConfig,
 } from '../../../proto/gen/specs.ts';
-import { parseConstraint } from '../../store/constraint.ts';
+import { parseConstraint } from '../../specs/constraint.ts';
 import { checkContainerOptions } from './container-options.ts';
 import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';

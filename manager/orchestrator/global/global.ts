@@ -8,7 +8,7 @@ import {
   type Decider,
   type Decision,
 } from '../../store/decider.ts';
-import { nodeMatcher } from '../../store/constraint.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow } from '../../store/rows.ts';

@@ -1,6 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, Table, type ServiceJob } from '../../../proto/gen/objects.ts';
-import { cronOf, isScheduled, type Overlap } from '../../store/cron-labels.ts';
+import { cronOf, isScheduled, type Overlap } from '../../specs/cron-labels.ts';
 import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { isActiveRun } from '../../store/job.ts';

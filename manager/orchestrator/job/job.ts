@@ -7,7 +7,8 @@ import {
   type JobRun,
   type ServiceJob,
 } from '../../../proto/gen/objects.ts';
-import { isScheduled } from '../../store/cron-labels.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { latestRun } from '../../specs/job.ts';
 import {
   noDecision,
   placeholderId,
@@ -17,7 +18,7 @@ import {
   type Decision,
 } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
-import { isActiveRun, isJobSpec, latestRun } from '../../store/job.ts';
+import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';

@@ -1,6 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { ReplicatedJobMode } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../store/constraint.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -11,7 +11,7 @@ import { isExclusive } from '../../homes/mounts.ts';
 import { tieOf } from '../../homes/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { asksToStopFirst } from '../../store/move-labels.ts';
+import { asksToStopFirst } from '../../specs/move-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeLoss } from '../restart/node-health.ts';

@@ -10,9 +10,9 @@ import {
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
 import { tieOf } from '../../homes/tie.ts';
-import { nodeMatcher } from '../../store/constraint.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
+import { isSameContainer } from '../../specs/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
-import { isSameContainer } from '../../store/shared-task.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from './described.ts';
 

@@ -1,7 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { volumeHoldOf } from '../../homes/gate.ts';
 import { holdText } from '../../homes/holds.ts';
-import { placementHold } from '../../store/dependencies.ts';
+import { placementHold } from '../../specs/dependencies.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,5 +1,5 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
-import type { Hold } from '../../store/dependencies.ts';
+import type { Hold } from '../../specs/dependencies.ts';
 
 const heldPattern = /^(?:update|rollback) waiting for /;
 

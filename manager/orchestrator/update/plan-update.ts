@@ -2,7 +2,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import { updateHold, type Hold } from '../../store/dependencies.ts';
+import { updateHold, type Hold } from '../../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';

@@ -10,7 +10,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import { dependentsAffectedBy } from '../../store/dependencies.ts';
+import { dependentsAffectedBy } from '../../specs/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';

@@ -5,8 +5,9 @@ import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/expla
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
-import { placementHold } from '../../store/dependencies.ts';
-import { isJobSpec, latestRun } from '../../store/job.ts';
+import { placementHold } from '../../specs/dependencies.ts';
+import { latestRun } from '../../specs/job.ts';
+import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -6,7 +6,7 @@ import { holdText } from '../../homes/holds.ts';
 import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
-import type { Hold } from '../../store/dependencies.ts';
+import type { Hold } from '../../specs/dependencies.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,5 +1,5 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
-import { nodeMatcher } from '../../../manager/store/constraint.ts';
+import { nodeMatcher } from '../../../manager/specs/constraint.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';

@@ -4,7 +4,7 @@ import { serviceNamed } from '../../../manager/controlapi/service.ts';
 import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
-import { nodeMatcher } from '../../../manager/store/constraint.ts';
+import { nodeMatcher } from '../../../manager/specs/constraint.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';

@@ -8,7 +8,7 @@ import { updateClusterChange } from '../../../../manager/controlapi/cluster.ts';
 import { RouteControl } from '../../../../manager/controlapi/route-control.ts';
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
-import { servedRoute } from '../../../../manager/store/routes.ts';
+import { servedRoute } from '../../../../manager/specs/routes.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newNodeRouteReport } from '../../../../proto/gen/routes.ts';
 import * as specs from '../../../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseRouteLabels, tlsLabelValue } from '../../../../manager/store/route-labels.ts';
+import { parseRouteLabels, tlsLabelValue } from '../../../../manager/specs/route-labels.ts';
 import { newHttpRoute, RouteTls } from '../../../../proto/gen/specs.ts';
 
 function parse(labels: Record<string, string>) {

@@ -1,7 +1,7 @@
 import { parseCidr, parseIpv4, subnetContains } from '../../common/pure/ipv4.ts';
 import { nodeRoleName } from '../../proto/gen/specs.ts';
 import { normaliseArchitecture } from './architecture.ts';
-import type { NodeRow } from './rows.ts';
+import type { NodeRow } from '../store/rows.ts';
 
 /** A placement constraint such as `node.labels.zone==eu`. */
 export interface Constraint {

@@ -5,7 +5,7 @@ import {
   matchesAll,
   parseConstraint,
   type Constraint,
-} from '../../../../manager/store/constraint.ts';
+} from '../../../../manager/specs/constraint.ts';
 import type { NodeRow } from '../../../../manager/store/rows.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { newNodeLifecycle } from '../../../../proto/gen/objects.ts';

@@ -5,9 +5,9 @@ import {
   type RouteSettings,
 } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
-import { giveBack, take } from './ops.ts';
-import type { ServiceRow } from './rows.ts';
-import type { StoreView } from './view.ts';
+import { giveBack, take } from '../store/ops.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
 
 /** Claim space of a host with a path prefix, such as `shop.example.com/api`. Services own them. */
 const routeSpace = 'route';

@@ -6,13 +6,19 @@ import {
   TaskState,
   UpdateState,
 } from '../../proto/gen/objects.ts';
-import { dependenciesOf, dependentsKey, stackLabel, type Dependency } from './dependency-label.ts';
-import type { StoreEvent } from './events.ts';
-import { hasJobCompleted, isJobSpec, latestRun } from './job.ts';
-import type { ServiceRow, TaskRow } from './rows.ts';
-import { isSameContainer } from './shared-task.ts';
-import { isPlaced } from './task-state.ts';
-import type { StoreView } from './view.ts';
+import {
+  dependenciesOf,
+  dependentsKey,
+  stackLabel,
+  type Dependency,
+} from '../store/dependency-label.ts';
+import type { StoreEvent } from '../store/events.ts';
+import { isJobSpec } from '../store/job.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { hasJobCompleted, latestRun } from './job.ts';
+import { isSameContainer } from './same-container.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {

@@ -1,7 +1,7 @@
 import type { Schedule } from '../../common/pure/calendar.ts';
 import { CronLabel, isAllowedWord } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { isJobSpec } from './job.ts';
+import { isJobSpec } from '../store/job.ts';
 
 /** What happens when a run is due while an earlier one is active. */
 export type Overlap = 'skip' | 'replace' | 'allow';
