@@ -6,7 +6,7 @@ import { describe } from 'vitest';
 import { testFixedSeeds } from './seed-tests.ts';
 
 /** These seeds give short simulations that together reach each listed rare event several times. */
-const seeds = [271, 326, 823];
+const seeds = [61, 271, 326, 823];
 
 const rareThings = [
   'drain: the replacement ran first',
