@@ -12,7 +12,7 @@ export interface LabelDescription {
 }
 
 /** The labels of one feature. */
-export interface LabelGroup<Feature extends string = string> {
+interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
   /** The page of the manual that explains the labels. */
   readonly page: string;
   /** The key in `featureLevel` of the cluster level that the labels need. */
@@ -127,30 +127,21 @@ const groups = {
     feature: 'containerOptions',
     on: 'service or container',
     capability: 'container-options',
+    replacesTasks: 'yes',
     hasParser: true,
     labels: {
       privileged: {
         name: 'shoal.container.privileged',
         values: ['true', 'false'],
         default: 'false',
-        replacesTasks: 'yes',
       },
       devices: {
         name: 'shoal.container.devices',
         values: 'a comma-separated list of /HOST-PATH[:/CONTAINER-PATH][:rwm] or CDI names',
-        replacesTasks: 'yes',
       },
-      gpus: {
-        name: 'shoal.container.gpus',
-        values: 'all, a count, or device=ID[,ID...]',
-        replacesTasks: 'yes',
-      },
-      shmSize: {
-        name: 'shoal.container.shm-size',
-        values: 'a size above 0, such as 256m',
-        replacesTasks: 'yes',
-      },
-      pid: { name: 'shoal.container.pid', values: ['host'], replacesTasks: 'yes' },
+      gpus: { name: 'shoal.container.gpus', values: 'all, a count, or device=ID[,ID...]' },
+      shmSize: { name: 'shoal.container.shm-size', values: 'a size above 0, such as 256m' },
+      pid: { name: 'shoal.container.pid', values: ['host'] },
     },
   },
   node: {
