@@ -37,6 +37,7 @@ test.each([
       'node',
       'rebalance',
       'network',
+      'volume',
       'route',
       'secret',
       'config',

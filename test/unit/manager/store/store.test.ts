@@ -417,7 +417,7 @@ describe('terms and levels', () => {
       },
     ],
     ['a table', { ops: [deleteOp(99 as Table, 'x')] }],
-    ['a bucket', { reads: [readBucket('volume/x', 0)] }],
+    ['a bucket', { reads: [readBucket('hologram/x', 0)] }],
     [
       'a level of the cluster',
       {
