@@ -151,5 +151,6 @@ test('--json prints lists as the daemon gave them', async () => {
     Nodes: [],
     Services: [service],
     Tasks: [taskJson({ id: 't1' })],
+    VolumeProblems: [],
   });
 });
