@@ -1,8 +1,8 @@
 import { asId } from '../../common/pure/ids.ts';
 import { MoveState, TaskState, taskStateName, type PlannedMove } from '../../proto/gen/objects.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../proto/http/moves.ts';
+import { isDown } from '../homes/copies.ts';
 import { whyStopsFirst } from '../orchestrator/move/drain-order.ts';
-import { isSilent } from '../orchestrator/restart/node-health.ts';
 import { isWanted, slotIdOf, slotIn } from '../orchestrator/slot/slot.ts';
 import type { RebalancePlan } from '../plan/rebalance-plan.ts';
 import { compareText } from '../store/order.ts';
@@ -94,7 +94,7 @@ function replacementOf(view: StoreView, task: TaskRow): DrainedTask['Replacement
 function stateOf(task: TaskRow, node: NodeRow): DrainedTask['State'] {
   if (isWanted(task)) return 'active';
   if (isTerminal(task)) return 'stopped';
-  return isSilent(node) ? 'unknown' : 'stopping';
+  return isDown(node) ? 'unknown' : 'stopping';
 }
 
 function nodeName(view: StoreView, nodeId: string): string {

@@ -35,7 +35,7 @@ export function isReporting(node: NodeRow | undefined): node is NodeRow {
   );
 }
 
-/** True when the node is down or was removed. */
+/** True when the node is down or was removed, so its tasks can neither be stopped nor report their state. */
 export function isDown(node: NodeRow | undefined): boolean {
   return node === undefined || node.status.state === NodeState.nodeDown;
 }

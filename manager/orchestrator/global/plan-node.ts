@@ -1,9 +1,9 @@
 import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { isDown } from '../../homes/copies.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isSilent } from '../restart/node-health.ts';
 import { isStillStopping } from '../restart/plan-restart.ts';
 import { shouldRestart } from '../restart/policy.ts';
 import { isDescribed } from '../slot/described.ts';
@@ -61,7 +61,7 @@ function stop(tasks: readonly TaskRow[], to: StopStep['to']): NodeStep {
 }
 
 function mayKeep(node: NodeRow): boolean {
-  return !isSilent(node) && node.spec.availability !== NodeAvailability.drain;
+  return !isDown(node) && node.spec.availability !== NodeAvailability.drain;
 }
 
 function mayTake(node: NodeRow): boolean {

@@ -1,8 +1,8 @@
 import type { Read } from '../../../proto/gen/changeset.ts';
-import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { isDown } from '../../homes/copies.ts';
 import { tieOf } from '../../homes/tie.ts';
-import type { NodeRow, TaskRow } from '../../store/rows.ts';
+import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readNode } from '../slot/drafts.ts';
@@ -22,19 +22,11 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   const tie = tieOf(view, task);
   if (tie === 'displaced') return 'volume';
   if (tie === 'anchored') return undefined;
-  if (isSilent(node)) return tie === 'free' ? 'down' : undefined;
+  if (isDown(node)) return tie === 'free' ? 'down' : undefined;
   if (node.spec.availability === NodeAvailability.drain) return 'drained';
   const current = tie === 'stranded' ? view.service(task.serviceId)?.current : undefined;
   if (current !== undefined && isExcludedBy(current, node)) return 'unfit';
   return isUnfit(view, task, node) ? 'unfit' : undefined;
-}
-
-/**
- * True when the node is down or removed, so its tasks can neither be stopped nor report their
- * state.
- */
-export function isSilent(node: NodeRow | undefined): boolean {
-  return node === undefined || node.status.state === NodeState.nodeDown;
 }
 
 /**
@@ -47,6 +39,6 @@ export function readSilence(view: StoreView, others: readonly TaskRow[]): readon
   const nodeIds = new Set(running.map(({ nodeId }) => nodeId));
   return [...nodeIds]
     .map((id) => ({ id, node: view.node(id) }))
-    .filter(({ node }) => isSilent(node))
+    .filter(({ node }) => isDown(node))
     .flatMap(({ id, node }) => readNode(id, node));
 }

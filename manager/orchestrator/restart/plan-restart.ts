@@ -1,5 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { isDown } from '../../homes/copies.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
@@ -10,7 +11,7 @@ import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { isSilent, nodeLoss, type NodeLoss } from './node-health.ts';
+import { nodeLoss, type NodeLoss } from './node-health.ts';
 import { shouldRestart } from './policy.ts';
 
 /**
@@ -134,7 +135,7 @@ export function isStillStopping(view: StoreView, task: TaskRow): boolean {
 
 /** True when the task may still be running on a node that can report when it has stopped. */
 export function mustStop(view: StoreView, task: TaskRow): boolean {
-  return !isTerminal(task) && isPlaced(task) && !isSilent(view.node(task.nodeId));
+  return !isTerminal(task) && isPlaced(task) && !isDown(view.node(task.nodeId));
 }
 
 function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartStep[] {
@@ -184,7 +185,7 @@ function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): bo
 function canHold(view: StoreView, slot: Slot): boolean {
   if (slot.nodeId === '') return true;
   const node = view.node(slot.nodeId);
-  return !isSilent(node) && node?.spec.availability !== NodeAvailability.drain;
+  return !isDown(node) && node?.spec.availability !== NodeAvailability.drain;
 }
 
 /**
