@@ -13,7 +13,7 @@ import {
   orMove,
   type VolumeHold,
 } from '../../homes/holds.ts';
-import { isBound, needsHome } from '../../homes/mounts.ts';
+import { firstSlotOf, isBound, needsHome, usesOfTask } from '../../homes/mounts.ts';
 import { describeVolume, labelledPolicy, policyLabel, policyOf } from '../../homes/policy.ts';
 import {
   servicesWithMounts,
@@ -24,7 +24,7 @@ import {
 } from '../../homes/users.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { isLive, isUnplaced, taskError } from '../../store/task-state.ts';
+import { isLive, isPlaced, isUnplaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
 
@@ -65,7 +65,29 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
   return [
     ...homeless.flatMap(({ name }) => ofHold(adoptionHold(name, adoptionOf(view, name)))),
     ...tasks.flatMap((task) => ofHold(volumeHoldOf(view, task) ?? refusedAtHome(view, task))),
+    ...tasks.filter(isPlaced).flatMap((task) => besideHome(view, service, task)),
   ];
+}
+
+/**
+ * A replica that is `per-node` only by default, and writes to a volume that has a home. Of a service
+ * that was scaled up from one replica, only a second writer at the home counts.
+ */
+function besideHome(view: StoreView, { current }: ServiceRow, task: TaskRow): readonly Finding[] {
+  const { spec } = current;
+  if (labelledPolicy(spec) !== undefined || spec.mode?.mode?.kind !== 'replicated') return [];
+  if (spec.mode.mode.value.replicas < 2) return [];
+  const isScaledUp = firstSlotOf(spec) !== undefined;
+  return usesOfTask(view, task).flatMap((use) => {
+    const row = isBound(use) || use.isReadOnly ? undefined : volumeRow(view, use.name);
+    if (row === undefined || isScaledUp !== (row.home.nodeId === task.nodeId)) return [];
+    const [volume, home] = [describeVolume(row.id), homeName(view, row)];
+    const Message = isScaledUp
+      ? `several replicas of service ${spec.name} write to ${volume} on ${home}`
+      : `replicas of service ${spec.name} write to other copies of ${volume} than its home ${home}`;
+    const Remedy = `scale the service to 1, or set its label ${policyLabel} to shared or per-node if this is safe`;
+    return [{ Kind: 'unprotected', Volume: row.id, Message, Remedy }];
+  });
 }
 
 function ofHold(hold: VolumeHold | undefined): readonly Finding[] {

@@ -242,6 +242,32 @@ describe('policies', () => {
     expect(rig.error('db')).toMatch(/which is paused/);
   });
 
+  test('a second writer at the home is a problem until a label allows it', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.change('db', { replicas: 2 });
+    expect(rig.problems()).toEqual([]);
+    for (const id of ['n2', 'n3']) rig.nodeSpec(id, drain);
+    rig.run(10_000);
+    expect(rig.running('db')).toEqual(['1@n1', '2@n1']);
+    expect(rig.problems()).toMatchObject([
+      { Kind: 'diverged', Message: expect.stringContaining('copy on n2') },
+      { Kind: 'unprotected', Message: 'several replicas of service db write to volume data on n1' },
+    ]);
+    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
+    expect(kinds(rig)).not.toContain('unprotected');
+  });
+
+  test('a service that is created again with several replicas is a problem off its home', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.remove('db');
+    rig.create('db', { replicas: 3 });
+    expect(rig.problems()).toMatchObject([
+      { Kind: 'unprotected', Message: expect.stringMatching(/other copies .* its home n1$/) },
+    ]);
+  });
+
   test('the label shared gathers scaled replicas at the home', () => {
     const rig = new HomesRig();
     rig.create('db');
