@@ -1,4 +1,4 @@
-/** A metric's name, as listed in docs/metrics.md, and its help text. */
+/** A metric's name, as listed in docs/reference/metrics.md, and its help text. */
 export interface MetricSpec {
   readonly name: string;
   readonly help: string;

@@ -1,4 +1,4 @@
-// Every `shoal.*` label that users set. The names are stored: never rename one. docs/labels.md is generated from this file.
+// Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/labels.md is generated from this file.
 import type { Capability } from './capabilities.ts';
 import { ShoalError } from './errors.ts';
 
@@ -13,7 +13,7 @@ export interface LabelDescription {
 
 /** The labels of one feature. */
 interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
-  /** The page of the manual that explains the labels. */
+  /** The page in docs/guides that explains the labels. */
   readonly page: string;
   /** The key in `featureLevel` of the cluster level that the labels need. */
   readonly feature: Feature;

@@ -733,7 +733,7 @@ export const limits = {
   /** Size at which the proxy process rotates its log file. One old file is kept. */
   proxyLogBytes: 262_144,
 
-  // ---- HTTP routes in the proxy (docs/http-proxy.md) ----
+  // ---- HTTP routes in the proxy (docs/reference/http-proxy.md) ----
 
   /** Concurrent client connections to the HTTP and HTTPS ports. Further connections are closed. */
   httpConnections: 50_000,

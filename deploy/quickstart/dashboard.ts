@@ -13,7 +13,7 @@ export function recordApiAddress({ dataRoot, environment }: Settings): void {
 export function printDashboard(settings: Settings): void {
   const address = recordedAddress(settings).replace(/^(?:0\.0\.0\.0|\[::\])?:/, '127.0.0.1:');
   if (address === '') {
-    say('', 'For the dashboard, start the daemon with --api-addr: see docs/dashboard.md.');
+    say('', 'For the dashboard, start the daemon with --api-addr: see docs/guides/dashboard.md.');
     return;
   }
   say(

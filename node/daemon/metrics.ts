@@ -4,7 +4,7 @@ import type { DiskWatch } from './disk-watch.ts';
 import type { Node } from './node.ts';
 
 /**
- * The daemon's Prometheus gauges, in addition to the process metrics. Listed in docs/metrics.md.
+ * The daemon's Prometheus gauges, in addition to the process metrics. Listed in docs/reference/metrics.md.
  */
 export function daemonMetrics(
   node: Node,

@@ -1,7 +1,7 @@
 /**
  * Five managers on five hosts lose up to two members: killed, partitioned, or without their log,
  * disk or membership. Acknowledged writes survive, containers keep running, and each manager
- * recovers as docs/recovery.md describes.
+ * recovers as docs/guides/recovery.md describes.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -37,13 +37,14 @@ export const electionMutants: readonly Mutant[] = [
       name: 'refusal-does-not-tell-what-is-committed',
       from: 'if (committed === undefined || !core.log.maybeCommit(committed)) return;',
       to: 'if (committed !== undefined) return;',
-      reason: 'a removed member with the longest log stops the group (docs/raft.md)',
+      reason: 'a removed member with the longest log stops the group (docs/development/raft.md)',
     },
     {
       name: 'learned-change-does-not-end-candidacy',
       from: '  if (hasUnappliedConfChange(core)) core.becomeFollower(core.term, none);\n',
       to: '',
-      reason: 'the quorum of this election may not be the one that counts (docs/raft.md)',
+      reason:
+        'the quorum of this election may not be the one that counts (docs/development/raft.md)',
     },
     {
       name: 'lease-never-ends',
@@ -67,7 +68,8 @@ export const electionMutants: readonly Mutant[] = [
       name: 'candidate-does-not-tell-what-is-committed',
       from: '    learnCommitted(core, asked);\n',
       to: '',
-      reason: 'the simulator, seed 20727357: who is a voter again must know it (docs/raft.md)',
+      reason:
+        'the simulator, seed 20727357: who is a voter again must know it (docs/development/raft.md)',
     },
     {
       name: 'pre-vote-asks-for-the-present-term',
@@ -143,13 +145,15 @@ export const electionMutants: readonly Mutant[] = [
       name: 'member-that-is-cut-off-not-heard',
       from: 'if ((checkQuorum || preVote || isCutOff(core)) && isFromLeader) {',
       to: 'if ((checkQuorum || preVote) && isFromLeader) {',
-      reason: 'the simulator, seed 20727029: nobody else hears of its term (docs/raft.md)',
+      reason:
+        'the simulator, seed 20727029: nobody else hears of its term (docs/development/raft.md)',
     },
     {
       name: 'refusal-of-a-lower-term-tells-nothing',
       from: "    if (received.type === 'MsgPreVoteResp') learnCommitted(core, received);\n",
       to: '',
-      reason: 'the simulator, seed 20495977: a removed member stops the group (docs/raft.md)',
+      reason:
+        'the simulator, seed 20495977: a removed member stops the group (docs/development/raft.md)',
     },
     {
       name: 'lease-ignored',
@@ -194,7 +198,7 @@ export const electionMutants: readonly Mutant[] = [
       from: '} else if (core.tracker.votes.get(core.id) === true) {',
       to: '} else {',
       reason:
-        'the simulator, seed 10613105: the term is won twice, with other entries (docs/raft.md)',
+        'the simulator, seed 10613105: the term is won twice, with other entries (docs/development/raft.md)',
     },
     {
       name: 'pre-votes-counted-as-votes',
@@ -246,7 +250,7 @@ export const electionMutants: readonly Mutant[] = [
       name: 'stored-log-with-a-gap-believed',
       from: "    invariant(first >= 1 && last >= first - 1, 'the stored log follows on what is compacted');\n",
       to: '',
-      reason: 'storage that contradicts itself must not vote (docs/raft.md, bad input)',
+      reason: 'storage that contradicts itself must not vote (docs/development/raft.md, bad input)',
     },
     {
       name: 'stored-log-with-ends-without-terms-believed',
@@ -300,7 +304,7 @@ export const electionMutants: readonly Mutant[] = [
       name: 'vote-asked-for-a-log-that-is-not-durable',
       from: "if (type !== 'MsgVote' || !this.options.asyncStorageWrites) return false;",
       to: "if (type !== 'MsgVote' || this.options.asyncStorageWrites) return false;",
-      reason: 'found here: a committed entry lost after a crash (docs/raft.md)',
+      reason: 'found here: a committed entry lost after a crash (docs/development/raft.md)',
     },
     {
       name: 'restart-forgets-the-vote',

@@ -13,11 +13,11 @@ import { root, Tree } from './tree.ts';
  * it.
  *
  * `--only NAME,NAME` selects mutants and prints the suites' output; `--group` is `core`, `log` or
- * `driver`; `--jobs N` runs N copies at once; `--write` updates docs/mutants.md. Exits with 1 if
+ * `driver`; `--jobs N` runs N copies at once; `--write` updates docs/development/mutants.md. Exits with 1 if
  * fewer than 95 % are killed, or if the unmodified tree fails.
  */
 
-const page = join(root, 'docs/mutants.md');
+const page = join(root, 'docs/development/mutants.md');
 
 const leastKilled = 0.95;
 

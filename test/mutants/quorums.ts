@@ -61,7 +61,8 @@ export const quorumMutants: readonly Mutant[] = [
       name: 'voter-that-cannot-be',
       from: "    if (!isMemberId(nodeId)) return 'not an id of a member';\n",
       to: '',
-      reason: 'a voter that never answers is lost for every quorum (docs/raft.md, bad input)',
+      reason:
+        'a voter that never answers is lost for every quorum (docs/development/raft.md, bad input)',
     },
     {
       name: 'new-member-counts-as-absent',
@@ -149,7 +150,7 @@ export const quorumMutants: readonly Mutant[] = [
       name: 'reads-wait-for-one-who-left',
       from: '  releaseReads(core);\n  if (core.transferee',
       to: '  if (core.transferee',
-      reason: 'docs/raft.md: a read that waits for ever',
+      reason: 'docs/development/raft.md: a read that waits for ever',
     },
     {
       name: 'impossible-change-is-fatal',
@@ -163,7 +164,7 @@ export const quorumMutants: readonly Mutant[] = [
       name: 'dropped-change-is-waited-for',
       from: '    core.pendingConfIndex = pendingConfIndex;\n',
       to: '    core.pendingConfIndex = Math.max(core.pendingConfIndex, pendingConfIndex);\n',
-      reason: 'docs/raft.md: the next change is refused, though nothing is on its way',
+      reason: 'docs/development/raft.md: the next change is refused, though nothing is on its way',
     },
     {
       name: 'joint-configuration-never-left',

@@ -365,7 +365,7 @@ export const replicationMutants: readonly Mutant[] = [
       name: 'stored-vote-for-nobody-believed',
       from: 'const isVote = vote === none || (isMemberId(vote) && term > 0);',
       to: 'const isVote = vote === none || term > 0;',
-      reason: 'a hard state that no member wrote (docs/raft.md, bad input)',
+      reason: 'a hard state that no member wrote (docs/development/raft.md, bad input)',
     },
   ]),
   ...inFile('manager/raft/well-formed.ts', [
@@ -385,13 +385,14 @@ export const replicationMutants: readonly Mutant[] = [
       name: 'message-for-another-believed',
       from: '    received.to === core.id &&\n',
       to: '',
-      reason: 'a promise to another member counts here (docs/raft.md, bad input)',
+      reason: 'a promise to another member counts here (docs/development/raft.md, bad input)',
     },
     {
       name: 'absurd-term-believed',
       from: '    received.term <= core.term + missedTermsMax &&\n',
       to: '',
-      reason: 'after the last term there is none: no election ever again (docs/raft.md, bad input)',
+      reason:
+        'after the last term there is none: no election ever again (docs/development/raft.md, bad input)',
     },
   ]),
   ...inFile('manager/raft/reads.ts', [

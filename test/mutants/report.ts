@@ -50,7 +50,7 @@ export function reportOf(judged: readonly Judged[], suites: readonly Suite[]): s
 
 const heading = '\n## Measured\n';
 
-/** Returns the text of docs/mutants.md with its results replaced by `measured`. */
+/** Returns the text of docs/development/mutants.md with its results replaced by `measured`. */
 export function pageWith(page: string, measured: string): string {
   const [before = ''] = page.split(heading);
   return `${before}${heading}\n${measured}\n`;

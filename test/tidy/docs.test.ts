@@ -20,7 +20,7 @@ function anchorOf(heading: string): string {
 
 describe('docs', () => {
   test('operations.md names every option of the daemon, with its variable', () => {
-    const page = readText('docs/operations.md');
+    const page = readText('docs/guides/operations.md');
     const table = page.slice(page.indexOf('## Options'), page.indexOf('The launcher reads'));
     const flag = /(--[a-z][a-z-]+)/g;
     const help = daemonHelp.replace('--help', '');
@@ -34,7 +34,9 @@ describe('docs', () => {
       .filter((path) => !path.startsWith('test/'))
       .flatMap((path) => namesIn(readText(path), /name: '(shoal_[a-z_]+)'/g));
     expect(declared).not.toEqual([]);
-    expect(namesIn(readText('docs/metrics.md'), /`(shoal_[a-z_]+)`/g)).toEqual(declared.toSorted());
+    expect(namesIn(readText('docs/reference/metrics.md'), /`(shoal_[a-z_]+)`/g)).toEqual(
+      declared.toSorted(),
+    );
   });
 
   test('every repository path that a page names exists', () => {
@@ -68,7 +70,7 @@ describe('docs', () => {
   });
 
   test('troubleshooting.md quotes only messages that the code has', () => {
-    const firstCells = namesIn(readText('docs/troubleshooting.md'), /^\| (`[^|]+`) \|/gm);
+    const firstCells = namesIn(readText('docs/guides/troubleshooting.md'), /^\| (`[^|]+`) \|/gm);
     const messages = namesIn(firstCells.join(), /`([^`]+)`/g);
     expect(messages).toContain('update out of sequence');
     const code = sourceFiles()

@@ -28,8 +28,8 @@ describe('the catalogue of planted bugs', () => {
     },
   );
 
-  test('is the one that docs/mutants.md shows', () => {
-    const rows = [...readText('docs/mutants.md').matchAll(/^\| `([a-z-]+)` \|/gm)];
+  test('is the one that docs/development/mutants.md shows', () => {
+    const rows = [...readText('docs/development/mutants.md').matchAll(/^\| `([a-z-]+)` \|/gm)];
     const names = catalogue.map(({ name }) => name);
     expect(rows.map(([, name = '']) => name).toSorted()).toEqual(names.toSorted());
   });

@@ -16,7 +16,7 @@ const stateNames: Readonly<Record<JobRunState, string>> = {
   [JobRunState.runReplaced]: 'replaced',
 };
 
-/** A job with its schedule and its runs, as `/shoal/jobs` returns it. docs/jobs.md describes the fields. */
+/** A job with its schedule and its runs, as `/shoal/jobs` returns it. docs/guides/jobs.md describes the fields. */
 export function writeJob({ meta, spec, job, cron }: ServiceView): JsonRecord {
   return {
     ID: meta.id,

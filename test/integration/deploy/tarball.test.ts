@@ -20,7 +20,7 @@ test('the tarball holds the built programs, which load without any other package
     .trimEnd()
     .split('\n')
     .map((path) => path.replace('package/', ''));
-  expect(files).toContain('docs/install.md');
+  expect(files).toContain('docs/start/install.md');
   expect(files.filter((path) => !/^docs\/.*\.(md|png)$/.test(path)).toSorted()).toEqual([
     'CHANGELOG.md',
     'LICENSE',

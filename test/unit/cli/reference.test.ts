@@ -1,4 +1,4 @@
-/** Shows that docs/cli.md matches the command line; `vitest -u` rewrites the page. */
+/** Shows that docs/reference/cli.md matches the command line; `vitest -u` rewrites the page. */
 import { expect, test } from 'vitest';
 
 import { buildProgram } from '../../../cli/program.ts';
@@ -8,10 +8,12 @@ import { renderReference } from '../../lib/cli-reference.ts';
 const ignore = (): void => undefined;
 const program = buildProgram({ out: ignore, err: ignore, run: () => Promise.resolve() });
 
-test('docs/cli.md names every verb and every option', async () => {
+test('docs/reference/cli.md names every verb and every option', async () => {
   const page = renderReference(program.describe());
   expect(page).toContain('## shoal service rollback');
-  await expect(page).toMatchFileSnapshot(new URL('../../../docs/cli.md', import.meta.url).pathname);
+  await expect(page).toMatchFileSnapshot(
+    new URL('../../../docs/reference/cli.md', import.meta.url).pathname,
+  );
 });
 
 test('every exit code is explained', () => {

@@ -1,4 +1,4 @@
-// Demotes and immediately removes a manager, as docs/nodes.md describes. The removal needs no
+// Demotes and immediately removes a manager, as docs/guides/nodes.md describes. The removal needs no
 // retry, and the remaining managers keep working.
 import { expect, test } from 'vitest';
 import { NodeRole } from '../../../proto/gen/specs.ts';

@@ -1,4 +1,4 @@
-/** Shows that the label registry matches admission and docs/labels.md; `vitest --update` rewrites the page. */
+/** Shows that the label registry matches admission and docs/reference/labels.md; `vitest --update` rewrites the page. */
 import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
@@ -10,7 +10,7 @@ const introduction = `# Labels
 
 This page is generated from \`common/pure/labels.ts\`. Each name links to the page that explains the label, and any default that depends on the service.
 
-Set a service label with \`--label\`, or under \`deploy.labels\` in a stack file. An unknown \`shoal.*\` label on a service gets a warning. *Level* is the [cluster level](upgrading.md) that
+Set a service label with \`--label\`, or under \`deploy.labels\` in a stack file. An unknown \`shoal.*\` label on a service gets a warning. *Level* is the [cluster level](../guides/upgrading.md) that
 introduced the label. *Capability* is what a node must announce to run the service's tasks; a node of an older release may lack it.
 
 | label | set on | values | default | a change replaces tasks | level | capability |
@@ -21,7 +21,7 @@ const code = (text) => `\`${text}\``;
 
 function renderRow({ name, page, on = 'service', values, feature, capability, ...label }) {
   const cells = [
-    `[${code(name)}](${page})`,
+    `[${code(name)}](../guides/${page})`,
     on,
     typeof values === 'string' ? values : values.map(code).join(', '),
     label.default === undefined ? '' : code(label.default),
@@ -32,9 +32,9 @@ function renderRow({ name, page, on = 'service', values, feature, capability, ..
   return `| ${cells.join(' | ')} |\n`;
 }
 
-test('docs/labels.md describes every label', async () => {
+test('docs/reference/labels.md describes every label', async () => {
   const page = introduction + knownLabels.map(renderRow).join('');
-  const file = new URL('../../../../docs/labels.md', import.meta.url);
+  const file = new URL('../../../../docs/reference/labels.md', import.meta.url);
   await expect(page).toMatchFileSnapshot(file.pathname);
 });
 
