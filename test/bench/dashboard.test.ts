@@ -1,4 +1,4 @@
-// Measures how long the dashboard's overview takes to appear with 1,000 services and 10,000 tasks. Results are in docs/reference/benchmarks.md.
+// Measures how long the dashboard's overview takes to appear with 1,000 services and 10,000 tasks. Results are in docs/development/benchmarks.md.
 import { loadavg } from 'node:os';
 import { test } from 'vitest';
 

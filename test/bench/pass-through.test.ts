@@ -4,7 +4,7 @@
  * the lowest possible cost.
  *
  * The targets are 0.3 of the engine's request rate, 0.7 of its download rate and 0.5 of its upload
- * rate. `SHOAL_BENCH=full` measures longer. Results are in docs/reference/benchmarks.md.
+ * rate. `SHOAL_BENCH=full` measures longer. Results are in docs/development/benchmarks.md.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

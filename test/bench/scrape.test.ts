@@ -1,4 +1,4 @@
-// Measures a scrape of a leader with 1,000 services and 10,000 tasks. Results are in docs/reference/benchmarks.md.
+// Measures a scrape of a leader with 1,000 services and 10,000 tasks. Results are in docs/development/benchmarks.md.
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';

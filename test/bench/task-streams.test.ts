@@ -1,6 +1,6 @@
 /**
  * `docker exec` and `docker cp` on a manager for a worker's task, against the same commands on the worker's engine.
- * `SHOAL_BENCH=full` measures; results are in docs/reference/benchmarks.md.
+ * `SHOAL_BENCH=full` measures; results are in docs/development/benchmarks.md.
  */
 import { loadavg } from 'node:os';
 import { expect, test } from 'vitest';

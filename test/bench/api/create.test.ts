@@ -1,7 +1,7 @@
 /**
  * Measures a manager's CPU time for `POST /services/create`, from the socket to the Raft log,
  * against a bare `node:http` server. `SHOAL_BENCH=full` measures; results are in
- * docs/reference/benchmarks.md.
+ * docs/development/benchmarks.md.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

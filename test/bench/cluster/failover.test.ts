@@ -4,7 +4,7 @@
  * baseline is Docker swarm mode on the same hosts.
  *
  * The targets are 0.5 s and 1 s. `SHOAL_BENCH=full` takes the median of ten rounds (three for swarm
- * mode, which needs about 21 s each). Results are in docs/reference/benchmarks.md.
+ * mode, which needs about 21 s each). Results are in docs/development/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 

@@ -1,6 +1,6 @@
 /**
  * The cost of publishing to JetStream on the write rate. Two clusters of three managers take turns, and only one of them has `--nats-url`.
- * `SHOAL_BENCH=full` measures; results are in docs/reference/benchmarks.md.
+ * `SHOAL_BENCH=full` measures; results are in docs/development/benchmarks.md.
  */
 import { loadavg } from 'node:os';
 import { join } from 'node:path';

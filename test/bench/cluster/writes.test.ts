@@ -2,7 +2,7 @@
  * Measures durable writes through three managers on one machine over 64 connections. The baseline
  * is etcd on the same hosts, with the same HTTP client over unix sockets and values of the same
  * size. The rounds alternate, because the machine's speed varies. `SHOAL_BENCH=full` measures;
- * results are in docs/reference/benchmarks.md.
+ * results are in docs/development/benchmarks.md.
  */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -4,7 +4,7 @@
  * on the same engine version. The contenders alternate, and the median of the rounds is reported.
  *
  * `SHOAL_BENCH=full` runs more rounds with 60 replicas (or `SHOAL_BENCH_REPLICAS`) and includes
- * swarm mode. Results are in docs/reference/benchmarks.md.
+ * swarm mode. Results are in docs/development/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 

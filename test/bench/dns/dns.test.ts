@@ -1,6 +1,6 @@
 /**
  * DNS answers per second of the proxy process, as a ratio to dnsmasq with the same names. dnsperf asks both in turns; the median of the rounds is
- * reported, by the clock and by the server's CPU time. `SHOAL_BENCH=full` measures longer. Results are in docs/reference/benchmarks.md.
+ * reported, by the clock and by the server's CPU time. `SHOAL_BENCH=full` measures longer. Results are in docs/development/benchmarks.md.
  */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
  * The time of `shoal explain` on a manager, up to the JSON text, when a task fits on none of 500 nodes.
- * `SHOAL_BENCH=full` measures; results are in docs/reference/benchmarks.md.
+ * `SHOAL_BENCH=full` measures; results are in docs/development/benchmarks.md.
  */
 import { expect, it } from 'vitest';
 

@@ -2,7 +2,7 @@
  * CPU per request and latency of an HTTP route beside HAProxy and Traefik, and the memory of idle connections.
  *
  * `wrk` loads the proxies in turns, and the median of the rounds is reported. Only a proxy's own CPU counts. `SHOAL_BENCH=full` measures more.
- * Results are in docs/reference/benchmarks.md.
+ * Results are in docs/development/benchmarks.md.
  */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
  * The kernel path of published ports on two real hosts: connections per second and throughput against a direct connection to the task's
- * address, and the time to program many services. The benchmark plays the dispatcher. The figures stand in docs/reference/benchmarks.md.
+ * address, and the time to program many services. The benchmark plays the dispatcher. The figures stand in docs/development/benchmarks.md.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -4,7 +4,7 @@
  *
  * Only what the proxies themselves take counts, so it does not matter that client and servers run in the test's process. They are
  * measured in turns, and what is reported is the median of the rounds. `SHOAL_BENCH=full` measures more. Results
- * are in docs/reference/benchmarks.md.
+ * are in docs/development/benchmarks.md.
  */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
