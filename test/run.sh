@@ -44,7 +44,8 @@ missing_packages() {
   [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
-    promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl $long_only; do
+    promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl \
+    nginx=nginx-light gunicorn=gunicorn redis-server=redis-server $long_only; do
     command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
   done
   # The static busybox becomes the images of the tests, which have no C library.
