@@ -38,7 +38,7 @@ import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
-import { reservedPorts } from './routing/proxy-share.ts';
+import { reservedPorts } from './dataplane/proxy-share.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 

@@ -35,7 +35,7 @@ import {
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
 import type { ServiceExplanation } from '../../proto/http/explanation.ts';
 import type { TimelineReport } from '../../proto/http/timeline.ts';
-import { explainService } from '../plan/explain/explain-service.ts';
+import { explainService } from '../explain/explain-service.ts';
 import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../calls/call-broker.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
@@ -43,10 +43,15 @@ import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
-import { awaitDemotion, type StoreChanges } from './await-demotion.ts';
-import { prepareRoot, withCaUpdate, type CaParts } from './ca-update.ts';
-import { requireCluster, updateClusterChange } from './cluster.ts';
-import { allNetworks, createNetworkChange, findNetwork, removeNetworkChange } from './network.ts';
+import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
+import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
+import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
+import {
+  allNetworks,
+  createNetworkChange,
+  findNetwork,
+  removeNetworkChange,
+} from './networks/network.ts';
 import {
   filterNodes,
   findNode,
@@ -54,18 +59,18 @@ import {
   removeNodeChange,
   updateNodeChange,
   type ManagersSeen,
-} from './node.ts';
-import { filterServices, findService, removeServiceChange } from './service.ts';
-import { admitService, type ServiceRequest } from './service-admission.ts';
-import { MoveControl } from './move-control.ts';
-import { RouteControl } from './route-control.ts';
-import { SecretControl } from './secret-control.ts';
+} from './nodes/node.ts';
+import { filterServices, findService, removeServiceChange } from './services/service.ts';
+import { admitService, type ServiceRequest } from './services/admission.ts';
+import { MoveControl } from './moves/move-control.ts';
+import { RouteControl } from './routes/route-control.ts';
+import { SecretControl } from './secrets/secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { submitAnyway, submitChange } from './submit.ts';
-import { TaskContainers } from './task-containers.ts';
-import { taskView } from './task-view.ts';
-import { timelineReport } from './timeline.ts';
-import { filterTasks, findTask } from './task.ts';
+import { TaskContainers } from './tasks/task-containers.ts';
+import { taskView } from './tasks/task-view.ts';
+import { timelineReport } from './events/timeline.ts';
+import { filterTasks, findTask } from './tasks/task.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -74,14 +79,14 @@ import {
   serviceView,
   type ManagersView,
 } from './views.ts';
-import { TokenControl } from './token-control.ts';
-import { UsageControl } from './usage-control.ts';
+import { TokenControl } from './tokens/token-control.ts';
+import { UsageControl } from './usage/usage-control.ts';
 import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
-import { runJobChange } from './job.ts';
-import { ImageControl } from './image-control.ts';
-import { LoginControl } from './login-control.ts';
+import { runJobChange } from './services/job.ts';
+import { ImageControl } from './images/image-control.ts';
+import { LoginControl } from './images/login-control.ts';
 
 export interface ControlApiParts extends ManagersSeen {
   /** This manager's node. */

@@ -7,7 +7,7 @@ import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { homeOf, readOf } from '../store/ops.ts';
-import { nodeStatusReason } from '../plan/timeline/reasons.ts';
+import { nodeStatusReason } from '../timeline/reasons.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 

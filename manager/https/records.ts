@@ -8,7 +8,7 @@ import {
   Table,
   type CertificateState,
 } from '../../proto/gen/objects.ts';
-import { reasonWith } from '../plan/timeline/reasons.ts';
+import { reasonWith } from '../timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { createOp, deleteOp, putOp, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';

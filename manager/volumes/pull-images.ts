@@ -7,7 +7,7 @@ import { assignmentOf } from '../dispatcher/assignment.ts';
 import { stopsTasks } from '../homes/changes.ts';
 import { boundUses } from '../homes/mounts.ts';
 import { tasksMounting } from '../homes/users.ts';
-import { nodeNameOf } from '../plan/names.ts';
+import { nodeNameOf } from '../timeline/names.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { isLive } from '../store/task-state.ts';
 import type { OperationRunner } from './operation.ts';

@@ -28,7 +28,7 @@ import {
 import { copyOn, homeName, homeNode, isReporting } from '../homes/copies.ts';
 import { isHostPath } from '../homes/policy.ts';
 import { tasksMounting } from '../homes/users.ts';
-import { reasonWith } from '../plan/timeline/reasons.ts';
+import { reasonWith } from '../timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';

@@ -9,7 +9,7 @@ import type { Random } from '../../common/pure/random.ts';
 import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import { newUnlockKey } from '../../manager/ca/unlock-key.ts';
-import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
 import type { Identity } from '../roles/identity.ts';
 import {

@@ -1,5 +1,5 @@
 import type { PublishedPorts } from '../../worker/proxy/port.ts';
-import type { MetricSource } from '../listeners/metrics.ts';
+import type { MetricSource } from '../metrics/server.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import type { Node } from './node.ts';
 

@@ -14,7 +14,7 @@ import { driverOptions } from '../../manager/consensus/options.ts';
 import { Storage } from '../../manager/consensus/storage.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
 import { newRaftId } from '../../manager/membership/raft-ids.ts';
-import { laterIncarnation } from '../../manager/cluster/recovery.ts';
+import { laterIncarnation } from '../../manager/bootstrap/recovery.ts';
 import { parseBackup } from '../../manager/store/backup.ts';
 import type { Store } from '../../manager/store/store.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';

@@ -20,8 +20,8 @@ import {
 } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
-import { hasUserChain } from '../../worker/routing/kernel/accept-rule.ts';
-import { nftTable } from '../../worker/routing/kernel/nft-table.ts';
+import { hasUserChain } from '../../worker/dataplane/kernel/accept-rule.ts';
+import { nftTable } from '../../worker/dataplane/kernel/nft-table.ts';
 import { attempt } from './attempt.ts';
 import type { Attempt } from './judge/observation.ts';
 import type { UdpHost } from './port.ts';

@@ -7,7 +7,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { ProbeArrival, SendProbesRequest } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
-import { wireMtu } from '../../worker/routing/kernel/node-plan.ts';
+import { wireMtu } from '../../worker/dataplane/kernel/node-plan.ts';
 import type { UdpHost } from './port.ts';
 import { probePayloads, readArrivals, recordingLines } from './probe-format.ts';
 

@@ -3,8 +3,8 @@
 // The receiver needs no socket: its table notes each probe after the host's firewall and drops it. That works whether or not a VXLAN or
 // WireGuard device owns the port. A probe starts with Shoal's VXLAN header, so rules for real traffic apply to it too.
 import { newProbeArrival, type ProbeArrival } from '../../proto/gen/diagnosis.ts';
-import { at, listAt, parseOutput, textAt } from '../../worker/routing/kernel/json-output.ts';
-import { vni } from '../../worker/routing/kernel/nft-table.ts';
+import { at, listAt, parseOutput, textAt } from '../../worker/dataplane/kernel/json-output.ts';
+import { vni } from '../../worker/dataplane/kernel/nft-table.ts';
 
 /** Size of the IPv4 and UDP headers. */
 const headerBytes = 28;

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import { divergence, isDivergence } from '../../manager/membership/consistency-check.ts';
 import { mayRunManager } from '../lifecycle/role.ts';
 import type { IdentityStore } from './identity.ts';

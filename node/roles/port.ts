@@ -2,7 +2,7 @@ import type { ClusterApi } from '../../common/ports/cluster-api.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { UnlockKeyFile } from '../../manager/ca/unlock-key.ts';
-import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { Credentials, Identity } from './identity.ts';

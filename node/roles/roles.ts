@@ -5,7 +5,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import type { Bootstrap } from '../../manager/cluster/bootstrap.ts';
+import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { IdentityStore } from './identity.ts';
 import { ManagerSelector } from './manager-selector.ts';

@@ -3,7 +3,7 @@ import { loadavg } from 'node:os';
 import { test } from 'vitest';
 
 import { MemberDaemon } from '../integration/node/lib/member-daemon.ts';
-import { Chromium, submitToken } from '../lib/browser.ts';
+import { Chromium, submitToken } from '../lib/peers/browser.ts';
 import { median } from './cost.ts';
 import { createPendingServices } from './pending-services.ts';
 

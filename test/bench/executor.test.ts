@@ -18,9 +18,9 @@ import { containerBody } from '../../worker/executor/docker/container-body.ts';
 import { DockerExecutor } from '../../worker/executor/docker/docker-executor.ts';
 import { startDockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
-import { KeptLog } from '../lib/kept-log.ts';
-import { plainNetworks } from '../lib/plain-networks.ts';
-import { MemoryFiles } from '../lib/memory-files.ts';
+import { KeptLog } from '../lib/fakes/kept-log.ts';
+import { plainNetworks } from '../lib/worker/plain-networks.ts';
+import { MemoryFiles } from '../lib/fakes/memory-files.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const sizes = isFull ? [20, 60] : [4];

@@ -1,7 +1,7 @@
 /** Follows privileges, swap and `shoal.container.*` labels from the API to the container that the engine is asked for. */
 import { beforeEach, expect, test } from 'vitest';
 
-import { findService } from '../../manager/controlapi/service.ts';
+import { findService } from '../../manager/controlapi/services/service.ts';
 import { readServiceSpec } from '../../node/httpapi/shapes/service-spec-reader.ts';
 import { newAssignment } from '../../proto/gen/dispatcher.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';

@@ -9,9 +9,9 @@ import { NodeNet } from '../../common/platform/net.ts';
 import type { Address, ByteStream, ConnectOutcome, Net } from '../../common/ports/net.ts';
 import { HandleNet } from '../../worker/proxy/process/handle-net.ts';
 import { tcpHandles } from '../../worker/proxy/process/tcp-handles.ts';
-import { MemoryNetwork } from '../lib/memory-net.ts';
-import { StreamPeer } from '../lib/stream-peer.ts';
-import { VirtualClock } from '../lib/virtual-clock.ts';
+import { MemoryNetwork } from '../lib/fakes/memory-net.ts';
+import { StreamPeer } from '../lib/peers/stream-peer.ts';
+import { VirtualClock } from '../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
 

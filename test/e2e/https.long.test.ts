@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Host } from '../integration/testbed/host.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
-import { Pebble } from '../lib/pebble.ts';
-import { selfSignedPem } from '../lib/route-certificates.ts';
+import { Pebble } from '../lib/peers/pebble.ts';
+import { selfSignedPem } from '../lib/worker/route-certificates.ts';
 import { runCommand } from './lib/clients.ts';
 import { sharedCluster } from './smoke/cluster.ts';
 import { until } from './smoke/mesh-service.ts';

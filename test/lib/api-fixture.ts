@@ -9,8 +9,8 @@ import type { Caller, Handler, Response } from '../../node/httpapi/http.ts';
 import type { ApiParts, ProductInfo } from '../../node/httpapi/parts.ts';
 import { requestTarget } from '../../node/httpapi/target.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { FakeNodeControl } from './fake-cluster.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { FakeNodeControl } from './fakes/fake-cluster.ts';
+import { VirtualClock } from './fakes/virtual-clock.ts';
 
 export const silentLog: Log = {
   at: () => undefined,

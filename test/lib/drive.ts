@@ -1,4 +1,4 @@
-import type { VirtualClock } from './virtual-clock.ts';
+import type { VirtualClock } from './fakes/virtual-clock.ts';
 
 /** Advances virtual time one timer at a time until `call` settles, and returns its result. */
 export async function drive<T>(clock: VirtualClock, call: Promise<T>): Promise<T> {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
-import { armTripwires, TripwireError } from './tripwires.ts';
+import { armTripwires, TripwireError } from './runner/tripwires.ts';
 
 const run = promisify(execFile);
 

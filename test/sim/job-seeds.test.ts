@@ -1,7 +1,7 @@
 /** Simulates whole clusters that run jobs and cron jobs while leaders change, from fixed seeds. */
 import { describe } from 'vitest';
 
-import { testFixedSeeds } from './seed-tests.ts';
+import { testFixedSeeds } from './runner/seed-tests.ts';
 
 /** These seeds give short simulations that together reach each listed rare event several times. */
 const seeds = [11, 31, 33];

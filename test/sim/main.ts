@@ -1,13 +1,13 @@
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
-import { runBatches, seedsPerProcess } from './batches.ts';
-import { describePlan } from './plan.ts';
-import { optionsOf, parseReplay, replayCommand, type Replay } from './replay.ts';
-import { failureReport, successLine } from './report.ts';
-import { runSeed, type RunResult } from './run-seed.ts';
-import { shrink } from './shrink.ts';
-import { addTallies, emptyTally, tallyOf, tallyReport, type Tally } from './tally.ts';
+import { runBatches, seedsPerProcess } from './runner/batches.ts';
+import { describePlan } from './clients/plan.ts';
+import { optionsOf, parseReplay, replayCommand, type Replay } from './runner/replay.ts';
+import { failureReport, successLine } from './runner/report.ts';
+import { runSeed, type RunResult } from './runner/run-seed.ts';
+import { shrink } from './runner/shrink.ts';
+import { addTallies, emptyTally, tallyOf, tallyReport, type Tally } from './runner/tally.ts';
 
 const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTIONS]
 

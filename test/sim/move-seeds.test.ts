@@ -3,7 +3,7 @@
  */
 import { describe } from 'vitest';
 
-import { testFixedSeeds } from './seed-tests.ts';
+import { testFixedSeeds } from './runner/seed-tests.ts';
 
 /** These seeds give short simulations that together reach each listed rare event several times. */
 const seeds = [61, 271, 326, 823];

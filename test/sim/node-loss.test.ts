@@ -7,10 +7,10 @@ import { expect, test } from 'vitest';
 import { limits } from '../../common/pure/limits.ts';
 import { NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { isLongRun } from '../lib/long-run.ts';
-import { HttpClient } from './http-client.ts';
-import { calmOptions } from './options.ts';
-import { runSeed } from './run-seed.ts';
-import type { SimNode } from './sim-node.ts';
+import { HttpClient } from './clients/http-client.ts';
+import { calmOptions } from './runner/options.ts';
+import { runSeed } from './runner/run-seed.ts';
+import type { SimNode } from './machines/sim-node.ts';
 import type { World } from './world.ts';
 
 const nodeCount = 7;

@@ -4,9 +4,9 @@
  */
 import { expect, test } from 'vitest';
 
-import { calmOptions } from './options.ts';
-import { plantedBugs } from './planted.ts';
-import { runSeed } from './run-seed.ts';
+import { calmOptions } from './runner/options.ts';
+import { plantedBugs } from './planted/planted.ts';
+import { runSeed } from './runner/run-seed.ts';
 import type { Violation } from './world.ts';
 
 const seeds = Array.from({ length: 12 }, (_, index) => index + 1);

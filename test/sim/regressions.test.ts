@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 
-import { parseReplay, parseReplayLine } from './replay.ts';
-import { runWell } from './seed-tests.ts';
+import { parseReplay, parseReplayLine } from './runner/replay.ts';
+import { runWell } from './runner/seed-tests.ts';
 
 const freshSeeds = 2;
 

@@ -1,7 +1,7 @@
 /** Simulates whole clusters with faults on virtual time, from fixed seeds. */
 import { describe } from 'vitest';
 
-import { testFixedSeeds } from './seed-tests.ts';
+import { testFixedSeeds } from './runner/seed-tests.ts';
 
 /**
  * These seeds give short simulations that reach each listed rare event several times, so that a

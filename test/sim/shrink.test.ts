@@ -4,13 +4,13 @@
  */
 import { expect, test } from 'vitest';
 
-import { drawOptions } from './options.ts';
-import { drawPlan, idsOf, keepOnly } from './plan.ts';
-import { plantedBugs } from './planted.ts';
-import { optionsOf, parseReplay, parseReplayLine, replayCommand } from './replay.ts';
-import type { PlantedParts } from './planted-parts.ts';
-import { runSeed, type RunResult } from './run-seed.ts';
-import { shrink } from './shrink.ts';
+import { drawOptions } from './runner/options.ts';
+import { drawPlan, idsOf, keepOnly } from './clients/plan.ts';
+import { plantedBugs } from './planted/planted.ts';
+import { optionsOf, parseReplay, parseReplayLine, replayCommand } from './runner/replay.ts';
+import type { PlantedParts } from './planted/planted-parts.ts';
+import { runSeed, type RunResult } from './runner/run-seed.ts';
+import { shrink } from './runner/shrink.ts';
 
 test('leaving items of a plan out leaves the others as they are', () => {
   const plan = drawPlan(drawOptions(1));

@@ -1,8 +1,8 @@
 /** Simulates whole clusters whose users deploy and remove stacks, from fixed seeds. */
 import { describe } from 'vitest';
 
-import { testFixedSeeds } from './seed-tests.ts';
-import { ofStacks } from './sometimes.ts';
+import { testFixedSeeds } from './runner/seed-tests.ts';
+import { ofStacks } from './runner/sometimes.ts';
 
 /**
  * These seeds give short simulations that reach each listed rare event several times, so that a

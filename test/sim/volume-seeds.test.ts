@@ -1,8 +1,8 @@
 /** Simulates whole clusters whose services keep data in volumes. */
 import { describe, test } from 'vitest';
 
-import { parseReplay } from './replay.ts';
-import { runWell, testFixedSeeds } from './seed-tests.ts';
+import { parseReplay } from './runner/replay.ts';
+import { runWell, testFixedSeeds } from './runner/seed-tests.ts';
 import { ofVolumes } from './volumes/rare.ts';
 
 /** These seeds give short simulations that together reach each listed rare event several times. */

@@ -69,7 +69,7 @@ const breaches: readonly (readonly [file: string, specifier: string, complaint: 
   ['node/httpapi/a.ts', '../daemon/daemon.ts', /shell code never imports edge code/],
   ['manager/raft/a.ts', '../../common/pure/invariant.ts', /manager\/raft may not import/],
   ['manager/scheduler/a.ts', '../orchestrator/slot.ts', /may not import manager\/orchestrator/],
-  ['manager/store/a.ts', '../plan/plan.ts', /may not import manager\/plan/],
+  ['manager/store/a.ts', '../explain/a.ts', /may not import manager\/explain/],
   ['manager/loop/a.ts', '../proposer/proposer.ts', /may not import manager\/proposer/],
   ['worker/agent/a.ts', '../../manager/store/rows.ts', /may not import manager\/store/],
   ['manager/dispatcher/a.ts', '../../worker/task/step.ts', /may not import worker\/task/],

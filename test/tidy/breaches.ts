@@ -24,7 +24,7 @@ export const compilerBreaches: readonly Breach[] = [
     rule: 'TS2591',
   },
   {
-    path: 'manager/plan/imports-shell.ts',
+    path: 'manager/explain/imports-shell.ts',
     text: "import type { Port } from '../../common/ports/clean.ts';\nexport type A = Port;\n",
     rule: 'TS6307',
   },
@@ -91,7 +91,7 @@ export const compilerBreaches: readonly Breach[] = [
 ];
 
 function inPure(name: string, text: string, rule: string): Breach {
-  return { path: `worker/routing/${name}.ts`, text, rule };
+  return { path: `worker/dataplane/${name}.ts`, text, rule };
 }
 
 function inShell(name: string, text: string, rule: string): Breach {

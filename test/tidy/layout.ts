@@ -43,7 +43,10 @@ const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
 const model = ['manager/store', 'manager/specs', 'manager/homes'];
-const managerPure = [...model, 'manager/liveness', ...deciders, 'manager/plan'];
+const reports = ['manager/explain', 'manager/timeline'];
+const aboveReports = ['manager/relocation', 'manager/problems'];
+const managerPure = [...model, 'manager/liveness', ...deciders, ...reports, ...aboveReports];
+const aboveApi = ['manager/bootstrap', 'manager/rpc', 'manager/metrics'];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -62,7 +65,7 @@ const managerShell = [
   'manager/https',
   'manager/volumes',
   'manager/controlapi',
-  'manager/cluster',
+  ...aboveApi,
   'manager',
 ];
 const managerAll = ['manager/raft', ...managerPure, 'manager/controlapi/validate', ...managerShell];
@@ -73,7 +76,7 @@ const managerEdge = [
   'manager/events/nats',
   'manager/https/platform',
 ];
-const workerPure = ['worker/task', 'worker/routing'];
+const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
   'worker/attachments',
   'worker/journal',
@@ -94,7 +97,7 @@ const workerEdge = [
 ];
 const nodeEdge = [
   'node/identity',
-  'node/listeners',
+  'node/metrics',
   'node/dataroot',
   'node/httpapi/adapter',
   'node/remoteapi',
@@ -137,9 +140,11 @@ function manager(): Folder[] {
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/homes', [...shapes, 'manager/store', 'manager/specs']),
     ...deciders.map((path) => folder('pure', path, [...shapes, ...model])),
-    folder('pure', 'manager/plan', [...shapes, ...model, ...deciders], {
-      packages: ['microdiff'],
-    }),
+    folder('pure', 'manager/explain', [...shapes, ...model, ...deciders, 'manager/timeline']),
+    folder('pure', 'manager/timeline', [...shapes, ...model]),
+    ...aboveReports.map((path) =>
+      folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),
+    ),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),
@@ -152,13 +157,15 @@ function manager(): Folder[] {
       'manager/controlapi/validate',
       ...managerRow,
     ]),
-    folder('shell', 'manager/cluster', [
-      ...shared,
-      'manager/raft',
-      ...managerPure,
-      ...managerRow,
-      'manager/controlapi',
-    ]),
+    ...aboveApi.map((path) =>
+      folder('shell', path, [
+        ...shared,
+        'manager/raft',
+        ...managerPure,
+        ...managerRow,
+        'manager/controlapi',
+      ]),
+    ),
     folder('shell', 'manager', [...shared, ...managerAll], { flat: true }),
     ...managerEdge.map((path) =>
       edgeOf(path, [...shared, 'manager/raft', ...managerPure, ...(composed[path] ?? [])]),
@@ -185,7 +192,7 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
   'manager/events/nats': ['nats'],
-  'node/listeners': ['prom-client'],
+  'node/metrics': ['prom-client'],
   'worker/proxy/process': ['dns-packet'],
 };
 

@@ -22,7 +22,7 @@ import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
-import type { PeerState } from '../routing/liveness/peer-detector.ts';
+import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import type { NodeVolumes } from '../volumes/node-volumes.ts';
 import type { DrainProbes } from './connection-drain.ts';
 import { EndpointApplier } from './endpoint-applier.ts';

@@ -10,7 +10,7 @@ import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
-import { boundPorts, proxyShare, type ReservedPort } from '../routing/proxy-share.ts';
+import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
 
 export interface IngressPortsParts {

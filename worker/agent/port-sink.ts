@@ -1,6 +1,6 @@
 import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import type { RouteSettings } from '../../proto/gen/specs.ts';
-import { usesIngress } from '../routing/uses-ingress.ts';
+import { usesIngress } from '../dataplane/uses-ingress.ts';
 
 /** Serves the published ports and the HTTP routes. */
 export interface EndpointServer {

@@ -12,8 +12,8 @@ import {
   localBridgeName,
   routedBridgeName,
   vxlanOverheadBytes,
-} from '../routing/kernel/node-plan.ts';
-import { wireGuardOverheadBytes } from '../routing/kernel/wireguard-plan.ts';
+} from '../dataplane/kernel/node-plan.ts';
+import { wireGuardOverheadBytes } from '../dataplane/kernel/wireguard-plan.ts';
 
 /**
  * Label with the id of the node that created the bridge. Ingress bridges created by release 1 lack

@@ -6,7 +6,7 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
-import { usesIngress } from '../routing/uses-ingress.ts';
+import { usesIngress } from '../dataplane/uses-ingress.ts';
 import type { Bridge, BridgeStyle } from './bridge-body.ts';
 import type { Bridges } from './bridges.ts';
 import { Serial } from './serial.ts';

@@ -6,9 +6,9 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { portProtocolName } from '../../proto/gen/specs.ts';
-import { connectionCountMs, portConnections } from '../routing/connection-metric.ts';
-import { publishedKey } from '../routing/kernel/frontend-entries.ts';
-import { hasBridges } from '../routing/kernel/node-plan.ts';
+import { connectionCountMs, portConnections } from '../dataplane/connection-metric.ts';
+import { publishedKey } from '../dataplane/kernel/frontend-entries.ts';
+import { hasBridges } from '../dataplane/kernel/node-plan.ts';
 import type { KernelState } from './kernel-state.ts';
 import { KernelTools } from './kernel-tools.ts';
 

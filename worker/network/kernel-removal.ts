@@ -1,9 +1,9 @@
 import { tunnelDevice } from '../../common/pure/data-plane.ts';
-import { acceptRuleRemovals } from '../routing/kernel/accept-rule.ts';
-import { diffEntries } from '../routing/kernel/entries.ts';
-import { ownerAlias, routeLines } from '../routing/kernel/ip-script.ts';
-import { nftTable } from '../routing/kernel/nft-table.ts';
-import { plainId } from '../routing/kernel/node-plan.ts';
+import { acceptRuleRemovals } from '../dataplane/kernel/accept-rule.ts';
+import { diffEntries } from '../dataplane/kernel/entries.ts';
+import { ownerAlias, routeLines } from '../dataplane/kernel/ip-script.ts';
+import { nftTable } from '../dataplane/kernel/nft-table.ts';
+import { plainId } from '../dataplane/kernel/node-plan.ts';
 import type { KernelTools } from './kernel-tools.ts';
 
 /**

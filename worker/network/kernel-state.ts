@@ -2,30 +2,30 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalDevice, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { EndpointSet, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
-import { acceptRuleCalls, hasUserChain } from '../routing/kernel/accept-rule.ts';
+import { acceptRuleCalls, hasUserChain } from '../dataplane/kernel/accept-rule.ts';
 import {
   nodeEntries,
   serviceEntries,
   type IngressInfo,
-} from '../routing/kernel/desired-entries.ts';
-import { publishedKey } from '../routing/kernel/frontend-entries.ts';
+} from '../dataplane/kernel/desired-entries.ts';
+import { publishedKey } from '../dataplane/kernel/frontend-entries.ts';
 import {
   diffEntries,
   EntryLedger,
   type Change,
   type Collection,
-} from '../routing/kernel/entries.ts';
-import type { Link } from '../routing/kernel/ip-listing.ts';
+} from '../dataplane/kernel/entries.ts';
+import type { Link } from '../dataplane/kernel/ip-listing.ts';
 import {
   fdbLines,
   hairpinLines,
   linkLines,
   plannedSysctls,
   routeLines,
-} from '../routing/kernel/ip-script.ts';
-import type { TableListing } from '../routing/kernel/nft-listing.ts';
-import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
-import { hasBridges, planKernelState, type NodePlan } from '../routing/kernel/node-plan.ts';
+} from '../dataplane/kernel/ip-script.ts';
+import type { TableListing } from '../dataplane/kernel/nft-listing.ts';
+import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
+import { hasBridges, planKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';

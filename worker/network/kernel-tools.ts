@@ -1,16 +1,16 @@
 import type { Command, Commands, Program } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { Entry } from '../routing/kernel/entries.ts';
+import type { Entry } from '../dataplane/kernel/entries.ts';
 import {
   readDeviceEntries,
   readLinks,
   readReplyRules,
   readRoutes,
   type Link,
-} from '../routing/kernel/ip-listing.ts';
-import { readCounters, readTable, type TableListing } from '../routing/kernel/nft-listing.ts';
-import { nftTable } from '../routing/kernel/nft-table.ts';
+} from '../dataplane/kernel/ip-listing.ts';
+import { readCounters, readTable, type TableListing } from '../dataplane/kernel/nft-listing.ts';
+import { nftTable } from '../dataplane/kernel/nft-table.ts';
 
 /** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
 export class KernelTools {

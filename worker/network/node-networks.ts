@@ -19,9 +19,9 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
-import { overlayMtu } from '../routing/kernel/node-plan.ts';
-import { backendAddresses } from '../routing/kernel/desired-entries.ts';
-import { usesIngress } from '../routing/uses-ingress.ts';
+import { overlayMtu } from '../dataplane/kernel/node-plan.ts';
+import { backendAddresses } from '../dataplane/kernel/desired-entries.ts';
+import { usesIngress } from '../dataplane/uses-ingress.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
 import { BridgeReconciler } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';

@@ -1,8 +1,8 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { emptyTableLines, nftLines } from '../routing/kernel/nft-script.ts';
-import { samplePickers } from '../routing/kernel/nft-table.ts';
+import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
+import { samplePickers } from '../dataplane/kernel/nft-table.ts';
 import { commandError, KernelTools } from './kernel-tools.ts';
 
 /** A sysctl that exists only when the `br_netfilter` module is loaded. */

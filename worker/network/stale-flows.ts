@@ -1,7 +1,7 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import type { Change, Collection } from '../routing/kernel/entries.ts';
-import { backendKey, portKey, protocolNumbers } from '../routing/kernel/nft-table.ts';
-import type { NodePlan } from '../routing/kernel/node-plan.ts';
+import type { Change, Collection } from '../dataplane/kernel/entries.ts';
+import { backendKey, portKey, protocolNumbers } from '../dataplane/kernel/nft-table.ts';
+import type { NodePlan } from '../dataplane/kernel/node-plan.ts';
 import type { Flow, FlowFilter, Flows } from './flows.ts';
 
 /** Looks up the desired value of a route or nftables element. */

@@ -5,8 +5,8 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { Change } from '../routing/kernel/entries.ts';
-import { addressWithin, type NodePlan } from '../routing/kernel/node-plan.ts';
+import type { Change } from '../dataplane/kernel/entries.ts';
+import { addressWithin, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { Flows } from './flows.ts';
 import { StaleFlows, type EntryValue } from './stale-flows.ts';
 

@@ -9,9 +9,9 @@ import { encodeProbeReport, newProbeReport } from '../../proto/gen/dispatcher.ts
 import type { EndpointSet, ProbeReport, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
 import { encodePeerMemory, newPeerMemory, type PeerMemory } from '../../proto/gen/node.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
-import { hasBridges, type NodePlan } from '../routing/kernel/node-plan.ts';
-import { PeerDetector } from '../routing/liveness/peer-detector.ts';
-import type { PeerChange, PeerState } from '../routing/liveness/peer-detector.ts';
+import { hasBridges, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import { PeerDetector } from '../dataplane/liveness/peer-detector.ts';
+import type { PeerChange, PeerState } from '../dataplane/liveness/peer-detector.ts';
 import {
   affectedSets,
   findDead,
@@ -22,7 +22,7 @@ import {
   someBackend,
   type DeadContainers,
   type Exclusions,
-} from '../routing/liveness/exclusions.ts';
+} from '../dataplane/liveness/exclusions.ts';
 import { LostTasks, type LostTasksParts } from './lost-tasks.ts';
 import { deadContainersMetric, peerLossesMetric, peersMetric, peerStates } from './metrics.ts';
 import type { PeerSockets } from './port.ts';

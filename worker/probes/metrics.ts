@@ -1,5 +1,5 @@
 import type { MetricSpec } from '../../common/ports/metrics.ts';
-import type { PeerState } from '../routing/liveness/peer-detector.ts';
+import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 
 export const peersMetric: MetricSpec = {
   name: 'shoal_network_peers',

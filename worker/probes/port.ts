@@ -1,4 +1,4 @@
-import type { ProbeOutcome } from '../routing/liveness/peer-detector.ts';
+import type { ProbeOutcome } from '../dataplane/liveness/peer-detector.ts';
 
 /** The sockets through which a node reaches its peers' tunnel addresses. */
 export interface PeerSockets {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import { probeTickMs } from '../routing/liveness/peer-detector.ts';
-import type { PeerChange, PeerDetector } from '../routing/liveness/peer-detector.ts';
+import { probeTickMs } from '../dataplane/liveness/peer-detector.ts';
+import type { PeerChange, PeerDetector } from '../dataplane/liveness/peer-detector.ts';
 import type { PeerSockets, TunnelPeers } from './port.ts';
 
 /**

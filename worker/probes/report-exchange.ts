@@ -6,8 +6,8 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
 import type { PeerReport } from '../../proto/gen/node.ts';
-import { isSameDead, ReportTable } from '../routing/liveness/report-table.ts';
-import { noneDead, type DeadContainers } from '../routing/liveness/exclusions.ts';
+import { isSameDead, ReportTable } from '../dataplane/liveness/report-table.ts';
+import { noneDead, type DeadContainers } from '../dataplane/liveness/exclusions.ts';
 import type { PeerSockets, ReportSocket } from './port.ts';
 
 /** A new report is sent again after each of these waits, in case it was lost. Milliseconds. */

@@ -23,8 +23,8 @@ import {
   type ProxyHttp,
   type ProxyStats,
 } from '../../proto/gen/node.ts';
-import { httpListenPorts } from '../routing/http/listen-ports.ts';
-import { planProxyPorts } from '../routing/port-plan.ts';
+import { httpListenPorts } from '../dataplane/http/listen-ports.ts';
+import { planProxyPorts } from '../dataplane/port-plan.ts';
 import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Collector } from '../../common/ports/metrics.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { connectionCountMs, portConnections } from '../routing/connection-metric.ts';
+import { connectionCountMs, portConnections } from '../dataplane/connection-metric.ts';
 import type { PublishedPorts } from './port.ts';
 import { routeSamples } from './route-metrics.ts';
 

@@ -1,7 +1,7 @@
 import type { ByteStream, Connecting, ConnectOutcome, Net } from '../../common/ports/net.ts';
 import { limits } from '../../common/pure/limits.ts';
-import type { BalancedEndpoint } from '../routing/balancer.ts';
-import { proxyHeader } from '../routing/proxy-header.ts';
+import type { BalancedEndpoint } from '../dataplane/balancer.ts';
+import { proxyHeader } from '../dataplane/proxy-header.ts';
 import type { DialDeadlines, TimedDial } from './dial-deadlines.ts';
 import type { PortListener } from './port-listener.ts';
 import { Splice, type SpliceObserver } from './splice.ts';

@@ -1,5 +1,5 @@
 import type { NetworkUpdate } from '../../proto/gen/dispatcher.ts';
-import { DnsZone } from '../routing/dns-zone.ts';
+import { DnsZone } from '../dataplane/dns-zone.ts';
 
 /** The DNS records in the proxy process. They stay as they are while no daemon is connected. */
 export class NameTable {

@@ -1,8 +1,8 @@
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { newBalancing, type Balancing } from '../../proto/gen/dispatcher.ts';
-import { Balancer } from '../routing/balancer.ts';
-import type { PublishedPort } from '../routing/port-plan.ts';
+import { Balancer } from '../dataplane/balancer.ts';
+import type { PublishedPort } from '../dataplane/port-plan.ts';
 
 /** A listening TCP or UDP socket. */
 export interface BoundSocket {

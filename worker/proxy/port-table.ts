@@ -10,8 +10,8 @@ import {
   type PortConnections,
   type PortFailure,
 } from '../../proto/gen/node.ts';
-import type { BalancedEndpoint } from '../routing/balancer.ts';
-import { comparePorts, proxyPortKey, type ProxyPortPlan } from '../routing/port-plan.ts';
+import type { BalancedEndpoint } from '../dataplane/balancer.ts';
+import { comparePorts, proxyPortKey, type ProxyPortPlan } from '../dataplane/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
 /** Backoff before a failed port bind is retried. */

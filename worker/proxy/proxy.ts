@@ -18,9 +18,9 @@ import {
   type ProxyStats,
   type TaskConnections,
 } from '../../proto/gen/node.ts';
-import type { BalancedEndpoint } from '../routing/balancer.ts';
-import type { CertificateTable } from '../routing/http/certificate-table.ts';
-import { planProxyPorts } from '../routing/port-plan.ts';
+import type { BalancedEndpoint } from '../dataplane/balancer.ts';
+import type { CertificateTable } from '../dataplane/http/certificate-table.ts';
+import { planProxyPorts } from '../dataplane/port-plan.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
 import { DialDeadlines } from './dial-deadlines.ts';

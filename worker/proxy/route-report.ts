@@ -7,7 +7,7 @@ import {
   type RouteLatencyBucket,
 } from '../../proto/gen/routes.ts';
 import type { RouteReportsServer } from '../../proto/rpc/routes.ts';
-import { httpLatencyBoundsMs } from '../routing/http/latency-bounds.ts';
+import { httpLatencyBoundsMs } from '../dataplane/http/latency-bounds.ts';
 import type { PublishedPorts } from './port.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { BalancedEndpoint } from '../routing/balancer.ts';
+import type { BalancedEndpoint } from '../dataplane/balancer.ts';
 import type {
   DatagramConnection,
   DatagramListener,

@@ -28,7 +28,7 @@ import { homeNode, isReporting, nodeName } from '../../homes/copies.ts';
 import { cleanPath, describeVolume } from '../../homes/policy.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -42,8 +42,8 @@ import {
   type NodeJobParts,
 } from '../../volumes/backup/node-jobs.ts';
 import { clusterRepository } from '../../volumes/backup/repositories.ts';
-import type { CaParts } from '../ca-update.ts';
-import { findNode } from '../node.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
+import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
 import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';

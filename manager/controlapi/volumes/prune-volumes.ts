@@ -5,7 +5,7 @@ import type { CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
 import { activeOperation, putHome, readVolume } from '../../homes/changes.ts';
 import { copiesOf, standingOf } from '../../homes/copies.ts';
 import { volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, type Change } from '../submit.ts';

@@ -25,7 +25,7 @@ import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { findNode } from '../node.ts';
+import { findNode } from '../nodes/node.ts';
 
 export interface RestoreTarget {
   readonly name: string;

@@ -11,10 +11,10 @@ import type {
 import { activeOperation } from '../../homes/changes.ts';
 import { cleanPath } from '../../homes/policy.ts';
 import { slotUsesOf, volumeRow } from '../../homes/users.ts';
-import { volumeProblems } from '../../plan/volumes/problems.ts';
+import { volumeProblems } from '../../problems/volume-problems.ts';
 import type { StoreView } from '../../store/view.ts';
-import { findNode } from '../node.ts';
-import { findService } from '../service.ts';
+import { findNode } from '../nodes/node.ts';
+import { findService } from '../services/service.ts';
 import { changeHome } from './change-home.ts';
 import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';

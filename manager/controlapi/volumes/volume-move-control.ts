@@ -8,12 +8,12 @@ import { activeOperation, beginOperation, failOperation, readVolume } from '../.
 import { copiesOf, copyOn, homeName, homeNode, isReporting, nodeName } from '../../homes/copies.ts';
 import { cleanPath, describeVolume, isHostPath } from '../../homes/policy.ts';
 import { volumeGroup, volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../plan/timeline/reasons.ts';
-import { whyNotDestination } from '../../plan/volumes/destination.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { whyNotDestination } from '../../relocation/destination.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { findNode } from '../node.ts';
+import { findNode } from '../nodes/node.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
 
 /** The use cases of `shoal volume move`. */

@@ -19,7 +19,7 @@ import {
 import { activeOperation } from '../../homes/changes.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -5,7 +5,7 @@ import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
-import { nodeNameOf } from '../../plan/names.ts';
+import { nodeNameOf } from '../../timeline/names.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';

@@ -17,7 +17,7 @@ import {
 } from '../../homes/backups.ts';
 import { activeOperation, beginOperation, readVolume } from '../../homes/changes.ts';
 import { tasksMounting, volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../plan/timeline/reasons.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';

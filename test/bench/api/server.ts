@@ -19,9 +19,9 @@ import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
-import { noLogs } from '../../lib/control-rig.ts';
-import { FakeNodeControl } from '../../lib/fake-cluster.ts';
-import { noCa } from '../../lib/no-signer.ts';
+import { noLogs } from '../../lib/manager/control-rig.ts';
+import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
+import { noCa } from '../../lib/fakes/no-signer.ts';
 
 /**
  * A proposer that encodes each change set and reports it as committed at the end of the event-loop

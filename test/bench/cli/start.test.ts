@@ -12,8 +12,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 import { bundleClient } from '../../../deploy/bundle/bundle.ts';
-import { serviceJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { serviceJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 60 : 12;

@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { dnsPort } from '../../../common/pure/data-plane.ts';
-import { askUdp, dataOf, ownLoopback, queryOf, type DnsRoute } from '../../lib/dns-client.ts';
+import { askUdp, dataOf, ownLoopback, queryOf, type DnsRoute } from '../../lib/peers/dns-client.ts';
 import {
   completeUpdate,
   localNode,
   localServiceOf,
   memberOf,
   serviceOf,
-} from '../../lib/network-state.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+} from '../../lib/worker/network-state.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { freePort } from '../../lib/sockets.ts';
 import { cpuMicros, median } from '../cost.ts';
 

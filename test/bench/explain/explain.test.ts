@@ -6,10 +6,10 @@ import { expect, it } from 'vitest';
 
 import { Allocator } from '../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../manager/orchestrator/replicated/replicated.ts';
-import { explainService } from '../../../manager/plan/explain/explain-service.ts';
+import { explainService } from '../../../manager/explain/explain-service.ts';
 import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
-import { DeciderRig } from '../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../lib/decider-words.ts';
+import { DeciderRig } from '../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../lib/deciders/decider-words.ts';
 
 const [nodes, rounds] = process.env['SHOAL_BENCH'] === 'full' ? [500, 11] : [20, 2];
 const specOf = (options) => parseServiceSpec(new Map(Object.entries(options)));

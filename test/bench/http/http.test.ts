@@ -11,7 +11,7 @@ import { createConnection, type Socket } from 'node:net';
 import { connect, createSecureContext } from 'node:tls';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { selfSigned } from '../../lib/proxy-routes.ts';
+import { selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { cpuMicros, median } from '../cost.ts';
 import {
   startBackend,

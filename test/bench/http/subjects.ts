@@ -4,8 +4,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { newProxyHttp, type ProxyCertificate } from '../../../proto/gen/node.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
-import { routeTo } from '../../lib/proxy-routes.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
+import { routeTo } from '../../lib/worker/proxy-routes.ts';
 import { freePort } from '../../lib/sockets.ts';
 import { started, type Subject } from '../proxy/subjects.ts';
 

@@ -10,12 +10,18 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { newNetworkMember, newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkUpdate } from '../../../proto/gen/dispatcher.ts';
-import { portKey } from '../../../worker/routing/kernel/nft-table.ts';
+import { portKey } from '../../../worker/dataplane/kernel/nft-table.ts';
 import { outputOf, runCommand } from '../../e2e/lib/clients.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import { PlaneHost } from '../../integration/worker/network/plane-host.ts';
-import { signal } from '../../lib/executor-world.ts';
-import { memberOf, overlay, publishing, serviceOf, topologyOf } from '../../lib/network-fixture.ts';
+import { signal } from '../../lib/worker/executor-world.ts';
+import {
+  memberOf,
+  overlay,
+  publishing,
+  serviceOf,
+  topologyOf,
+} from '../../lib/worker/network-fixture.ts';
 import { median } from '../cost.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { endpointSetOf, startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { endpointSetOf, startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { connectTo, freePort, type BackendGroup } from '../../lib/sockets.ts';
 
 export const rival = 'haproxy';

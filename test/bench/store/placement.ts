@@ -23,7 +23,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { silentLog } from '../../lib/api-fixture.ts';
-import { parseCommand, parseServiceSpec } from '../../lib/decider-words.ts';
+import { parseCommand, parseServiceSpec } from '../../lib/deciders/decider-words.ts';
 import { apply, TurnProposer } from './waiting.ts';
 import { entry, newIds } from './workload.ts';
 

@@ -13,7 +13,7 @@ import { homeOf, putOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
 import type { Store } from '../../../manager/store/store.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import { PrometheusMetrics } from '../../../node/listeners/prometheus.ts';
+import { PrometheusMetrics } from '../../../node/metrics/prometheus.ts';
 import { silentLog } from '../../lib/api-fixture.ts';
 import type { Slices, SliceFigures } from './slices.ts';
 import { entry } from './workload.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { axeViolations, Chromium, follow, submitToken } from '../../lib/browser.ts';
+import { axeViolations, Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
 import { outputOf } from '../lib/clients.ts';
 import type { Cluster } from './cluster.ts';
 import { expectUsage } from './usage-step.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
 /** The fake backup content, which is longer than one chunk of the age encryption format. */

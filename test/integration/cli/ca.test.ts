@@ -1,7 +1,7 @@
 // What the real command sends for the CA's settings, and how it refuses bad flags.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

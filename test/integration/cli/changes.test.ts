@@ -1,8 +1,8 @@
 /** Shows updates, rollbacks, inspection and JSON from the real command over a socket. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal, type Outcome } from './lib/run.ts';
 
 let daemon: FakeDaemon;

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { type Outcome, runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

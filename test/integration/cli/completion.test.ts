@@ -8,8 +8,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { nodeJson, serviceJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { nodeJson, serviceJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { launcher, runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

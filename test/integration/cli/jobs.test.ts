@@ -1,8 +1,8 @@
 /** Shows what the real command sends and prints for jobs: `job ls`, `history` and `run`, and `service create` and `scale`. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { serviceJson, taskJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { infoJson, serviceJson, taskJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { infoJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 
 const launcher = fileURLToPath(new URL('../../../cli/shoal', import.meta.url));
 const systemPath = '/usr/local/bin:/usr/bin:/bin';

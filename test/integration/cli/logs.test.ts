@@ -4,8 +4,8 @@ import { once } from 'node:events';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { logFrame, nodeJson, serviceJson, taskJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { logFrame, nodeJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { launcher, type Outcome, runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

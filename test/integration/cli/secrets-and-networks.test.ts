@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { serviceJson } from '../../lib/cli-objects.ts';
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { serviceJson } from '../../lib/cli/cli-objects.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal, type Outcome } from './lib/run.ts';
 
 let daemon: FakeDaemon;

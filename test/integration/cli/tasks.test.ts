@@ -1,7 +1,7 @@
 /** Shows what `shoal ps` and `shoal top` ask and print. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { FakeDaemon } from '../../lib/fake-daemon.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
 const post = 'POST /shoal/volumes/move';

@@ -12,8 +12,8 @@ import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
-import { FakeNodeControl } from '../../lib/fake-cluster.ts';
-import { connectRaw, RawEngine, type RawPeer } from '../../lib/raw-engine.ts';
+import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
+import { connectRaw, RawEngine, type RawPeer } from '../../lib/peers/raw-engine.ts';
 
 let engine: RawEngine;
 let server: ApiServer;

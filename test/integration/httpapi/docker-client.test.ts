@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { findDockerClients, runCommand } from '../../e2e/lib/clients.ts';
-import { fakeNodeId, FakeNodeControl } from '../../lib/fake-cluster.ts';
+import { fakeNodeId, FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
 import { TestApi } from './test-api.ts';
 
 describe.each(findDockerClients())('docker $version', ({ program }) => {

@@ -9,11 +9,11 @@ import { asId } from '../../../common/pure/ids.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { newTask, newTaskDesired, newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
-import { FakeNodeControl } from '../../lib/fake-cluster.ts';
-import { putValue } from '../../lib/store-fixture.ts';
-import { StoreProposer } from '../../lib/store-proposer.ts';
+import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
+import { putValue } from '../../lib/manager/store-fixture.ts';
+import { StoreProposer } from '../../lib/manager/store-proposer.ts';
 import { TestApi } from './test-api.ts';
-import { noCa } from '../../lib/no-signer.ts';
+import { noCa } from '../../lib/fakes/no-signer.ts';
 
 const taskCount = 10_000;
 const setTasks = 400;

@@ -13,9 +13,9 @@ import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
-import { ControlRig } from '../../lib/control-rig.ts';
-import { FakeNodeControl } from '../../lib/fake-cluster.ts';
-import { connectRaw, RawEngine } from '../../lib/raw-engine.ts';
+import { ControlRig } from '../../lib/manager/control-rig.ts';
+import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
+import { connectRaw, RawEngine } from '../../lib/peers/raw-engine.ts';
 
 let engine: RawEngine;
 let server: ApiServer;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-import { connectRaw, RawEngine, type RawPeer } from '../../lib/raw-engine.ts';
+import { connectRaw, RawEngine, type RawPeer } from '../../lib/peers/raw-engine.ts';
 import { TestApi } from './test-api.ts';
 
 /** The API on a socket, in front of a fake engine whose raw bytes the test writes. */

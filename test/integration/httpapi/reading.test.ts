@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import type { RawPeer } from '../../lib/raw-engine.ts';
+import type { RawPeer } from '../../lib/peers/raw-engine.ts';
 import { RawRig } from './raw-rig.ts';
 
 let rig: RawRig;

@@ -8,7 +8,7 @@ import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
-import { FakeNodeControl } from '../../lib/fake-cluster.ts';
+import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
 
 /**
  * The real API listener over a fake node and cluster, in front of an engine that the test supplies.

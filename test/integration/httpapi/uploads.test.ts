@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { connectRaw, type RawPeer } from '../../lib/raw-engine.ts';
+import { connectRaw, type RawPeer } from '../../lib/peers/raw-engine.ts';
 import { RawRig } from './raw-rig.ts';
 import { TestApi } from './test-api.ts';
 

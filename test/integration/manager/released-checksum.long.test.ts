@@ -12,7 +12,7 @@ import { Store } from '../../../manager/store/store.ts';
 import { newNode, newNodeStatus, type NodeDescription } from '../../../proto/gen/objects.ts';
 import { filledMessage } from '../../lib/contract.ts';
 import { hasRelease, releases, unpackRelease } from '../../lib/releases.ts';
-import { putValue, StoreFixture } from '../../lib/store-fixture.ts';
+import { putValue, StoreFixture } from '../../lib/manager/store-fixture.ts';
 
 /** Runs in the release's directory: applies the log entries in its arguments. */
 const replay = `

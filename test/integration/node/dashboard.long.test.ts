@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 
-import { axeViolations, Chromium, follow, submitToken } from '../../lib/browser.ts';
+import { axeViolations, Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
 const address = '127.0.0.72:24886';

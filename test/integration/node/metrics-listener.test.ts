@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { MetricsListener } from '../../../node/listeners/metrics.ts';
+import { MetricsListener } from '../../../node/metrics/server.ts';
 
 test('a scrape that fails gets 500, and the next one works', async () => {
   let isBroken = true;

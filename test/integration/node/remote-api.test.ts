@@ -10,7 +10,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { containerOperations } from '../../../node/httpapi/containers/operations.ts';
 import { allRoutes } from '../../../node/httpapi/route-table.ts';
 import { runCommand } from '../../e2e/lib/clients.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 

@@ -18,15 +18,15 @@ import { parseQuery } from '../../../worker/proxy/process/dns/query.ts';
 import { Responder } from '../../../worker/proxy/process/dns/responder.ts';
 import { DnsServer } from '../../../worker/proxy/process/dns/server.ts';
 import { readMessages, withLength } from '../../../worker/proxy/process/dns/tcp-messages.ts';
-import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/dns-client.ts';
-import { KeptLog } from '../../lib/kept-log.ts';
+import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client.ts';
+import { KeptLog } from '../../lib/fakes/kept-log.ts';
 import {
   completeUpdate,
   localNode,
   localServiceOf,
   memberOf,
   serviceOf,
-} from '../../lib/network-state.ts';
+} from '../../lib/worker/network-state.ts';
 import { freePort } from '../../lib/sockets.ts';
 
 const [first, second, third] = ['127.53.0.1', '127.53.0.2', '127.53.0.3'] as const;

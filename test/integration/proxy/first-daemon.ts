@@ -2,7 +2,7 @@
 // Arguments: directory, published port, target port, task addresses.
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../proto/gen/specs.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 
 const [directory = '', published = '', target = '', ...addresses] = process.argv.slice(2);
 const daemon = await startProxyDaemon(directory);

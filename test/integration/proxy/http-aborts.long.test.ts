@@ -5,7 +5,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../common/pure/random.ts';
-import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
+import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { askHttp2, HttpStage, never, startH2cTasks, startHttpTasks } from './http-stage.ts';
 
 const requests = 6_000;

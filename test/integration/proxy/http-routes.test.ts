@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newProxyChallenge } from '../../../proto/gen/node.ts';
-import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
+import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { connectTo, readAll, startBackends, type BackendGroup } from '../../lib/sockets.ts';
 import { askHttp2, describeRequest, HttpStage, never, startHttpTasks } from './http-stage.ts';
 

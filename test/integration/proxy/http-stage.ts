@@ -25,7 +25,7 @@ import {
   type ProxyHttp,
   type ProxyRoute,
 } from '../../../proto/gen/node.ts';
-import { startProxyDaemon, type ProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { startProxyDaemon, type ProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { freePort, startBackends, type BackendGroup } from '../../lib/sockets.ts';
 
 export const never: AbortSignal = new AbortController().signal;

@@ -8,9 +8,9 @@ import { newProxyHttp } from '../../../proto/gen/node.ts';
 import { Backends } from '../../../worker/proxy/http/backends.ts';
 import type { ExchangeContext } from '../../../worker/proxy/http/exchange-context.ts';
 import { Http2ClientStream } from '../../../worker/proxy/process/http/http2-client-stream.ts';
-import { Router } from '../../../worker/routing/http/router.ts';
-import { routeTo } from '../../lib/proxy-routes.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { Router } from '../../../worker/dataplane/http/router.ts';
+import { routeTo } from '../../lib/worker/proxy-routes.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 
 /** A context whose only task never accepts the connection. */
 function waitingContext(): ExchangeContext {

@@ -18,7 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../../common/pure/limits.ts';
-import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
+import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { connectTo, startBackends } from '../../lib/sockets.ts';
 import {
   askHttp2,

@@ -2,15 +2,15 @@
 import { describe, expect, it } from 'vitest';
 import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
-import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/dns-client.ts';
+import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client.ts';
 import {
   completeUpdate,
   localNode,
   localServiceOf,
   memberOf,
   serviceOf,
-} from '../../lib/network-state.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+} from '../../lib/worker/network-state.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 
 const never = new AbortController().signal;
 const route = { host: ownLoopback, port: dnsPort, from: '127.50.0.9' };

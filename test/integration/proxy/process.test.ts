@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { proxyFiles } from '../../../worker/proxy/process/files.ts';
 import { ProxyProcess } from '../../../worker/proxy/process/spawn.ts';
-import { endpointSetOf, startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { endpointSetOf, startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { exchange, freePort, startBackends, type BackendGroup } from '../../lib/sockets.ts';
 
 const never = new AbortController().signal;

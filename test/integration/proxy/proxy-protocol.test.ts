@@ -13,10 +13,10 @@ import { newBalancing, newEndpoint, newEndpointSet } from '../../../proto/gen/di
 import { newPortConfig } from '../../../proto/gen/specs.ts';
 import { HandleNet } from '../../../worker/proxy/process/handle-net.ts';
 import { NodeDatagrams } from '../../../worker/proxy/process/node-datagrams.ts';
-import { memoryHttpPlatform } from '../../lib/memory-http-platform.ts';
+import { memoryHttpPlatform } from '../../lib/fakes/memory-http-platform.ts';
 import { tcpHandles } from '../../../worker/proxy/process/tcp-handles.ts';
 import { Proxy } from '../../../worker/proxy/proxy.ts';
-import { KeptLog } from '../../lib/kept-log.ts';
+import { KeptLog } from '../../lib/fakes/kept-log.ts';
 import { connectTo, freePort, readAll } from '../../lib/sockets.ts';
 
 let directory, haproxy, targetPort;

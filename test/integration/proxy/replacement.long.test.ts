@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { proxyFiles } from '../../../worker/proxy/process/files.ts';
-import { askUdp, dataOf, ownLoopback, queryOf } from '../../lib/dns-client.ts';
-import { completeUpdate, localNode, localServiceOf } from '../../lib/network-state.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client.ts';
+import { completeUpdate, localNode, localServiceOf } from '../../lib/worker/network-state.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { connectTo, exchange, freePort, readAll, startBackends } from '../../lib/sockets.ts';
 
 const never = new AbortController().signal;

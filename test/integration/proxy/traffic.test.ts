@@ -4,7 +4,11 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { endpointSetOf, startProxyDaemon, type ProxyDaemon } from '../../lib/proxy-daemon.ts';
+import {
+  endpointSetOf,
+  startProxyDaemon,
+  type ProxyDaemon,
+} from '../../lib/worker/proxy-daemon.ts';
 import {
   connectTo,
   exchange,

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { newPortConfig, PortProtocol } from '../../../proto/gen/specs.ts';
-import { endpointSetOf, startProxyDaemon } from '../../lib/proxy-daemon.ts';
+import { endpointSetOf, startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { exchange, freePort, startBackends } from '../../lib/sockets.ts';
 
 const never = new AbortController().signal;

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProxyProcess } from '../../../worker/proxy/process/spawn.ts';
-import { startProxyDaemon } from '../../lib/proxy-daemon.ts';
-import { routeTo, selfSigned } from '../../lib/proxy-routes.ts';
+import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
+import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { HttpStage, startHttpTasks } from './http-stage.ts';
 
 const patience = { timeout: 60_000, interval: 100 };

@@ -15,10 +15,10 @@ import {
   TaskState,
 } from '../../../proto/gen/objects.ts';
 import { newPortConfig, PublishMode } from '../../../proto/gen/specs.ts';
-import type { StoreFixture } from '../store-fixture.ts';
+import type { StoreFixture } from '../manager/store-fixture.ts';
 import { type Answer, ApiFixture } from '../api-fixture.ts';
-import { ControlRig } from '../control-rig.ts';
-import { FakeNodeControl } from '../fake-cluster.ts';
+import { ControlRig } from '../manager/control-rig.ts';
+import { FakeNodeControl } from '../fakes/fake-cluster.ts';
 
 /** The API over the real use cases and a store in this process: no engine, and no controller that would change anything. */
 export class ApiRig {

@@ -1,6 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterApi, RequestContext } from '../../../common/ports/cluster-api.ts';
-import { spec } from '../control-rig.ts';
+import { spec } from '../manager/control-rig.ts';
 import { HistoryRecorder } from './history.ts';
 import type { PendingOperation } from './history.ts';
 import type { Model } from './search.ts';

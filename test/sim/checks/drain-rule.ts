@@ -3,8 +3,8 @@ import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { PublishMode } from '../../../proto/gen/specs.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { taskIdOf } from '../container-hosts.ts';
-import type { SimNode } from '../sim-node.ts';
+import { taskIdOf } from '../machines/container-hosts.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import { withoutPrefix } from './holders.ts';
 

@@ -4,11 +4,11 @@ import type { TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced } from '../../../manager/store/task-state.ts';
 import type { AssignmentsMessage } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
-import { fileData, revealsSecret, serialLabel } from '../confidential.ts';
-import { taskIdOf } from '../container-hosts.ts';
-import type { SimNode } from '../sim-node.ts';
-import { fileMode } from '../stack-json.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import { fileData, revealsSecret, serialLabel } from '../clients/confidential.ts';
+import { taskIdOf } from '../machines/container-hosts.ts';
+import type { SimNode } from '../machines/sim-node.ts';
+import { fileMode } from '../clients/stack-json.ts';
 import type { World } from '../world.ts';
 
 /** The ids of the secrets and configs that the task's node needs for it now. */

@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import { neededFiles } from './file-watch.ts';
 
 /**

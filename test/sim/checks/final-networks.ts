@@ -7,9 +7,9 @@ import type { StoreView } from '../../../manager/store/view.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
 import { networkIdLabel } from '../../../common/pure/network-kinds.ts';
-import type { SimNode } from '../sim-node.ts';
-import { aliasOf } from '../stack-json.ts';
-import { stackServiceNames } from '../stack-plan.ts';
+import type { SimNode } from '../machines/sim-node.ts';
+import { aliasOf } from '../clients/stack-json.ts';
+import { stackServiceNames } from '../clients/stack-plan.ts';
 import { withoutPrefix } from './holders.ts';
 
 /**

@@ -6,7 +6,7 @@ import { isPlaced } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { CopyState, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import { hasVolumes, homedVolumes, isExclusive, tiedTo, volumesOf } from '../volumes/services.ts';
 import type { World } from '../world.ts';
 

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
-import { serviceNamed } from '../../../manager/controlapi/service.ts';
+import { serviceNamed } from '../../../manager/controlapi/services/service.ts';
 import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
@@ -17,12 +17,12 @@ import {
   UpdateOrder,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
-import { taskIdOf } from '../container-hosts.ts';
-import { badImages } from '../images.ts';
-import { isPlain } from '../plain-containers.ts';
-import type { SimNode } from '../sim-node.ts';
-import { stoppedPlainNames } from '../plain-containers.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import { taskIdOf } from '../machines/container-hosts.ts';
+import { badImages } from '../machines/images.ts';
+import { isPlain } from '../clients/plain-containers.ts';
+import type { SimNode } from '../machines/sim-node.ts';
+import { stoppedPlainNames } from '../clients/plain-containers.ts';
 import type { World } from '../world.ts';
 import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';

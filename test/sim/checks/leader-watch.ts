@@ -1,4 +1,4 @@
-import type { SimNode } from '../sim-node.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 
 /**

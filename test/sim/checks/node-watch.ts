@@ -1,7 +1,7 @@
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow } from '../../../manager/store/rows.ts';
 import { NodeState, Table } from '../../../proto/gen/objects.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 
 /**

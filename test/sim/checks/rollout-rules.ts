@@ -18,7 +18,7 @@ import {
   type ServiceSpec,
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
-import { deadImages } from '../images.ts';
+import { deadImages } from '../machines/images.ts';
 import { hasVolumes } from '../volumes/services.ts';
 import { isDisplaced } from './displaced.ts';
 import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';

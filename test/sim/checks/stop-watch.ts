@@ -1,8 +1,8 @@
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
-import { taskIdOf } from '../container-hosts.ts';
-import type { SimNode } from '../sim-node.ts';
+import { taskIdOf } from '../machines/container-hosts.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 
 /**

@@ -5,7 +5,7 @@ import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
-import type { Trace } from '../trace.ts';
+import type { Trace } from '../runner/trace.ts';
 import { CauseRule } from './cause-rule.ts';
 import { JobRules } from './job-rules.ts';
 import { OrderRules } from './order-rules.ts';

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { serviceNamed } from '../../../manager/controlapi/service.ts';
+import { serviceNamed } from '../../../manager/controlapi/services/service.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import { isRetired } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';

@@ -6,9 +6,9 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
-import { taskIdOf } from '../container-hosts.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import { taskIdOf } from '../machines/container-hosts.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import { isExclusive, volumesOf } from '../volumes/services.ts';
 
 /** The parts of the simulated world that the checks use. */

@@ -1,7 +1,7 @@
 import type { Random } from '../../../common/pure/random.ts';
 import { noEnd, type Begin, type End } from './fault.ts';
-import { oneOf } from '../options.ts';
-import type { SimNode } from '../sim-node.ts';
+import { oneOf } from '../runner/options.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 
 /** An injected crash happens at a random one of this many upcoming disk writes. */

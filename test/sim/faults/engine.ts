@@ -1,9 +1,9 @@
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { simImages } from '../images.ts';
+import { simImages } from '../machines/images.ts';
 import { noEnd, type Begin, type End } from './fault.ts';
-import { oneOf } from '../options.ts';
-import type { SimNode } from '../sim-node.ts';
+import { oneOf } from '../runner/options.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 
 /** The maximum latency of an engine call during the `engineSlow` fault, in virtual milliseconds. */

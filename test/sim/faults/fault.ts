@@ -1,5 +1,5 @@
 import type { Random } from '../../../common/pure/random.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 
 /** A function that heals an injected fault. It is called once. */
 export type End = () => void;

@@ -1,6 +1,6 @@
 import type { Random } from '../../../common/pure/random.ts';
-import type { Admin } from '../admin.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { Admin } from '../clients/admin.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import type { Begin, End } from './fault.ts';
 

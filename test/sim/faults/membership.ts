@@ -1,6 +1,6 @@
-import type { Admin } from '../admin.ts';
-import type { Owner } from '../owner.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { Admin } from '../clients/admin.ts';
+import type { Owner } from '../clients/owner.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import type { Begin, End } from './fault.ts';
 import { canSpare } from './managers.ts';

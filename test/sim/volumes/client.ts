@@ -1,9 +1,9 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import type { HomeRequest, VolumeWatch } from '../checks/volume-watch.ts';
-import { HttpClient, type Answer } from '../http-client.ts';
-import type { Nemesis } from '../nemesis.ts';
-import type { SimNode } from '../sim-node.ts';
+import { HttpClient, type Answer } from '../clients/http-client.ts';
+import type { Nemesis } from '../faults/nemesis.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import type { VolumeCommand, VolumeOperation } from './plan.ts';
 import {

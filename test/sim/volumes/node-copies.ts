@@ -1,7 +1,7 @@
 import type { HostVolume, StoredRecord } from '../../../common/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
-import { MemoryVolumeHost } from '../../lib/memory-volume-host.ts';
+import { MemoryVolumeHost } from '../../lib/fakes/memory-volume-host.ts';
 
 /** The only file of a simulated volume. It lists the numbers of the writes. */
 const file = 'writes';

@@ -1,6 +1,6 @@
 import type { Random } from '../../../common/pure/random.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
-import { oneOf, type FaultKind, type SimOptions } from '../options.ts';
+import { oneOf, type FaultKind, type SimOptions } from '../runner/options.ts';
 import {
   hasPerNodeSlots,
   mountsOf,

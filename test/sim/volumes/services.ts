@@ -1,6 +1,6 @@
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 
 export const slotTemplate = '{{.Task.Slot}}';
 

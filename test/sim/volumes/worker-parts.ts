@@ -2,10 +2,10 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { VolumeHost } from '../../../common/ports/volume-host.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { WorkerParts } from '../../../worker/worker.ts';
-import type { Incarnation } from '../incarnation.ts';
-import type { Machine } from '../machine.ts';
-import type { SimOptions } from '../options.ts';
-import { override } from '../override.ts';
+import type { Incarnation } from '../machines/incarnation.ts';
+import type { Machine } from '../machines/machine.ts';
+import type { SimOptions } from '../runner/options.ts';
+import { override } from '../planted/override.ts';
 import {
   RestoreFiles,
   simContainers,

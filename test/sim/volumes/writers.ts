@@ -1,5 +1,5 @@
-import type { FakeContainer } from '../../lib/fake-engine/container.ts';
-import type { SimNode } from '../sim-node.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import { volumesOf } from './services.ts';
 

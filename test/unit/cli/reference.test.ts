@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { buildProgram } from '../../../cli/program.ts';
 import { exitCodes } from '../../../cli/commands/context.ts';
-import { renderReference } from '../../lib/cli-reference.ts';
+import { renderReference } from '../../lib/cli/cli-reference.ts';
 
 const ignore = (): void => undefined;
 const program = buildProgram({ out: ignore, err: ignore, run: () => Promise.resolve() });

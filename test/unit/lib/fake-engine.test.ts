@@ -3,10 +3,10 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { drive } from '../../lib/drive.ts';
-import { engineContract, type ContractWorld } from '../../lib/engine-contract.ts';
-import { FakeEngine } from '../../lib/fake-engine/fake-engine.ts';
-import { fakeWebImage, webImage } from '../../lib/fake-engine/web-image.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { engineContract, type ContractWorld } from '../../lib/worker/engine-contract.ts';
+import { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
+import { fakeWebImage, webImage } from '../../lib/fakes/engine/web-image.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 
 // Shows that the fake engine passes the same contract tests as a real engine, and can inject the
 // failures that tests need.

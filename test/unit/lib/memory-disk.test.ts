@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
-import { MemoryDisk } from '../../lib/memory-disk.ts';
+import { MemoryDisk } from '../../lib/fakes/memory-disk.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const bytesOf = (value: Uint8Array): string => new TextDecoder().decode(value);

@@ -1,6 +1,6 @@
 // Shows what a test may rely on in the virtual clock: order, cancellation and that time moves only when told to.
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 
 describe('VirtualClock', () => {
   it('fires timers by deadline, equal ones in order of creation', async () => {

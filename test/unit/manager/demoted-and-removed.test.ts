@@ -2,8 +2,8 @@
 // retry, and the remaining managers keep working.
 import { expect, test } from 'vitest';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { context, spec } from '../../lib/control-rig.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
+import { context, spec } from '../../lib/manager/control-rig.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 
 /** Demotes and removes the node of manager `goes` through another one. */
 async function takeOut(group: ManagerGroup, goes: number, via: number): Promise<void> {

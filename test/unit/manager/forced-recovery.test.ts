@@ -3,8 +3,8 @@
 import { describe, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { spec } from '../../lib/control-rig.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
+import { spec } from '../../lib/manager/control-rig.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 
 /**
  * Creates a service through one manager, and returns whether it was acknowledged within `limitMs`.

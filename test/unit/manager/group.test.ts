@@ -6,8 +6,8 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { newSecretSpec, newServiceSpec } from '../../../proto/gen/specs.ts';
-import { spec } from '../../lib/control-rig.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
+import { spec } from '../../lib/manager/control-rig.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 
 const context: RequestContext = {
   actor: { kind: 'user', name: 'test' },

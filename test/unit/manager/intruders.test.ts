@@ -30,8 +30,8 @@ import {
 } from '../../../proto/rpc/managers.ts';
 import { deleteOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
-import { joinTokens } from '../../sim/bootstrap.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
+import { joinTokens } from '../../sim/machines/bootstrap.ts';
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 

@@ -6,8 +6,8 @@ import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { newJoinRequest } from '../../../proto/gen/managers.ts';
 import { joiningClient } from '../../../proto/rpc/managers.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
-import { joinTokens } from '../../sim/bootstrap.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
+import { joinTokens } from '../../sim/machines/bootstrap.ts';
 
 const { signal } = new AbortController();
 /** SubjectPublicKeyInfo of a key on P-256. */

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
-import { findService } from '../../../manager/controlapi/service.ts';
+import { findService } from '../../../manager/controlapi/services/service.ts';
 import { serviceView } from '../../../manager/controlapi/views.ts';
 import type { Manager } from '../../../manager/manager.ts';
 import { checkHistory, explain, type Verdict } from '../../lib/linearizability/check.ts';
@@ -15,7 +15,7 @@ import {
   type ServiceInput,
   type ServiceOutput,
 } from '../../lib/linearizability/services.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 
 const names = ['name-a', 'name-b', 'name-c'];
 const clientCount = 6;

@@ -4,20 +4,20 @@ import { expect, test } from 'vitest';
 
 import { asId } from '../../../common/pure/ids.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
-import { bootstrapSet } from '../../../manager/cluster/bootstrap.ts';
+import { bootstrapSet } from '../../../manager/bootstrap/bootstrap.ts';
 import { Manager, type ManagerParts } from '../../../manager/manager.ts';
 import { encodeSet } from '../../../manager/proposer/encode-set.ts';
 import { captureSnapshot } from '../../../manager/store/snapshot.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { decodeChangeSet, encodeBatch, newBatch } from '../../../proto/gen/changeset.ts';
 import { newManagerAddress } from '../../../proto/gen/dispatcher.ts';
-import { fixedEntropy } from '../../lib/consensus.ts';
-import { KeptLog } from '../../lib/kept-log.ts';
-import { noSigner } from '../../lib/no-signer.ts';
-import { FakeConsensus } from '../../lib/proposer-rig.ts';
-import { VirtualClock } from '../../lib/virtual-clock.ts';
-import { drawOptions } from '../../sim/options.ts';
-import { simBootstrap } from '../../sim/bootstrap.ts';
+import { fixedEntropy } from '../../lib/manager/consensus.ts';
+import { KeptLog } from '../../lib/fakes/kept-log.ts';
+import { noSigner } from '../../lib/fakes/no-signer.ts';
+import { FakeConsensus } from '../../lib/manager/proposer-rig.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
+import { drawOptions } from '../../sim/runner/options.ts';
+import { simBootstrap } from '../../sim/machines/bootstrap.ts';
 
 const nodeId = asId<'node'>('n'.repeat(25));
 

@@ -2,9 +2,9 @@
 // and at once), and all. Afterwards each manager accepts writes and knows every new address.
 import { afterEach, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
-import { managersOf } from '../../../manager/cluster/peer-managers.ts';
-import { spec } from '../../lib/control-rig.ts';
-import { ManagerGroup } from '../../lib/manager-group.ts';
+import { managersOf } from '../../../manager/rpc/peer-managers.ts';
+import { spec } from '../../lib/manager/control-rig.ts';
+import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 
 const context: RequestContext = {
   actor: { kind: 'user', name: 'test' },

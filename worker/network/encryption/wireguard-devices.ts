@@ -1,8 +1,8 @@
 import type { Commands } from '../../../common/ports/commands.ts';
 import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { readDeviceEntries, type Link } from '../../routing/kernel/ip-listing.ts';
-import { wireGuardDevice, type WireGuardPlan } from '../../routing/kernel/wireguard-plan.ts';
+import { readDeviceEntries, type Link } from '../../dataplane/kernel/ip-listing.ts';
+import { wireGuardDevice, type WireGuardPlan } from '../../dataplane/kernel/wireguard-plan.ts';
 import {
   encryptedPeerLines,
   encryptedTunnelLines,
@@ -10,7 +10,7 @@ import {
   readWireGuard,
   wireGuardLinkLines,
   type WireGuardListing,
-} from '../../routing/kernel/wireguard-script.ts';
+} from '../../dataplane/kernel/wireguard-script.ts';
 import { commandError, KernelTools } from '../kernel-tools.ts';
 
 /** The node's key pair. */

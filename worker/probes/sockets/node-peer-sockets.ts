@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { netError } from '../../../common/platform/net.ts';
 import { peerPort, peerReportAddress } from '../../../common/pure/data-plane.ts';
-import type { ProbeOutcome } from '../../routing/liveness/peer-detector.ts';
+import type { ProbeOutcome } from '../../dataplane/liveness/peer-detector.ts';
 import type { PeerSockets, ReportSocket } from '../port.ts';
 
 /** These errors count as a lost probe. */

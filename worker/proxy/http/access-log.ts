@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { RequestHead } from '../../routing/http/request-head.ts';
-import { pathOf } from '../../routing/http/request-path.ts';
+import type { RequestHead } from '../../dataplane/http/request-head.ts';
+import { pathOf } from '../../dataplane/http/request-path.ts';
 
 /** One finished request. */
 export interface AccessEntry {

@@ -1,5 +1,5 @@
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
-import type { Backend } from '../../routing/http/backend.ts';
+import type { Backend } from '../../dataplane/http/backend.ts';
 import type { BackendPool } from './sides.ts';
 
 export type BackendProtocol = 'http1' | 'h2c';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import type { Router } from '../../routing/http/router.ts';
+import type { Router } from '../../dataplane/http/router.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { AccessLog } from './access-log.ts';
 import type { Backends } from './backends.ts';

@@ -1,11 +1,11 @@
 import type { Connecting } from '../../../common/ports/net.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { pickBackend, type Backend } from '../../routing/http/backend.ts';
-import { unknownLength } from '../../routing/http/header-fields.ts';
-import { refusal, type LocalResponse } from '../../routing/http/local-response.ts';
-import type { RequestHead } from '../../routing/http/request-head.ts';
-import type { ResponseHead } from '../../routing/http/response-head.ts';
-import type { Forward } from '../../routing/http/router.ts';
+import { pickBackend, type Backend } from '../../dataplane/http/backend.ts';
+import { unknownLength } from '../../dataplane/http/header-fields.ts';
+import { refusal, type LocalResponse } from '../../dataplane/http/local-response.ts';
+import type { RequestHead } from '../../dataplane/http/request-head.ts';
+import type { ResponseHead } from '../../dataplane/http/response-head.ts';
+import type { Forward } from '../../dataplane/http/router.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';

@@ -1,6 +1,6 @@
 import { newBalancing } from '../../../proto/gen/dispatcher.ts';
 import type { PortFailure } from '../../../proto/gen/node.ts';
-import type { HttpListenPort } from '../../routing/http/listen-ports.ts';
+import type { HttpListenPort } from '../../dataplane/http/listen-ports.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import { PortTable, type PortTableParts } from '../port-table.ts';
 

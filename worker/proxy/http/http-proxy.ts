@@ -6,9 +6,9 @@ import {
   type ProxyCertificate,
   type ProxyHttp,
 } from '../../../proto/gen/node.ts';
-import type { Peer } from '../../routing/http/forwarded.ts';
-import { httpListenPorts, type HttpListenPort } from '../../routing/http/listen-ports.ts';
-import { Router } from '../../routing/http/router.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
+import { httpListenPorts, type HttpListenPort } from '../../dataplane/http/listen-ports.ts';
+import { Router } from '../../dataplane/http/router.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import { AccessLog } from './access-log.ts';

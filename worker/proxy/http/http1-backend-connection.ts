@@ -5,13 +5,13 @@ import {
   PlainBodyReader,
   type BodyReader,
   type BodySink,
-} from '../../routing/http/body-reader.ts';
-import { HeadReader } from '../../routing/http/head-reader.ts';
-import { unknownLength } from '../../routing/http/header-fields.ts';
-import { LocalResponse } from '../../routing/http/local-response.ts';
-import type { RequestHead } from '../../routing/http/request-head.ts';
-import { parseResponseHead, type ParsedResponse } from '../../routing/http/response-head.ts';
-import type { Forward } from '../../routing/http/router.ts';
+} from '../../dataplane/http/body-reader.ts';
+import { HeadReader } from '../../dataplane/http/head-reader.ts';
+import { unknownLength } from '../../dataplane/http/header-fields.ts';
+import { LocalResponse } from '../../dataplane/http/local-response.ts';
+import type { RequestHead } from '../../dataplane/http/request-head.ts';
+import { parseResponseHead, type ParsedResponse } from '../../dataplane/http/response-head.ts';
+import type { Forward } from '../../dataplane/http/router.ts';
 import { MessageWriter } from './message-writer.ts';
 import type { Latin1 } from './latin1.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from './sides.ts';

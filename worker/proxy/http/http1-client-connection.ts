@@ -6,13 +6,13 @@ import {
   PlainBodyReader,
   type BodyReader,
   type BodySink,
-} from '../../routing/http/body-reader.ts';
-import type { Peer } from '../../routing/http/forwarded.ts';
-import { HeadReader } from '../../routing/http/head-reader.ts';
-import { unknownLength } from '../../routing/http/header-fields.ts';
-import { LocalResponse, refusal } from '../../routing/http/local-response.ts';
-import { parseRequestHead, type RequestHead } from '../../routing/http/request-head.ts';
-import type { ResponseHead } from '../../routing/http/response-head.ts';
+} from '../../dataplane/http/body-reader.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
+import { HeadReader } from '../../dataplane/http/head-reader.ts';
+import { unknownLength } from '../../dataplane/http/header-fields.ts';
+import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
+import { parseRequestHead, type RequestHead } from '../../dataplane/http/request-head.ts';
+import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import { openExchange, type Exchange } from './exchange.ts';
 import { answerLocally } from './local-answer.ts';
 import { MessageWriter } from './message-writer.ts';

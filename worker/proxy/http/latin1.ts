@@ -1,4 +1,4 @@
-import type { DecodeLatin1 } from '../../routing/http/head-reader.ts';
+import type { DecodeLatin1 } from '../../dataplane/http/head-reader.ts';
 
 /** Converts between bytes and text with one character per byte. */
 export interface Latin1 {

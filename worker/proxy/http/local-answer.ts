@@ -1,6 +1,6 @@
-import { reasonPhrase, type LocalResponse } from '../../routing/http/local-response.ts';
-import type { RequestHead } from '../../routing/http/request-head.ts';
-import type { Route } from '../../routing/http/route-table.ts';
+import { reasonPhrase, type LocalResponse } from '../../dataplane/http/local-response.ts';
+import type { RequestHead } from '../../dataplane/http/request-head.ts';
+import type { Route } from '../../dataplane/http/route-table.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { ClientSide } from './sides.ts';
 

@@ -1,6 +1,6 @@
 import type { Address, ByteStream } from '../../../common/ports/net.ts';
 import type { ProxyBackend, ProxyCertificate } from '../../../proto/gen/node.ts';
-import type { Peer } from '../../routing/http/forwarded.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { Latin1 } from './latin1.ts';

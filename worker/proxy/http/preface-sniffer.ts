@@ -1,7 +1,7 @@
 import type { Address, ByteSink, ByteStream } from '../../../common/ports/net.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { Peer } from '../../routing/http/forwarded.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
 import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
 import { IdleTime } from './sweeper.ts';
 

@@ -1,8 +1,8 @@
 // The interfaces between an `Exchange` and its two sides. Each side has one implementation for HTTP/1.1 and one for HTTP/2.
 import type { Connecting } from '../../../common/ports/net.ts';
-import type { Peer } from '../../routing/http/forwarded.ts';
-import type { ResponseHead } from '../../routing/http/response-head.ts';
-import type { Forward } from '../../routing/http/router.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
+import type { ResponseHead } from '../../dataplane/http/response-head.ts';
+import type { Forward } from '../../dataplane/http/router.ts';
 
 /** What an exchange can do with either side: send it one message body, and throttle the body that it receives from it. */
 interface Side {

@@ -8,7 +8,7 @@ import { afterAll, expect, test } from 'vitest';
 
 import type { GivenRoot } from '../../../../common/ports/cluster-api.ts';
 import { toPem } from '../../../../manager/ca/pem.ts';
-import { CaRig } from '../../../lib/ca-rig.ts';
+import { CaRig } from '../../../lib/manager/ca-rig.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'shoal-root-'));
 const p256 = '-newkey ec -pkeyopt ec_paramgen_curve:P-256';

@@ -19,7 +19,7 @@ import { nodeCallsHandlers } from '../../../../proto/rpc/calls.ts';
 import { CallServer } from '../../../../worker/agent/call-server.ts';
 import { StreamServer } from '../../../../worker/agent/stream-server.ts';
 import { paddedId, TestAuthority } from '../../../lib/certificates.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { freePort } from '../../../lib/sockets.ts';
 
 const clock = new NodeClock();

@@ -7,7 +7,7 @@ import { NodeClock } from '../../../../common/platform/clock.ts';
 import { invariant } from '../../../../common/pure/invariant.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { clusterEvents } from '../../../../manager/controlapi/cluster-events.ts';
+import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { NatsBroker } from '../../../../manager/events/nats/broker.ts';
 import { EventPublisher } from '../../../../manager/events/publisher.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
@@ -18,9 +18,9 @@ import {
   newNodeLifecycle,
 } from '../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { freePort } from '../../../lib/sockets.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 import { NatsServer, type PublishedEvent } from '../../lib/nats-server.ts';
 
 const real = new NodeClock();

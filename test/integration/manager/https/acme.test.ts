@@ -7,9 +7,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import { limits } from '../../../../common/pure/limits.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { nodeHttpsPlatform } from '../../../../manager/https/platform/node-https-platform.ts';
-import { context } from '../../../lib/control-rig.ts';
-import { HttpsRig, until } from '../../../lib/https-rig.ts';
-import { Pebble } from '../../../lib/pebble.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { HttpsRig, until } from '../../../lib/manager/https-rig.ts';
+import { Pebble } from '../../../lib/peers/pebble.ts';
 
 const platform = nodeHttpsPlatform(new X509Signer());
 const dayMs = 86_400_000;

@@ -5,7 +5,7 @@ import { NodeClock } from '../../../../common/platform/clock.ts';
 import { PathProber } from '../../../../node/doctor/path-prober.ts';
 import { newProbeTarget, newSendProbesRequest } from '../../../../proto/gen/diagnosis.ts';
 import { ProcessCommands } from '../../../../worker/network/kernel/process-commands.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { Namespaces } from '../../lib/namespaces.ts';
 
 const signal = new AbortController().signal;

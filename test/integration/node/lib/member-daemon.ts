@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { runCommand, type CommandResult } from '../../../e2e/lib/clients.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { serveFakeEngine, type FakeDockerd } from '../../../lib/fake-engine/serve.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { serveFakeEngine, type FakeDockerd } from '../../../lib/fakes/engine/serve.ts';
 
 const program = resolve(import.meta.dirname, '..', '..', '..', '..', 'cli', 'shoal');
 const answerLimitMs = 60_000;

@@ -24,12 +24,12 @@ import {
 import type { ContainerView, ExecutorEvent } from '../../../../worker/executor/contract.ts';
 import { DockerExecutor } from '../../../../worker/executor/docker/docker-executor.ts';
 import { Bridges } from '../../../../worker/network/bridges.ts';
-import { networkingError } from '../../../lib/engine-contract.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { plainNetworks } from '../../../lib/plain-networks.ts';
+import { networkingError } from '../../../lib/worker/engine-contract.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
 import { startDockerd, type Dockerd } from '../../lib/dockerd.ts';
 import { loadTestImage, testImage } from '../../lib/test-image.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 
 // Tests the executor on a real Docker Engine: a task's life cycle, container adoption, engine
 // errors, and a killed engine.

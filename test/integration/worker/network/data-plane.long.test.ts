@@ -13,17 +13,17 @@ import type {
   NetworkUpdate,
 } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
-import { portKey } from '../../../../worker/routing/kernel/nft-table.ts';
+import { portKey } from '../../../../worker/dataplane/kernel/nft-table.ts';
 import { runCommand } from '../../../e2e/lib/clients.ts';
 import { askUdp } from '../../../e2e/lib/udp.ts';
-import { signal } from '../../../lib/executor-world.ts';
+import { signal } from '../../../lib/worker/executor-world.ts';
 import {
   memberOf,
   overlay,
   publishing,
   serviceOf,
   topologyOf,
-} from '../../../lib/network-fixture.ts';
+} from '../../../lib/worker/network-fixture.ts';
 import { outsideAddress } from '../../testbed/network.ts';
 import { Testbed } from '../../testbed/testbed.ts';
 import { get, PlaneHost, serve } from './plane-host.ts';

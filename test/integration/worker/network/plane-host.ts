@@ -14,10 +14,10 @@ import { DockerExecutor } from '../../../../worker/executor/docker/docker-execut
 import { ProcessCommands } from '../../../../worker/network/kernel/process-commands.ts';
 import { NodeNetworks } from '../../../../worker/network/node-networks.ts';
 import { runCommand } from '../../../e2e/lib/clients.ts';
-import { assignmentOf, signal, silent } from '../../../lib/executor-world.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { assignmentOf, signal, silent } from '../../../lib/worker/executor-world.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import type { Host } from '../../testbed/host.ts';
 
 /** The data plane and the executor of one testbed host. They run in this process, and their commands in the host's namespaces. */

@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { peerPort } from '../../../../common/pure/data-plane.ts';
-import { routedBridgeName } from '../../../../worker/routing/kernel/node-plan.ts';
-import { overlay } from '../../../lib/network-fixture.ts';
+import { routedBridgeName } from '../../../../worker/dataplane/kernel/node-plan.ts';
+import { overlay } from '../../../lib/worker/network-fixture.ts';
 import { Namespaces } from '../../lib/namespaces.ts';
 import { Network } from '../../testbed/network.ts';
 import { serve } from './plane-host.ts';

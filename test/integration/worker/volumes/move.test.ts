@@ -14,7 +14,7 @@ import { CopyState } from '../../../../proto/gen/objects.ts';
 import { ConfinedProcess } from '../../../../worker/volumes/platform/confined-process.ts';
 import { EngineVolumeHost } from '../../../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../../../worker/volumes/platform/rsync-copier.ts';
-import { MoveRig } from '../../../lib/move-rig.ts';
+import { MoveRig } from '../../../lib/worker/move-rig.ts';
 
 const clock = new NodeClock();
 const { signal } = new AbortController();

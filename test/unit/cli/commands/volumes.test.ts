@@ -7,7 +7,7 @@ import { runStatus } from '../../../../cli/commands/status.ts';
 import { runVolumeAdopt, runVolumeRecover } from '../../../../cli/commands/volume-home.ts';
 import { runVolumePrune, runVolumeRm } from '../../../../cli/commands/volume-remove.ts';
 import { runVolumeInspect, runVolumeLs } from '../../../../cli/commands/volumes.ts';
-import { infoJson } from '../../../lib/cli-objects.ts';
+import { infoJson } from '../../../lib/cli/cli-objects.ts';
 
 const { signal } = new AbortController();
 const nowMs = Date.parse('2026-01-01T12:00:00Z');

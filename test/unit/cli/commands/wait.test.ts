@@ -8,7 +8,7 @@ import {
   DaemonError,
 } from '../../../../cli/commands/context.ts';
 import { waitForService, type WaitOptions } from '../../../../cli/commands/wait.ts';
-import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli-objects.ts';
+import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 
 interface Look {
   readonly update?: string;

@@ -10,7 +10,7 @@ import { renderServiceList } from '../../../../cli/render/service-list.ts';
 import { renderTaskList } from '../../../../cli/render/task-list.ts';
 import { readNode, readService, readTask } from '../../../../cli/render/views.ts';
 import { parseExactJson } from '../../../../proto/http/json.ts';
-import { nodeJson, nowMs, serviceJson, taskJson } from '../../../lib/cli-objects.ts';
+import { nodeJson, nowMs, serviceJson, taskJson } from '../../../lib/cli/cli-objects.ts';
 
 const services = ['web', 'db'].map((name) => readService(serviceJson({ id: name, name })));
 

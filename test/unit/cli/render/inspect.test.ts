@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { renderNode } from '../../../../cli/render/node-text.ts';
 import { goDuration, humanBytes } from '../../../../cli/render/quantities.ts';
 import { renderService } from '../../../../cli/render/service-text.ts';
-import { nodeJson, nowMs, portJson, serviceJson } from '../../../lib/cli-objects.ts';
+import { nodeJson, nowMs, portJson, serviceJson } from '../../../lib/cli/cli-objects.ts';
 import { expectGolden } from '../../../lib/golden.ts';
 
 const policy = {

@@ -13,7 +13,7 @@ import {
   portJson,
   serviceJson,
   taskJson,
-} from '../../../lib/cli-objects.ts';
+} from '../../../lib/cli/cli-objects.ts';
 import { expectGolden } from '../../../lib/golden.ts';
 
 const digest = `sha256:${'cd'.repeat(32)}`;

@@ -8,7 +8,7 @@ import {
   type Verdict,
 } from '../../../../cli/render/progress.ts';
 import { readService, readTask } from '../../../../cli/render/views.ts';
-import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli-objects.ts';
+import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 
 interface Look {
   readonly atMs: number;

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
-import { logFrame } from '../../../lib/cli-objects.ts';
+import { logFrame } from '../../../lib/cli/cli-objects.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 

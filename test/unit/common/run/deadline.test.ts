@@ -1,7 +1,7 @@
 // Shows that a deadline aborts the work's signal, and then waits for the work to stop.
 import { describe, expect, it } from 'vitest';
 import { awaitWithin, withDeadline } from '../../../../common/run/deadline.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
 

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { Semaphore } from '../../../../common/run/semaphore.ts';
 import type { Permit } from '../../../../common/run/semaphore.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const signal = new AbortController().signal;
 

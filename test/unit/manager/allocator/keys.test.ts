@@ -8,7 +8,7 @@ import {
   newNetworkSpec,
   newTaskSpec,
 } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 test('a service that leaves a network wakes those that found no address in it', () => {
   const rig = new DeciderRig();

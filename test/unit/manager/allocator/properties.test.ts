@@ -17,8 +17,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { newNetworkSpec, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { buildIndex } from '../../../../manager/store/decider.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 function newRig(subnet: string): DeciderRig {
   const rig = new DeciderRig();

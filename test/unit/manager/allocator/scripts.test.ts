@@ -1,7 +1,7 @@
 // Runs scripts with expected output: which addresses and ports networks, services and tasks get,
 // and the errors when a pool is exhausted.
 import { test } from 'vitest';
-import { runScript } from '../../../lib/decider-script.ts';
+import { runScript } from '../../../lib/deciders/decider-script.ts';
 
 test('services get ports and a virtual address, tasks an address', async () => {
   await runScript('allocator/services.txt');

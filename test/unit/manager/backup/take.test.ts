@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { loadBackupState } from '../../../../manager/backup/restore.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
-import { spec } from '../../../lib/control-rig.ts';
-import { ManagerGroup } from '../../../lib/manager-group.ts';
+import { spec } from '../../../lib/manager/control-rig.ts';
+import { ManagerGroup } from '../../../lib/manager/manager-group.ts';
 
 const { signal } = new AbortController();
 const context = { actor: { kind: 'user', name: 'test' }, traceId: 'trace', signal } as const;

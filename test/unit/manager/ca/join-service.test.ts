@@ -29,9 +29,9 @@ import {
   Table,
 } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
-import { nodeId, StoreProposer } from '../../../lib/store-proposer.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { nodeId, StoreProposer } from '../../../lib/manager/store-proposer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const digest = 'd'.repeat(50);
 const workerToken = `SWMTKN-1-${digest}-${'w'.repeat(25)}`;

@@ -7,9 +7,9 @@ import { certificateDer, certificateFacts } from '../../../../node/identity/cert
 import { nodeKeyOf } from '../../../../node/identity/node-key.ts';
 import { newJoinRequest, newReissueRequest } from '../../../../proto/gen/managers.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
-import { CaRig, type Member } from '../../../lib/ca-rig.ts';
+import { CaRig, type Member } from '../../../lib/manager/ca-rig.ts';
 import { paddedId, TestAuthority } from '../../../lib/certificates.ts';
-import { context } from '../../../lib/control-rig.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -14,9 +14,9 @@ import {
 } from '../../../../node/identity/certificate.ts';
 import { newJoinRequest, newTrust } from '../../../../proto/gen/managers.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
-import { CaRig, type Member } from '../../../lib/ca-rig.ts';
+import { CaRig, type Member } from '../../../lib/manager/ca-rig.ts';
 import { TestAuthority } from '../../../lib/certificates.ts';
-import { context } from '../../../lib/control-rig.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
 
 const refused = { code: 'unauthenticated' };
 let rig: CaRig;

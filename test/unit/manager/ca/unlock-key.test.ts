@@ -4,8 +4,8 @@ import { afterEach, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { UnlockKeySync } from '../../../../manager/ca/unlock-key.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 let group: TaskGroup;
 

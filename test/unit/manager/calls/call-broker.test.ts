@@ -12,7 +12,7 @@ import { CallBroker, type CallBrokerParts } from '../../../../manager/calls/call
 import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { nodeCallsHandlers } from '../../../../proto/rpc/calls.ts';
 import { CallServer } from '../../../../worker/agent/call-server.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 
 const clock = new NodeClock();
 const signal = new AbortController().signal;

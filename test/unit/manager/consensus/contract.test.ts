@@ -14,9 +14,9 @@ import {
   fixedEntropy,
   lonePorts,
   memberId,
-} from '../../../lib/consensus.ts';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+} from '../../../lib/manager/consensus.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 function freshDisk(): MemoryDisk {
   return new MemoryDisk({ random: seededRandom(1) });

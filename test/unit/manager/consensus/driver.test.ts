@@ -2,8 +2,8 @@
 // ordering, credit, read barriers, snapshots and shutdown.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { ConsensusProbe } from '../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { ConsensusProbe } from '../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 function freshDisk(seed = 1): MemoryDisk {
   return new MemoryDisk({ random: seededRandom(seed) });

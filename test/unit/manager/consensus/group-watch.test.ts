@@ -1,7 +1,7 @@
 // Tests the driver's failure detection beyond Raft, on a virtual clock: a peer's process that is
 // reported gone, and a main thread that applies nothing.
 import { describe, expect, it } from 'vitest';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 const electionMs = 500;
 

@@ -6,7 +6,7 @@ import { seededRandom, type Random } from '../../../../common/pure/random.ts';
 import { encodeHandle } from '../../../../manager/consensus/snapshot-handle.ts';
 import { message as raftMessage } from '../../../../manager/raft/message.ts';
 import { emptyConfState } from '../../../../manager/raft/snapshot.ts';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 /** Creates a Raft group in which one member has just returned and needs a snapshot. */
 async function withOneFarBehind(): Promise<{

@@ -2,7 +2,7 @@
 // replayed messages.
 import { describe, expect, it } from 'vitest';
 import { message } from '../../../../manager/raft/message.ts';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 async function* noContent(): AsyncGenerator<Uint8Array> {}
 

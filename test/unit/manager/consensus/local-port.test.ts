@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { LocalConsensusPort } from '../../../../manager/consensus/local-port.ts';
 import { driverOptions } from '../../../../manager/consensus/options.ts';
-import { clusterId, lonePorts, memberId } from '../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { clusterId, lonePorts, memberId } from '../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 /** Runs a seeded scenario, and returns every message to the main thread with its virtual time. */
 async function run(seed: number): Promise<string[]> {

@@ -1,7 +1,7 @@
 // Shows that after a quorum loss one member can recover alone with its whole log, survive further
 // restarts, and admit new members.
 import { describe, expect, it } from 'vitest';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 /**
  * Creates a Raft group with only one surviving member, and returns the entries acknowledged

@@ -2,7 +2,7 @@
 // acknowledgements. It stops with advice and never votes under its Raft id again. Disks are copied
 // while their member is down.
 import { describe, expect, it } from 'vitest';
-import { ConsensusGroup } from '../../../lib/consensus-group.ts';
+import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 /** Proposes entries through the leader and waits until all members have them. */
 async function propose(group: ConsensusGroup, count: number): Promise<void> {

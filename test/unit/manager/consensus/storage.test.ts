@@ -9,8 +9,8 @@ import {
   fixedEntropy,
   memberId,
   testCipher,
-} from '../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+} from '../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 const options = {
   directory: '/data/raft',

@@ -1,7 +1,7 @@
 // Shows which changes of the cluster become events, and with which attributes.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
-import { clusterEvents } from '../../../../manager/controlapi/cluster-events.ts';
+import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import {
   newCluster,
@@ -23,9 +23,9 @@ import {
   newTaskSpec,
   NodeAvailability,
 } from '../../../../proto/gen/specs.ts';
-import { ControlRig, spec } from '../../../lib/control-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
-import type { StoreProposer } from '../../../lib/store-proposer.ts';
+import { ControlRig, spec } from '../../../lib/manager/control-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import type { StoreProposer } from '../../../lib/manager/store-proposer.ts';
 
 let proposer: StoreProposer;
 

@@ -12,9 +12,9 @@ import {
   newClusterLifecycle,
 } from '../../../../proto/gen/objects.ts';
 import { newClusterSpec } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, noLogs } from '../../../lib/control-rig.ts';
-import { StoreProposer } from '../../../lib/store-proposer.ts';
-import { noCa } from '../../../lib/no-signer.ts';
+import { context, ControlRig, noLogs } from '../../../lib/manager/control-rig.ts';
+import { StoreProposer } from '../../../lib/manager/store-proposer.ts';
+import { noCa } from '../../../lib/fakes/no-signer.ts';
 
 let rig: ControlRig;
 

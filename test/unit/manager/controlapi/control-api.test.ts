@@ -30,10 +30,10 @@ import {
   PublishMode,
 } from '../../../../proto/gen/specs.ts';
 import type { PortConfig, ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, noLogs, spec } from '../../../lib/control-rig.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
-import { StoreProposer } from '../../../lib/store-proposer.ts';
-import { noCa } from '../../../lib/no-signer.ts';
+import { context, ControlRig, noLogs, spec } from '../../../lib/manager/control-rig.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { StoreProposer } from '../../../lib/manager/store-proposer.ts';
+import { noCa } from '../../../lib/fakes/no-signer.ts';
 
 const none: Filters = new Map();
 

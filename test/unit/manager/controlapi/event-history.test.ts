@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { EventHistory } from '../../../../manager/controlapi/event-history.ts';
+import { EventHistory } from '../../../../manager/controlapi/events/event-history.ts';
 
 function event(id: string, type: ClusterEvent['type'] = 'service'): ClusterEvent {
   return { type, action: 'update', id, attributes: new Map(), timeMs: 1 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { ImageControl } from '../../../../manager/controlapi/image-control.ts';
+import { ImageControl } from '../../../../manager/controlapi/images/image-control.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
 import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
 import {
@@ -14,7 +14,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
 const idOf = (digit: number) => `sha256:${String(digit).repeat(64)}`;
 const running = (image, registryAuth = '', name = 'web') =>

@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { JobRunState, JobTrigger } from '../../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig } from '../../../lib/control-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { context, ControlRig } from '../../../lib/manager/control-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 let rig: ControlRig;
 

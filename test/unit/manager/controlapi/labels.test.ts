@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { featureLevel } from '../../../../manager/store/levels.ts';
-import { admit } from '../../../lib/admission.ts';
-import { HomesRig, volumeSpec } from '../../../lib/homes-rig.ts';
+import { admit } from '../../../lib/manager/admission.ts';
+import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
 const introduction = `# Labels
 

@@ -8,7 +8,7 @@ import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import {
   createNetworkChange,
   removeNetworkChange,
-} from '../../../../manager/controlapi/network.ts';
+} from '../../../../manager/controlapi/networks/network.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import type { Decider } from '../../../../manager/store/decider.ts';
@@ -34,9 +34,9 @@ import {
   newPortConfig,
   type NetworkSpec,
 } from '../../../../proto/gen/specs.ts';
-import { admit } from '../../../lib/admission.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { admit } from '../../../lib/manager/admission.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 let rig: ControlRig;
 

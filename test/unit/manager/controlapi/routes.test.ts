@@ -4,16 +4,16 @@ import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
-import { updateClusterChange } from '../../../../manager/controlapi/cluster.ts';
-import { RouteControl } from '../../../../manager/controlapi/route-control.ts';
+import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
+import { RouteControl } from '../../../../manager/controlapi/routes/route-control.ts';
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { servedRoute } from '../../../../manager/specs/routes.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newNodeRouteReport } from '../../../../proto/gen/routes.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 function labelled(name, labels, fields = {}) {
   const entries = Object.entries(labels).map(([key, value]) => [`shoal.http.${key}`, value]);

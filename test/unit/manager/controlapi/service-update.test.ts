@@ -19,9 +19,9 @@ import {
   newTaskSpec,
   type ServiceSpec,
 } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
-import type { StoreProposer } from '../../../lib/store-proposer.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import type { StoreProposer } from '../../../lib/manager/store-proposer.ts';
 
 let rig: ControlRig;
 let api: ControlApi;

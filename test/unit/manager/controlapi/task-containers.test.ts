@@ -9,7 +9,7 @@ import {
   NodeState,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
 let rig: ControlRig;
 const find = (ref) => rig.api.containers.find(ref);

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { UsageControl } from '../../../../manager/controlapi/usage-control.ts';
+import { UsageControl } from '../../../../manager/controlapi/usage/usage-control.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
-import { context, ControlRig } from '../../../lib/control-rig.ts';
+import { context, ControlRig } from '../../../lib/manager/control-rig.ts';
 
 function start() {
   const { proposer } = new ControlRig();

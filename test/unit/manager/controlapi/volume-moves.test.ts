@@ -5,7 +5,7 @@ import { volumeRow } from '../../../../manager/homes/users.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
 /** The service `db` ties `pg` and `wal` together on `a`, and `site` ties `uploads` to a host path. */
 function start() {

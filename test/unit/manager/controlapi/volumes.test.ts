@@ -8,7 +8,7 @@ import { volumeRow } from '../../../../manager/homes/users.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../../lib/control-rig.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
 const { CopyState, NodeState, VolumeOperationState } = objects;
 const record = (state, generation) => ({ lineage: 'L', generation, state });

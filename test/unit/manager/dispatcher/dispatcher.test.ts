@@ -34,10 +34,10 @@ import {
   newTaskSpec,
   NodeAvailability,
 } from '../../../../proto/gen/specs.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
-import { nodeId } from '../../../lib/store-proposer.ts';
-import {} from '../../../lib/virtual-clock.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
+import {} from '../../../lib/fakes/virtual-clock.ts';
 
 let rig: DispatcherRig;
 let one: NodeClient;

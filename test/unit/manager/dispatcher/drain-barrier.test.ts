@@ -16,9 +16,9 @@ import {
   Table,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
-import type { Reader } from '../../../lib/dispatcher-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
+import type { Reader } from '../../../lib/manager/dispatcher-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
 const slowWarning = 'node did not acknowledge endpoints in time';

@@ -19,7 +19,7 @@ import {
   newServiceSpec,
   newTaskSpec,
 } from '../../../../proto/gen/specs.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
 
 let rig: DispatcherRig;
 

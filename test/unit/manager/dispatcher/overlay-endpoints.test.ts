@@ -7,8 +7,8 @@ import { hostNetworksOf } from '../../../../node/daemon/host-networks.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
 import { mergeEndpointsMessages } from '../../../../worker/agent/merge-endpoints.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const { Table, TaskState } = objects;
 const running = objects.newTaskStatus({ state: TaskState.running });

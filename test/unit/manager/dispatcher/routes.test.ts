@@ -5,8 +5,8 @@ import { Capability } from '../../../../common/pure/capabilities.ts';
 import { createOp, take } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const { TaskState } = objects;
 const status = objects.newTaskStatus({ state: TaskState.running });

@@ -10,7 +10,7 @@ import {
   MemoryRpcServer,
   type MemoryRpcChannel,
 } from '../../../../common/run/rpc/memory-channel.ts';
-import { PeerManagers } from '../../../../manager/cluster/peer-managers.ts';
+import { PeerManagers } from '../../../../manager/rpc/peer-managers.ts';
 import type { SetOutcome } from '../../../../manager/proposer/port.ts';
 import { deleteOp } from '../../../../manager/store/ops.ts';
 import type { Op } from '../../../../proto/gen/changeset.ts';
@@ -31,9 +31,9 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { managersHandlers } from '../../../../proto/rpc/managers.ts';
-import { DispatcherRig, NodeClient } from '../../../lib/dispatcher-rig.ts';
-import type { Reader } from '../../../lib/dispatcher-rig.ts';
-import { nodeId } from '../../../lib/store-proposer.ts';
+import { DispatcherRig, NodeClient } from '../../../lib/manager/dispatcher-rig.ts';
+import type { Reader } from '../../../lib/manager/dispatcher-rig.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
 const slowWarning = 'node did not acknowledge endpoints in time';

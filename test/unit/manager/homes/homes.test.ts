@@ -1,4 +1,4 @@
-import { removeNodeChange } from '../../../../manager/controlapi/node.ts';
+import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { describe, expect, test } from 'vitest';
 
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
@@ -17,7 +17,7 @@ import {
   RestartCondition,
   UpdateOrder,
 } from '../../../../proto/gen/specs.ts';
-import { HomesRig } from '../../../lib/homes-rig.ts';
+import { HomesRig } from '../../../lib/manager/homes-rig.ts';
 
 const startFirst = { update: newUpdateConfig({ order: UpdateOrder.startFirst, parallelism: 1 }) };
 const drain = { availability: NodeAvailability.drain };

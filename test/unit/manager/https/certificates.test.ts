@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { directoryOf } from '../../../../manager/https/acme-settings.ts';
 import { newSecretSpec } from '../../../../proto/gen/specs.ts';
-import { context } from '../../../lib/control-rig.ts';
-import { HttpsRig, tlsService, until } from '../../../lib/https-rig.ts';
-import { selfSignedPem } from '../../../lib/route-certificates.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { HttpsRig, tlsService, until } from '../../../lib/manager/https-rig.ts';
+import { selfSignedPem } from '../../../lib/worker/route-certificates.ts';
 
 const dayMs = 86_400_000;
 const directory = 'https://ca.test/dir';

@@ -14,7 +14,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
-import { containerOf, LogRig } from '../../../lib/log-rig.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 
 let rig: LogRig;
 

@@ -15,7 +15,7 @@ import {
 } from '../../../../proto/gen/logs.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
-import { containerOf, LogRig, type LogManager } from '../../../lib/log-rig.ts';
+import { containerOf, LogRig, type LogManager } from '../../../lib/worker/log-rig.ts';
 
 let rig: LogRig;
 let second: LogManager;

@@ -14,8 +14,8 @@ import {
   type LogBatch,
 } from '../../../../proto/gen/managers.ts';
 import { managersHandlers } from '../../../../proto/rpc/managers.ts';
-import { nodeId } from '../../../lib/store-proposer.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 let clock: VirtualClock;
 let group: TaskGroup;

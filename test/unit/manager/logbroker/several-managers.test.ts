@@ -5,7 +5,12 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { newOrderLogsRequest } from '../../../../proto/gen/managers.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { managersClient } from '../../../../proto/rpc/managers.ts';
-import { containerOf, LogRig, type LogClient, type LogManager } from '../../../lib/log-rig.ts';
+import {
+  containerOf,
+  LogRig,
+  type LogClient,
+  type LogManager,
+} from '../../../lib/worker/log-rig.ts';
 
 let rig: LogRig;
 let second: LogManager;

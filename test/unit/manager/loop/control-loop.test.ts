@@ -13,10 +13,10 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { newWorld } from '../../../lib/decider-history.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
-import { allDeciders, LoopBench } from '../../../lib/loop-bench.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { newWorld } from '../../../lib/deciders/decider-history.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
+import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const assigned = TaskState.assigned;
 const wanted = TaskState.running;

@@ -13,8 +13,8 @@ import {
   nodeIds,
   obey,
   perform,
-} from '../../../lib/decider-history.ts';
-import { allDeciders, LoopBench, type Fate } from '../../../lib/loop-bench.ts';
+} from '../../../lib/deciders/decider-history.ts';
+import { allDeciders, LoopBench, type Fate } from '../../../lib/manager/loop-bench.ts';
 
 const fates = fc.infiniteStream(
   fc.oneof(

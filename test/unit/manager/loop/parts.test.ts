@@ -12,7 +12,7 @@ import { createOp, readOf, take } from '../../../../manager/store/ops.ts';
 import { Facet, newTask, Table } from '../../../../proto/gen/objects.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 function keysIn(queue: WorkQueue): string[] {
   const keys: string[] = [];

@@ -4,8 +4,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { ConsistencyCheck } from '../../../../manager/membership/consistency-check.ts';
 import { newStateCheck, type StateCheck } from '../../../../proto/gen/changeset.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 let clock: VirtualClock;
 let group: TaskGroup;

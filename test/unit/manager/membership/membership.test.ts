@@ -20,10 +20,10 @@ import {
   Table,
 } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeRole } from '../../../../proto/gen/specs.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
-import { nodeId, StoreProposer } from '../../../lib/store-proposer.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { nodeId, StoreProposer } from '../../../lib/manager/store-proposer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const term = 4;
 const retryMs = 500;

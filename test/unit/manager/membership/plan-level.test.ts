@@ -11,7 +11,7 @@ import {
   newNodeStatus,
 } from '../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const next = newestLevel + 1;
 

@@ -15,8 +15,8 @@ import {
   NodeState,
 } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeRole } from '../../../../proto/gen/specs.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
-import { nodeId } from '../../../lib/store-proposer.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
 
 let fixture: StoreFixture;
 

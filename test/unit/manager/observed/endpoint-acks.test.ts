@@ -1,7 +1,7 @@
 // Shows the endpoint acknowledgements that a manager keeps.
 import { expect, test } from 'vitest';
 import { EndpointAcks } from '../../../../manager/observed/endpoint-acks.ts';
-import { nodeId } from '../../../lib/store-proposer.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
 
 const one = nodeId('one');
 

@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseCommand, parseServiceSpec } from '../../../lib/decider-words.ts';
-import { allDeciders } from '../../../lib/loop-bench.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
+import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 
 const life = fc.record({
   ranMs: fc.constantFrom(undefined, 1, 1, 29_999, 30_000),

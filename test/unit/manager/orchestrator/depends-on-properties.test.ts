@@ -10,8 +10,8 @@ import {
   newClusterLifecycle,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { parseCommand, parseServiceSpec } from '../../../lib/decider-words.ts';
-import { allDeciders, LoopBench } from '../../../lib/loop-bench.ts';
+import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
+import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
 
 const count = 4;
 const member = fc.record({

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 import { deleteOp } from '../../../../manager/store/ops.ts';
 import { GlobalServices, isGlobal } from '../../../../manager/orchestrator/slot/global-services.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 const globalSpec = parseServiceSpec(new Map([['mode', 'global']]));
 const replicatedSpec = parseServiceSpec(new Map([['replicas', '0']]));

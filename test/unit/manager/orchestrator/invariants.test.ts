@@ -9,13 +9,13 @@ import {
   checkSafety,
   newWorld,
   perform,
-} from '../../../lib/decider-history.ts';
+} from '../../../lib/deciders/decider-history.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
 import { serviceKey, slotKeyOf } from '../../../../manager/orchestrator/slot/keys.ts';
 import { UpdateDecider } from '../../../../manager/orchestrator/update/update.ts';
 import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 describe('the deciders together', () => {
   test('keep every slot to one wanted task, and settle on what was asked for', () => {

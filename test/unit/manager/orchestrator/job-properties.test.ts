@@ -10,10 +10,10 @@ import { isActiveRun } from '../../../../manager/store/job.ts';
 import type { ServiceRow } from '../../../../manager/store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
 import { JobRunState, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { isLongRun } from '../../../lib/long-run.ts';
-import { allDeciders } from '../../../lib/loop-bench.ts';
+import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 
 const runs = isLongRun ? { numRuns: 500 } : { numRuns: 80, seed: 1 };
 const nodeIds = ['n1', 'n2', 'n3'];

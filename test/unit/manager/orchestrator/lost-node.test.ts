@@ -5,8 +5,8 @@ import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/r
 import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 test.each([
   { meanwhile: 'completes', isReplaced: false },

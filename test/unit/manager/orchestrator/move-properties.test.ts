@@ -2,7 +2,7 @@
 // even, minimal and within the placement rules.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { rebalanceChange } from '../../../../manager/controlapi/move-control.ts';
+import { rebalanceChange } from '../../../../manager/controlapi/moves/move-control.ts';
 import { isRebalancing } from '../../../../manager/orchestrator/rebalance/movable.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { newCluster, newClusterLifecycle, TaskState } from '../../../../proto/gen/objects.ts';
@@ -15,11 +15,11 @@ import {
   newWorld,
   obey,
   perform,
-} from '../../../lib/decider-history.ts';
-import { startRebalance } from '../../../lib/decider-moves.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseCommand, parseServiceSpec } from '../../../lib/decider-words.ts';
-import { allDeciders } from '../../../lib/loop-bench.ts';
+} from '../../../lib/deciders/decider-history.ts';
+import { startRebalance } from '../../../lib/deciders/decider-moves.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
+import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 import { MoveRules } from '../../../sim/checks/move-rules.ts';
 
 const lifecycle = newClusterLifecycle({ level: 2 });

@@ -11,7 +11,7 @@ import {
   Table,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 const rows = limits.setOps + limits.deciderChunkOps + 1;
 

@@ -13,8 +13,8 @@ import {
   TaskState,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 /** Returns the keys that are queued for the reaper when the update of `web` reaches `state`. */
 function keysWhen(rig: DeciderRig, state: UpdateState): readonly string[] {

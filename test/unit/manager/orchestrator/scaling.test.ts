@@ -8,8 +8,8 @@ import { TaskState } from '../../../../proto/gen/objects.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 /** `replicas` slots over three nodes, of which those in `idle` do not run. */
 function slotsWith(replicas: number, idle: readonly number[]): Slot[] {

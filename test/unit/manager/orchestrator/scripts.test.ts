@@ -1,6 +1,6 @@
 // Shows, by scripts with their expected output, what the orchestrator's deciders decide in the cases that users meet.
 import { describe, test } from 'vitest';
-import { runScript } from '../../../lib/decider-script.ts';
+import { runScript } from '../../../lib/deciders/decider-script.ts';
 
 describe('replicated', () => {
   test('slots are created lowest first and removed by rank', async () => {

@@ -24,8 +24,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { newClusterSpec } from '../../../../proto/gen/specs.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 const shape = fc.record({
   replicas: fc.integer({ min: 1, max: 5 }),

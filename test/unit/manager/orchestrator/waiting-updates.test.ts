@@ -15,8 +15,8 @@ import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../../../../manager/store/task-state.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 type Words = Readonly<Record<string, string | number>>;
 

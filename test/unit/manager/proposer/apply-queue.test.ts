@@ -3,7 +3,7 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { ApplyQueue } from '../../../../manager/proposer/apply-queue.ts';
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const tasks = 10;
 

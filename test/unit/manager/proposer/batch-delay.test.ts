@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { BatchDelay } from '../../../../manager/proposer/batch-delay.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 class Rig implements AsyncDisposable {
   readonly clock = new VirtualClock();

@@ -21,11 +21,11 @@ import {
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { Forwarding } from '../../../../manager/proposer/forwarding.ts';
 import { Outbox } from '../../../../manager/proposer/outbox.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import type { ForwardedOutcome, LeaderLink } from '../../../../manager/proposer/port.ts';
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
-import { ProposerRig } from '../../../lib/proposer-rig.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { ProposerRig } from '../../../lib/manager/proposer-rig.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 interface Call {
   readonly leader: number;

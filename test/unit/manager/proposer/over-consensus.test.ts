@@ -9,10 +9,10 @@ import { Proposer } from '../../../../manager/proposer/proposer.ts';
 import { stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { newClaim } from '../../../../proto/gen/changeset.ts';
-import { clusterId, lonePorts, memberId } from '../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { silentLog } from '../../../lib/proposer-rig.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { clusterId, lonePorts, memberId } from '../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { silentLog } from '../../../lib/manager/proposer-rig.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 /** One run of a member's process, from start to crash. */
 class Life {

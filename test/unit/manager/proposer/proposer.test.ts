@@ -8,8 +8,8 @@ import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { Leadership } from '../../../../manager/consensus/port.ts';
 import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts';
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
-import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
-import { ProposerRig } from '../../../lib/proposer-rig.ts';
+import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
+import { ProposerRig } from '../../../lib/manager/proposer-rig.ts';
 
 function setsOf(data: Uint8Array): string[] {
   return decodeBatch(data).sets.map((set) => set.id);

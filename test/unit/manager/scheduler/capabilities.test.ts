@@ -30,7 +30,7 @@ import {
   type ContainerSpec,
   type ServiceSpec,
 } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 const labels = new Map([['shoal.probe', 'x']]);
 const files = [newFileReference({ id: 'x' })];

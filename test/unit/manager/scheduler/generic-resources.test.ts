@@ -22,7 +22,7 @@ import {
   newTaskSpec,
 } from '../../../../proto/gen/specs.ts';
 import { containerBody } from '../../../../worker/executor/docker/container-body.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 const resource = (kind, count, name = '') => newGenericResource({ kind, count, name });
 

@@ -9,8 +9,8 @@ import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { buildIndex } from '../../../../manager/store/decider.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 const cluster = fc.record({
   nodes: fc.array(fc.record({ zone: fc.constantFrom('a', 'b', ''), cpus: fc.nat({ max: 4 }) }), {

@@ -14,8 +14,8 @@ import { isPlaced, isTerminal, taskError } from '../../../../manager/store/task-
 import type { StoreView } from '../../../../manager/store/view.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { newTaskSpec, NodeAvailability, type PortConfig } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 const zones = ['a', 'b', ''];
 const cluster = fc.record({

@@ -11,8 +11,8 @@ import { buildIndex } from '../../../../manager/store/decider.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
-import { parseServiceSpec } from '../../../lib/decider-words.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 
 test('a replica leaves a node after five failures though its slot keeps fewer rows', () => {
   const rig = new DeciderRig();

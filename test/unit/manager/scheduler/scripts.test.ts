@@ -1,7 +1,7 @@
 // Runs scripts with expected output: where the scheduler places tasks, and its messages for tasks
 // that fit nowhere.
 import { test } from 'vitest';
-import { runScript } from '../../../lib/decider-script.ts';
+import { runScript } from '../../../lib/deciders/decider-script.ts';
 
 test('tasks are spread over nodes and zones', async () => {
   await runScript('scheduler/spread.txt');

@@ -10,7 +10,7 @@ import type { NodeRow } from '../../../../manager/store/rows.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { newNodeLifecycle } from '../../../../proto/gen/objects.ts';
 import { newPlatform } from '../../../../proto/gen/specs.ts';
-import { DeciderRig } from '../../../lib/decider-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 function read(text: string): Constraint {
   const parsed = parseConstraint(text);

@@ -10,7 +10,7 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { Store } from '../../../../manager/store/store.ts';
 import { decodeBatch, type PutValue } from '../../../../proto/gen/changeset.ts';
 import { codecOf, filledMessage, messageSchema, type AnyMessage } from '../../../lib/contract.ts';
-import { putValue } from '../../../lib/store-fixture.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 /** Reads a golden file, in which each line encodes one log entry or one snapshot chunk. */
 async function linesOf(name: string): Promise<string[]> {

@@ -14,7 +14,7 @@ import {
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import { createOp, deleteOp, giveBack, readOf, take } from '../../../../manager/store/ops.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
-import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
+import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
 
 const web = asId<'service'>('web');
 const one = asId<'task'>('one');

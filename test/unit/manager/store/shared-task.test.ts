@@ -11,7 +11,7 @@ import {
   newTaskSpec,
 } from '../../../../proto/gen/specs.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const web = asId<'service'>('web');
 

@@ -10,7 +10,7 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import type { StoreSnapshot } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
-import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
+import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
 
 const unknown = Uint8Array.of(0xfa, 0x3e, 1, 7);
 

@@ -10,7 +10,7 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { createOp } from '../../../../manager/store/ops.ts';
 import { newCluster, Table } from '../../../../proto/gen/objects.ts';
 import { Store, type LogEntry } from '../../../../manager/store/store.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const fixture = new StoreFixture();
 const entries = Array.from({ length: 20 }, (_, at) => {

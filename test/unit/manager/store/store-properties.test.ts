@@ -13,8 +13,8 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import type { StoreView } from '../../../../manager/store/view.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
-import { anyEntries, anySet } from '../../../lib/store-sets.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { anyEntries, anySet } from '../../../lib/manager/store-sets.ts';
 
 const runs = { numRuns: 150 };
 const serviceIds = ['s1', 's2', 's3'].map((id) => asId<'service'>(id));

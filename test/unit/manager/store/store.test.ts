@@ -44,7 +44,7 @@ import {
   readOf,
   take,
 } from '../../../../manager/store/ops.ts';
-import { StoreFixture, putValue } from '../../../lib/store-fixture.ts';
+import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
 
 const web: ServiceId = asId<'service'>('web');
 const one: TaskId = asId<'task'>('one');

@@ -35,7 +35,7 @@ import {
   PublishMode,
   type PortConfig,
 } from '../../../../proto/gen/specs.ts';
-import { putValue, StoreFixture } from '../../../lib/store-fixture.ts';
+import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const data = new TextEncoder().encode('hunter2');
 const cluster = createOp({

@@ -4,7 +4,7 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import type { StoreEvent } from '../../../../manager/store/events.ts';
 import { WatchHub } from '../../../../manager/store/watch.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 function event(revision: number): StoreEvent {
   return {

@@ -13,10 +13,10 @@ import {
 } from '../../../../proto/gen/moves.ts';
 import { CopyState } from '../../../../proto/gen/objects.ts';
 import { drive } from '../../../lib/drive.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { MemoryVolumeHost } from '../../../lib/memory-volume-host.ts';
-import { lineage, MoveRig } from '../../../lib/move-rig.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { MemoryVolumeHost } from '../../../lib/fakes/memory-volume-host.ts';
+import { lineage, MoveRig } from '../../../lib/worker/move-rig.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const { signal } = new AbortController();
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { afterPullingImages } from '../../../../manager/volumes/pull-images.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { HomesRig } from '../../../lib/homes-rig.ts';
+import { HomesRig } from '../../../lib/manager/homes-rig.ts';
 
 /** Runs the move that a drain starts, and returns what happened in order. */
 async function move(failure) {

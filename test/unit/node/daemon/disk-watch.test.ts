@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { DiskWatch } from '../../../../node/daemon/disk-watch.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test('being short and having room again are each logged once, and refused as long as it lasts', async () => {
   const disk = new MemoryDisk({ random: seededRandom(1), capacityBytes: 0 });

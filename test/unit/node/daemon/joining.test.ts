@@ -12,9 +12,9 @@ import { enrol, planJoin } from '../../../../node/daemon/joining.ts';
 import { certificateDigest, issuerFacts } from '../../../../node/identity/certificate.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
 import { NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
-import { FakeManagers } from '../../../lib/fake-cluster-net.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const entropy = { bytes: (length: number): Uint8Array => new Uint8Array(length).fill(7) };
 const never = new AbortController().signal;

@@ -16,16 +16,16 @@ import { IdentityFile } from '../../../../node/identity/identity.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { Proxy } from '../../../../worker/proxy/proxy.ts';
-import { FakeManagers } from '../../../lib/fake-cluster-net.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDatagrams } from '../../../lib/memory-datagrams.ts';
-import { memoryHttpPlatform } from '../../../lib/memory-http-platform.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { MemoryNetwork } from '../../../lib/memory-net.ts';
+import { FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDatagrams } from '../../../lib/fakes/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../lib/fakes/memory-http-platform.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
 import { freePort } from '../../../lib/sockets.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const paths = { node: '/root/node', raft: '/root/raft', worker: '/root/worker', proxy: '/proxy' };
 

@@ -16,10 +16,10 @@ import { PersistedIdentity } from '../../../../node/identity/persisted-identity.
 import { newSessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import type { SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import { newNode, newNodeLifecycle, newNodeStatus } from '../../../../proto/gen/objects.ts';
-import { FakeManagers } from '../../../lib/fake-cluster-net.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 /** Converts `{ eth0: ['10.0.0.1'] }` into the interface list that the operating system reports. */
 function machine(addresses: Readonly<Record<string, readonly string[]>>): Interfaces {

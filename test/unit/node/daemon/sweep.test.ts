@@ -4,12 +4,12 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { sweepNode } from '../../../../node/daemon/sweep.ts';
 import { drive } from '../../../lib/drive.ts';
-import { unreachable } from '../../../lib/fake-engine/failure.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { fakeWebImage, webImage } from '../../../lib/fake-engine/web-image.ts';
-import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { unreachable } from '../../../lib/fakes/engine/failure.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { fakeWebImage, webImage } from '../../../lib/fakes/engine/web-image.ts';
+import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const signal = new AbortController().signal;
 

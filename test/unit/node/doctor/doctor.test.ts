@@ -17,9 +17,9 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { newNetworkSpec, newNodeSpec } from '../../../../proto/gen/specs.ts';
 import { drive } from '../../../lib/drive.ts';
-import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const hang = () => new Promise<never>(() => undefined);
 const signal = new AbortController().signal;

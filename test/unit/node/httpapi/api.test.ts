@@ -7,7 +7,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { fakeNodeId, FakeNodeControl } from '../../../lib/fake-cluster.ts';
+import { fakeNodeId, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
 
 let api: ApiFixture;
 

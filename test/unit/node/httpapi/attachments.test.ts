@@ -9,11 +9,11 @@ import type { EngineHttp } from '../../../../node/httpapi/engine-port.ts';
 import type { NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import { NodeAttachments } from '../../../../worker/attachments/node-attachments.ts';
 import { ApiFixture, silentLog } from '../../../lib/api-fixture.ts';
-import { AttachmentRig } from '../../../lib/attachment-rig.ts';
+import { AttachmentRig } from '../../../lib/manager/attachment-rig.ts';
 import { drive } from '../../../lib/drive.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { handleFakeHttp } from '../../../lib/fake-engine/http.ts';
-import { fakeWebImage, webImage } from '../../../lib/fake-engine/web-image.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { handleFakeHttp } from '../../../lib/fakes/engine/http.ts';
+import { fakeWebImage, webImage } from '../../../lib/fakes/engine/web-image.ts';
 
 let rig: AttachmentRig;
 let engine: FakeEngine;

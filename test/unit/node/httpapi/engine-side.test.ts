@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { fakeNetworkId } from '../../../lib/fake-cluster.ts';
+import { fakeNetworkId } from '../../../lib/fakes/fake-cluster.ts';
 
 let api: ApiFixture;
 

@@ -5,7 +5,7 @@ import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { fakeTimeMs, FakeNodeControl } from '../../../lib/fake-cluster.ts';
+import { fakeTimeMs, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
 
 let api: ApiFixture;
 

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { FakeNodeControl } from '../../../lib/fake-cluster.ts';
+import { FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
 
 const valid = {
   Name: 'web',

@@ -5,7 +5,7 @@ import { pruneFilter } from '../../../../node/httpapi/network-filters.ts';
 import { newNodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import { newNetworkSpec } from '../../../../proto/gen/specs.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { fakeNetworkId } from '../../../lib/fake-cluster.ts';
+import { fakeNetworkId } from '../../../lib/fakes/fake-cluster.ts';
 
 const containers = { c1: { Name: 'web.1.x', IPv4Address: '10.0.0.3/24' } };
 

@@ -5,7 +5,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
-import { fakeNetworkId, fakeNodeId, FakeNodeControl } from '../../../lib/fake-cluster.ts';
+import { fakeNetworkId, fakeNodeId, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
 
 let api: ApiFixture;
 

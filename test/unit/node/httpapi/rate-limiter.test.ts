@@ -2,7 +2,7 @@
 // delay.
 import { describe, expect, it } from 'vitest';
 import { RateLimiter } from '../../../../node/httpapi/rate-limiter.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
 

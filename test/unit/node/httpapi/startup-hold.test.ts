@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { limits } from '../../../../common/pure/limits.ts';
 import { StartupHold } from '../../../../node/httpapi/startup-hold.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 function restarted(swarmState: string) {
   const clock = new VirtualClock();

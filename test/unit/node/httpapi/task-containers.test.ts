@@ -12,8 +12,8 @@ import { enginePath, requireOwnTask } from '../../../../node/httpapi/containers/
 import { resolveTask } from '../../../../node/httpapi/containers/resolve.ts';
 import { relayedHeaders } from '../../../../node/httpapi/containers/response-headers.ts';
 import { NodeClock } from '../../../../common/platform/clock.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const { signal } = new AbortController();
 const [own, plain, foreign, ownExec, plainExec, gone] = ['a', 'b', 'c', 'd', 'e', 'f'].map(

@@ -6,7 +6,7 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { formatUnlockKey } from '../../../../common/pure/unlock-key.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 const directory = '/root/node';
 const path = `${directory}/identity.json`;

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { UnfinishedMark } from '../../../../node/identity/unfinished-mark.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 async function freshDisk(): Promise<MemoryDisk> {
   const disk = new MemoryDisk({ random: seededRandom(1) });

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { loopMetrics } from '../../../../manager/loop/metrics.ts';
 import { proposerMetrics } from '../../../../manager/proposer/metrics.ts';
 import { storeMetrics } from '../../../../manager/proposer/store-metrics.ts';
-import { PrometheusMetrics } from '../../../../node/listeners/prometheus.ts';
-import { StoreFixture } from '../../../lib/store-fixture.ts';
+import { PrometheusMetrics } from '../../../../node/metrics/prometheus.ts';
+import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 async function linesOf(metrics: PrometheusMetrics): Promise<readonly string[]> {
   return (await metrics.registry.metrics()).split('\n');

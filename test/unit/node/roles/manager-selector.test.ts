@@ -13,8 +13,8 @@ import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
 import { PersistedIdentity } from '../../../../node/identity/persisted-identity.ts';
 import { newReadyResponse } from '../../../../proto/gen/dispatcher.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
 

@@ -15,10 +15,10 @@ import { newSessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import type { SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import { newNode, newNodeLifecycle } from '../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
-import { address, FakeManagers } from '../../../lib/fake-cluster-net.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { address, FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const nodeId = asId<'node'>('m1');
 

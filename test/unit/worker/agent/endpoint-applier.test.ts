@@ -14,9 +14,9 @@ import {
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
 import { EndpointApplier } from '../../../../worker/agent/endpoint-applier.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const topology = newTopology({ peers: [newPeer({ nodeId: 'one' })] });
 const setOf = (serviceId, fields = {}) =>

@@ -9,16 +9,16 @@ import { newProxyAcknowledge, type PortFailure } from '../../../../proto/gen/nod
 import { newHttpRoute, newRouteSettings, RouteTls } from '../../../../proto/gen/specs.ts';
 import { IngressPorts } from '../../../../worker/agent/ingress-ports.ts';
 import { PortSink } from '../../../../worker/agent/port-sink.ts';
-import { reservedPorts } from '../../../../worker/routing/proxy-share.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { reservedPorts } from '../../../../worker/dataplane/proxy-share.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import {
   memberOf,
   overlay,
   publishing,
   serviceOf,
   topologyOf,
-} from '../../../lib/network-fixture.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+} from '../../../lib/worker/network-fixture.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const tasks = serviceOf(

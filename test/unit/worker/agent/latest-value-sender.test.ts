@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { LatestValueSender } from '../../../../worker/agent/latest-value-sender.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const log = new KeptLog();
 

@@ -8,10 +8,10 @@ import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../../../proto/gen/objects.ts';
 import { TaskSet } from '../../../../worker/agent/task-set.ts';
-import { FakeExecutor } from '../../../lib/fake-executor.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 
 class Rig {

@@ -7,8 +7,8 @@ import {
 } from '../../../../proto/gen/dispatcher.ts';
 import { newContainerSpec, newFileReference, newTaskSpec } from '../../../../proto/gen/specs.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 
 /**
  * Writes a task's files. @returns the files, of which the last is the config rendered from

@@ -10,11 +10,11 @@ import { newTaskAddress, newTaskStatus, TaskState } from '../../../../proto/gen/
 import type { TaskStatus } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
 import { TaskSet } from '../../../../worker/agent/task-set.ts';
-import { FakeExecutor } from '../../../lib/fake-executor.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { OpenConnections } from '../../../lib/open-connections.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { OpenConnections } from '../../../lib/fakes/open-connections.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 
 class Rig {

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { StoppedAttachments } from '../../../../worker/attachments/stopped-attachments.ts';
-import { FakeEngine } from '../../../lib/fake-engine/fake-engine.ts';
-import { memberOf, overlay, serviceOf } from '../../../lib/network-fixture.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
+import { memberOf, overlay, serviceOf } from '../../../lib/worker/network-fixture.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test('an attachment is stopped from the end of its container until the next start', async () => {
   await using group = new TaskGroup();

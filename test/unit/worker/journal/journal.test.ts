@@ -13,8 +13,8 @@ import type { JournalRecord, JournalRecordRecord } from '../../../../proto/gen/n
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import type { JournalContent } from '../../../../worker/journal/journal.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
 
 const directory = '/root/worker/journal';

@@ -19,8 +19,8 @@ import {
 } from '../../../../proto/gen/logs.ts';
 import { logBrokerHandlers, type LogBrokerServer } from '../../../../proto/rpc/logs.ts';
 import { LogServer } from '../../../../worker/logs/log-server.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 /**
  * A manager that sends log subscriptions and responds to batches as scripted; `accepted` by

@@ -5,13 +5,13 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { sweepNode } from '../../../../node/daemon/sweep.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
-import { failureOf, makeWorld, signal } from '../../../lib/executor-world.ts';
-import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
-import { fakeKey } from '../../../lib/fake-kernel/wireguard.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
-import { plainNetworks } from '../../../lib/plain-networks.ts';
+import { failureOf, makeWorld, signal } from '../../../lib/worker/executor-world.ts';
+import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
+import { fakeKey } from '../../../lib/fakes/kernel/wireguard.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/worker/network-fixture.ts';
+import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
 
 const front = overlay('front', 50);
 // An encrypted network. Docker ignores the value of the `encrypted` option.

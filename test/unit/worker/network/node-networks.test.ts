@@ -12,7 +12,7 @@ import type {
   NodeNetwork,
 } from '../../../../proto/gen/dispatcher.ts';
 import { newDnsConfig, newPortConfig } from '../../../../proto/gen/specs.ts';
-import { portKey } from '../../../../worker/routing/kernel/nft-table.ts';
+import { portKey } from '../../../../worker/dataplane/kernel/nft-table.ts';
 import {
   assignmentOf,
   failureOf,
@@ -20,18 +20,18 @@ import {
   makeWorld,
   signal,
   silent,
-} from '../../../lib/executor-world.ts';
-import { FakeKernel } from '../../../lib/fake-kernel/fake-kernel.ts';
-import { Refusal } from '../../../lib/fake-kernel/nftables.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+} from '../../../lib/worker/executor-world.ts';
+import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
+import { Refusal } from '../../../lib/fakes/kernel/nftables.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import {
   memberOf,
   overlay,
   publishing,
   serviceOf,
   topologyOf,
-} from '../../../lib/network-fixture.ts';
-import { plainNetworks } from '../../../lib/plain-networks.ts';
+} from '../../../lib/worker/network-fixture.ts';
+import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const front = overlay('front', 50);

@@ -7,10 +7,13 @@ import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { encodePeerReport, newPeerReport } from '../../../../proto/gen/node.ts';
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
-import { planKernelState, routedBridgeName } from '../../../../worker/routing/kernel/node-plan.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/network-fixture.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import {
+  planKernelState,
+  routedBridgeName,
+} from '../../../../worker/dataplane/kernel/node-plan.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/worker/network-fixture.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const front = overlay('front', 50);
 const topology = topologyOf([front], 3);

@@ -21,19 +21,19 @@ import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { Channel, proxyProtocol } from '../../../../worker/proxy/channel.ts';
 import { ProxyClient, type ProxySpawner } from '../../../../worker/proxy/client.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { MemoryNetwork } from '../../../lib/memory-net.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
 import {
   completeUpdate,
   localNode,
   localServiceOf,
   memberOf,
   serviceOf,
-} from '../../../lib/network-state.ts';
-import { StreamPeer } from '../../../lib/stream-peer.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
-import { VirtualProxyProcess } from '../../../lib/virtual-proxy.ts';
+} from '../../../lib/worker/network-state.ts';
+import { StreamPeer } from '../../../lib/peers/stream-peer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { VirtualProxyProcess } from '../../../lib/worker/virtual-proxy.ts';
 
 const never = new AbortController().signal;
 

@@ -4,8 +4,8 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newProxyEndpoints } from '../../../../proto/gen/node.ts';
 import { EndpointsFile } from '../../../../worker/proxy/endpoints-file.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 
 const path = '/proxy/endpoints.bin';
 

@@ -1,9 +1,9 @@
 // The DNS counters of the daemon follow those of the proxy process.
 import { expect, it } from 'vitest';
-import { PrometheusMetrics } from '../../../../node/listeners/prometheus.ts';
+import { PrometheusMetrics } from '../../../../node/metrics/prometheus.ts';
 import { newDnsStats, newProxyStats } from '../../../../proto/gen/node.ts';
 import { dnsMetrics } from '../../../../worker/proxy/metrics.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 it('counts each query once, also across a restart of the proxy process', async () => {
   let now = { pid: 0, answered: 0 };

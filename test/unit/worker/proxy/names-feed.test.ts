@@ -4,7 +4,7 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
 import { encodeProxyNames, type ProxyNames } from '../../../../proto/gen/node.ts';
 import { NamesFeed } from '../../../../worker/proxy/names-feed.ts';
-import { completeUpdate, localNode, serviceOf } from '../../../lib/network-state.ts';
+import { completeUpdate, localNode, serviceOf } from '../../../lib/worker/network-state.ts';
 
 const idsOf = (parts: ProxyNames[]) =>
   parts.flatMap(({ update }) => update?.put.map(({ serviceId }) => serviceId));

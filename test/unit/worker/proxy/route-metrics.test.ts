@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { PrometheusMetrics } from '../../../../node/listeners/prometheus.ts';
+import { PrometheusMetrics } from '../../../../node/metrics/prometheus.ts';
 import { routeSamples } from '../../../../worker/proxy/route-metrics.ts';
-import { RequestCounts } from '../../../../worker/routing/http/request-counts.ts';
+import { RequestCounts } from '../../../../worker/dataplane/http/request-counts.ts';
 
 test("the proxy's counts become series of a service, which end with its route", async () => {
   const metrics = new PrometheusMetrics();

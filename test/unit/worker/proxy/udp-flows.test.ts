@@ -5,11 +5,11 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { Proxy } from '../../../../worker/proxy/proxy.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDatagrams } from '../../../lib/memory-datagrams.ts';
-import { memoryHttpPlatform } from '../../../lib/memory-http-platform.ts';
-import { MemoryNetwork } from '../../../lib/memory-net.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDatagrams } from '../../../lib/fakes/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../lib/fakes/memory-http-platform.ts';
+import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
 

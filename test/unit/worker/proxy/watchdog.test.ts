@@ -6,12 +6,12 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
 import { ProxyClient } from '../../../../worker/proxy/client.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryDisk } from '../../../lib/memory-disk.ts';
-import { MemoryNetwork } from '../../../lib/memory-net.ts';
-import { completeUpdate, localNode, localServiceOf } from '../../../lib/network-state.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
-import { VirtualProxyProcess } from '../../../lib/virtual-proxy.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
+import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
+import { completeUpdate, localNode, localServiceOf } from '../../../lib/worker/network-state.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { VirtualProxyProcess } from '../../../lib/worker/virtual-proxy.ts';
 
 const never = new AbortController().signal;
 const web = newEndpointSet({

@@ -5,7 +5,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { taskLabels } from '../../../../common/pure/task-labels.ts';
 import { UsageSampler } from '../../../../worker/usage/usage-sampler.ts';
-import { VirtualClock } from '../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 /** An engine with four cores, on which each container uses half a core and 100 bytes. */
 function start(ids, odd = {}) {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { encodeVolumeInventory, newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { Inventory } from '../../../../worker/volumes/inventory.ts';
-import { signal } from '../../../lib/executor-world.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
+import { signal } from '../../../lib/worker/executor-world.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { dbTask, live, recordOf, VolumeRig } from './volume-rig.ts';
 
 class Rig extends VolumeRig {

@@ -8,9 +8,9 @@ import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { TaskSet } from '../../../../worker/agent/task-set.ts';
 import type { CopyRepair } from '../../../../worker/volumes/local-copies.ts';
 import { StartGuard } from '../../../../worker/volumes/start-guard.ts';
-import { assignmentOf, signal } from '../../../lib/executor-world.ts';
-import { KeptLog } from '../../../lib/kept-log.ts';
-import { MemoryFiles } from '../../../lib/memory-files.ts';
+import { assignmentOf, signal } from '../../../lib/worker/executor-world.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { dbTask, incoming, live, recordOf, sealed, VolumeRig } from './volume-rig.ts';
 
 class Rig extends VolumeRig {

@@ -4,9 +4,9 @@ import { newAssignedVolume, type Assignment } from '../../../../proto/gen/dispat
 import { CopyState, TaskState } from '../../../../proto/gen/objects.ts';
 import { MountType, newMount } from '../../../../proto/gen/specs.ts';
 import { LocalCopies, type Hold } from '../../../../worker/volumes/local-copies.ts';
-import { assignmentOf, makeWorld, signal } from '../../../lib/executor-world.ts';
-import { webImage } from '../../../lib/fake-engine/web-image.ts';
-import { MemoryVolumeHost } from '../../../lib/memory-volume-host.ts';
+import { assignmentOf, makeWorld, signal } from '../../../lib/worker/executor-world.ts';
+import { webImage } from '../../../lib/fakes/engine/web-image.ts';
+import { MemoryVolumeHost } from '../../../lib/fakes/memory-volume-host.ts';
 
 export const { copyLive: live, copySealed: sealed, copyIncoming: incoming } = CopyState;
 

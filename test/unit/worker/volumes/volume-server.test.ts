@@ -3,7 +3,7 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { newCopyRecord, type CopyRecord } from '../../../../proto/gen/objects.ts';
 import { VolumeServer } from '../../../../worker/volumes/volume-server.ts';
-import { signal, silent } from '../../../lib/executor-world.ts';
+import { signal, silent } from '../../../lib/worker/executor-world.ts';
 import { dbTask, incoming, live, recordOf, sealed, VolumeRig } from './volume-rig.ts';
 
 const peer = {

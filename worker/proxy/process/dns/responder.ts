@@ -1,6 +1,6 @@
 import type { Random } from '../../../../common/pure/random.ts';
 import { newDnsStats, type DnsStats } from '../../../../proto/gen/node.ts';
-import type { DnsAnswer, DnsClient } from '../../../routing/dns-zone.ts';
+import type { DnsAnswer, DnsClient } from '../../../dataplane/dns-zone.ts';
 import type { NameTable } from '../../name-table.ts';
 import type { Forwarder } from './forwarder.ts';
 import { parseQuery, type Query } from './query.ts';

@@ -1,7 +1,11 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
-import { http2Headers, http2Response, http2Trailers } from '../../../routing/http/http2-fields.ts';
-import type { Forward } from '../../../routing/http/router.ts';
+import {
+  http2Headers,
+  http2Response,
+  http2Trailers,
+} from '../../../dataplane/http/http2-fields.ts';
+import type { Forward } from '../../../dataplane/http/router.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from '../../http/sides.ts';
 import { endStreamFlag, refusedStreamCode } from './http2-options.ts';
 

@@ -1,7 +1,7 @@
 import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { limits } from '../../../../common/pure/limits.ts';
-import type { Peer } from '../../../routing/http/forwarded.ts';
+import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import type { ClientConnection, ConnectionHost } from '../../http/platform.ts';
 import { IdleTime } from '../../http/sweeper.ts';
 import { Http2ClientStream } from './http2-client-stream.ts';

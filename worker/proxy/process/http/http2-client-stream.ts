@@ -1,10 +1,10 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { limits } from '../../../../common/pure/limits.ts';
-import type { Peer } from '../../../routing/http/forwarded.ts';
-import { unknownLength } from '../../../routing/http/header-fields.ts';
-import { http2Headers, http2Request, http2Trailers } from '../../../routing/http/http2-fields.ts';
-import { LocalResponse, refusal } from '../../../routing/http/local-response.ts';
-import type { ResponseHead } from '../../../routing/http/response-head.ts';
+import type { Peer } from '../../../dataplane/http/forwarded.ts';
+import { unknownLength } from '../../../dataplane/http/header-fields.ts';
+import { http2Headers, http2Request, http2Trailers } from '../../../dataplane/http/http2-fields.ts';
+import { LocalResponse, refusal } from '../../../dataplane/http/local-response.ts';
+import type { ResponseHead } from '../../../dataplane/http/response-head.ts';
 import type { ExchangeContext } from '../../http/exchange-context.ts';
 import { openExchange, type Exchange } from '../../http/exchange.ts';
 import { answerLocally } from '../../http/local-answer.ts';

@@ -1,7 +1,7 @@
 import type { Address, ByteStream } from '../../../../common/ports/net.ts';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { ProxyBackend } from '../../../../proto/gen/node.ts';
-import type { Peer } from '../../../routing/http/forwarded.ts';
+import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import type { Latin1 } from '../../http/latin1.ts';
 import type { ConnectionHost, HttpPlatform } from '../../http/platform.ts';
 import type { BackendPool } from '../../http/sides.ts';

@@ -8,10 +8,10 @@ import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
 import { callSocket } from '../../../../../deploy/quickstart/socket-http.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
-import { engineContract, type ContractWorld } from '../../../../lib/engine-contract.ts';
-import { FakeEngine } from '../../../../lib/fake-engine/fake-engine.ts';
-import { serveFakeEngine, type FakeDockerd } from '../../../../lib/fake-engine/serve.ts';
-import { fakeWebImage, webImage } from '../../../../lib/fake-engine/web-image.ts';
+import { engineContract, type ContractWorld } from '../../../../lib/worker/engine-contract.ts';
+import { FakeEngine } from '../../../../lib/fakes/engine/fake-engine.ts';
+import { serveFakeEngine, type FakeDockerd } from '../../../../lib/fakes/engine/serve.ts';
+import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { loadTestImage } from '../../../lib/test-image.ts';
 

@@ -16,7 +16,7 @@ import {
 } from '../../../../../proto/gen/dispatcher.ts';
 import { dispatcherClient, dispatcherMethods } from '../../../../../proto/rpc/dispatcher.ts';
 import { joiningMethods } from '../../../../../proto/rpc/managers.ts';
-import { CaRig, type Member } from '../../../../lib/ca-rig.ts';
+import { CaRig, type Member } from '../../../../lib/manager/ca-rig.ts';
 import { paddedId } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 

@@ -10,8 +10,13 @@ import { KernelTools } from '../../../../../worker/network/kernel-tools.ts';
 import { ProcessCommands } from '../../../../../worker/network/kernel/process-commands.ts';
 import { DeadBackends } from '../../../../../worker/probes/dead-backends.ts';
 import { NodePeerSockets } from '../../../../../worker/probes/sockets/node-peer-sockets.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
-import { memberOf, overlay, serviceOf, topologyOf } from '../../../../lib/network-fixture.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
+import {
+  memberOf,
+  overlay,
+  serviceOf,
+  topologyOf,
+} from '../../../../lib/worker/network-fixture.ts';
 
 const [nodeId, count] = process.argv.slice(2);
 const front = overlay('front', 50);

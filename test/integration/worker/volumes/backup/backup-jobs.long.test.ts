@@ -27,7 +27,7 @@ import { LocalCopies } from '../../../../../worker/volumes/local-copies.ts';
 import { hostBackupPorts } from '../../../../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../../../../worker/volumes/platform/engine-volume-host.ts';
 import { StartGuard } from '../../../../../worker/volumes/start-guard.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { killIfAlive, processesNaming } from '../../../lib/processes.ts';

@@ -20,7 +20,7 @@ import {
   dispatcherHandlers,
   type DispatcherServer,
 } from '../../../../../proto/rpc/dispatcher.ts';
-import { VirtualClock } from '../../../../lib/virtual-clock.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
 const worker = {
   nodeId: asId<'node'>('n1'),

@@ -1,7 +1,7 @@
 // Shows that the log's cipher never reuses a nonce, even after the log is reopened.
 import { describe, expect, it } from 'vitest';
 import { NonceSource } from '../../../../../manager/consensus/wal/cipher.ts';
-import { fixedEntropy } from '../../../../lib/consensus.ts';
+import { fixedEntropy } from '../../../../lib/manager/consensus.ts';
 
 describe('NonceSource', () => {
   it('gives no nonce twice, in many openings', () => {

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { crc32 } from '../../../../../common/pure/crc.ts';
 import { isShoalError, ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
-import { testCipher, entriesFrom, entryAt, openLog } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
+import { testCipher, entriesFrom, entryAt, openLog } from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
 import { readLog } from '../../../../../manager/consensus/wal/reader.ts';
-import { smallLog } from '../../../../lib/consensus.ts';
+import { smallLog } from '../../../../lib/manager/consensus.ts';
 import { scanSegment } from '../../../../../manager/consensus/wal/scan.ts';
 import { segmentHeaderBytes } from '../../../../../manager/consensus/wal/segment.ts';
 

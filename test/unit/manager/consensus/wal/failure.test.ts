@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
-import { entryAt, openLog } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
+import { entryAt, openLog } from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
 
 describe('a failed sync', () => {
   it('fails all appends, whenever they came', async () => {

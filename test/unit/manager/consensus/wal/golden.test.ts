@@ -9,8 +9,13 @@ import { driverOptions } from '../../../../../manager/consensus/options.ts';
 import { Storage } from '../../../../../manager/consensus/storage.ts';
 import { encodeRecord, type LogRecord } from '../../../../../manager/consensus/wal/record.ts';
 import { encodeConfChange } from '../../../../../manager/raft/confchange/change.ts';
-import { clusterId, ConsensusProbe, lonePorts, memberId } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
+import {
+  clusterId,
+  ConsensusProbe,
+  lonePorts,
+  memberId,
+} from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
 
 const files = [
   'identity.json',

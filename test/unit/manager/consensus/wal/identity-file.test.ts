@@ -7,8 +7,8 @@ import {
   identityExists,
   writeIdentity,
 } from '../../../../../manager/consensus/wal/identity-file.ts';
-import { clusterId, memberId } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
+import { clusterId, memberId } from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
 
 const own = { clusterId, memberId };
 

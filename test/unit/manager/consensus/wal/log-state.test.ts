@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LogState } from '../../../../../manager/consensus/wal/log-state.ts';
 import type { LogRecord, SnapshotMark } from '../../../../../manager/consensus/wal/record.ts';
 import { emptyConfState, type HardState } from '../../../../../manager/raft/snapshot.ts';
-import { clusterId, entriesFrom, entryAt, memberId } from '../../../../lib/consensus.ts';
+import { clusterId, entriesFrom, entryAt, memberId } from '../../../../lib/manager/consensus.ts';
 
 const identity: LogRecord = {
   kind: 'identity',

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
-import { entriesFrom, entryAt, openLog } from '../../../../lib/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
+import { entriesFrom, entryAt, openLog } from '../../../../lib/manager/consensus.ts';
 import type { WriteAheadLog } from '../../../../../manager/consensus/wal/log.ts';
 
 function freshDisk(seed = 1): MemoryDisk {

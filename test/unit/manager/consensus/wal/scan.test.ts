@@ -9,7 +9,7 @@ import {
 } from '../../../../../manager/consensus/wal/group.ts';
 import type { HardState } from '../../../../../manager/raft/snapshot.ts';
 import { scanSegment } from '../../../../../manager/consensus/wal/scan.ts';
-import { fixedEntropy, testCipher } from '../../../../lib/consensus.ts';
+import { fixedEntropy, testCipher } from '../../../../lib/manager/consensus.ts';
 
 const cipher = testCipher();
 

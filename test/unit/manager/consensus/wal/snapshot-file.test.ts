@@ -10,9 +10,14 @@ import {
   SnapshotFiles,
   type SnapshotPlace,
 } from '../../../../../manager/consensus/wal/snapshot-file.ts';
-import { clusterId, fixedEntropy, memberId, testCipher } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
-import type { SectorFile } from '../../../../lib/sector-file.ts';
+import {
+  clusterId,
+  fixedEntropy,
+  memberId,
+  testCipher,
+} from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
+import type { SectorFile } from '../../../../lib/fakes/sector-file.ts';
 
 const place: SnapshotPlace = { directory: '/snap', clusterId, memberId };
 const path = '/snap/0000000000000002-0000000000000007.snap';

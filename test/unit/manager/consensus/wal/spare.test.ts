@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import type { WriteAheadLog } from '../../../../../manager/consensus/wal/log.ts';
-import { entryAt, openLog } from '../../../../lib/consensus.ts';
-import { MemoryDisk } from '../../../../lib/memory-disk.ts';
-import { VirtualClock } from '../../../../lib/virtual-clock.ts';
+import { entryAt, openLog } from '../../../../lib/manager/consensus.ts';
+import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
 describe('the next segment', () => {
   it('is made anew when a file of another length stands in its place', async () => {

@@ -4,7 +4,7 @@ import { checkDependencies } from '../../../../../manager/controlapi/validate/de
 import { dependenciesOf } from '../../../../../manager/store/dependency-label.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import { newCluster, newClusterLifecycle } from '../../../../../proto/gen/objects.ts';
-import { context, ControlRig, spec } from '../../../../lib/control-rig.ts';
+import { context, ControlRig, spec } from '../../../../lib/manager/control-rig.ts';
 
 const dependent = (name, value) =>
   spec(`shop_${name}`, {

@@ -27,8 +27,8 @@ import {
   newPushedImageSpec,
   NodeState,
 } from '../../../../../proto/gen/objects.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
-import { StoreFixture } from '../../../../lib/store-fixture.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
+import { StoreFixture } from '../../../../lib/manager/store-fixture.ts';
 
 const { signal } = new AbortController();
 const idOf = (name: string): string => `sha256:${hash('sha256', name)}`;

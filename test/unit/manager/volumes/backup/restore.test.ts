@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { backupRepository } from '../../../../../manager/homes/backups.ts';
 import { CopyState, NodeState, VolumeOperationState } from '../../../../../proto/gen/objects.ts';
-import { admin, BackupsRig } from '../../../../lib/backups-rig.ts';
+import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
 const fails = (code, message) => () => Promise.reject(new ShoalError(code, message));
 const stored = (rig) => backupRepository(rig.view)?.spec;

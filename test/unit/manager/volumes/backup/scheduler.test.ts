@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { volumeSamples } from '../../../../../manager/cluster/volume-samples.ts';
+import { volumeSamples } from '../../../../../manager/metrics/volume-samples.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
-import { admit } from '../../../../lib/admission.ts';
-import { admin, BackupsRig, operator } from '../../../../lib/backups-rig.ts';
-import { volumeSpec } from '../../../../lib/homes-rig.ts';
+import { admit } from '../../../../lib/manager/admission.ts';
+import { admin, BackupsRig, operator } from '../../../../lib/manager/backups-rig.ts';
+import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;

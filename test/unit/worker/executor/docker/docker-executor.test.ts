@@ -14,9 +14,9 @@ import {
   onIngress,
   signal,
   silent,
-} from '../../../../lib/executor-world.ts';
-import { engineFailure } from '../../../../lib/fake-engine/failure.ts';
-import { fakeWebImage, webImage } from '../../../../lib/fake-engine/web-image.ts';
+} from '../../../../lib/worker/executor-world.ts';
+import { engineFailure } from '../../../../lib/fakes/engine/failure.ts';
+import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.ts';
 
 // Tests the executor over the fake engine: the engine calls of each operation, the failures that it
 // survives, and its error messages.

@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { DockerExecutor } from '../../../../../worker/executor/docker/docker-executor.ts';
-import { FakeEngine } from '../../../../lib/fake-engine/fake-engine.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
-import { plainNetworks } from '../../../../lib/plain-networks.ts';
-import { VirtualClock } from '../../../../lib/virtual-clock.ts';
-import { MemoryFiles } from '../../../../lib/memory-files.ts';
+import { FakeEngine } from '../../../../lib/fakes/engine/fake-engine.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
+import { plainNetworks } from '../../../../lib/worker/plain-networks.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+import { MemoryFiles } from '../../../../lib/fakes/memory-files.ts';
 
 it('asks an engine whose stream ends at once ever more rarely, and one that was well at once', async () => {
   const clock = new VirtualClock();

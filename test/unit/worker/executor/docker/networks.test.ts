@@ -14,8 +14,8 @@ import {
   onIngress,
   signal,
   silent,
-} from '../../../../lib/executor-world.ts';
-import { plainNetworks } from '../../../../lib/plain-networks.ts';
+} from '../../../../lib/worker/executor-world.ts';
+import { plainNetworks } from '../../../../lib/worker/plain-networks.ts';
 
 describe('networks', () => {
   it('that vanished are made again when a container is to start', async () => {

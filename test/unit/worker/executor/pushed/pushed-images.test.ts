@@ -12,7 +12,7 @@ import { imageServer } from '../../../../../worker/executor/pushed/image-server.
 import { keeperTag } from '../../../../../worker/executor/pushed/pushed-images.ts';
 import { TarReader } from '../../../../../worker/executor/pushed/tar.ts';
 import { untaggedArchive } from '../../../../../worker/executor/pushed/untagged-archive.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 
 const { signal } = new AbortController();
 const [hex, other] = ['a'.repeat(64), 'b'.repeat(64)];

@@ -1,8 +1,8 @@
 // HTTP/1.1 through the proxy on a virtual network: routing, streaming, balancing, retries, draining and statistics.
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
-import { httpLatencyBoundsMs } from '../../../../../worker/routing/http/latency-bounds.ts';
-import type { StreamPeer } from '../../../../lib/stream-peer.ts';
+import { httpLatencyBoundsMs } from '../../../../../worker/dataplane/http/latency-bounds.ts';
+import type { StreamPeer } from '../../../../lib/peers/stream-peer.ts';
 import { head, never, ok, route, Stage, statuses } from './stage.ts';
 
 const late = 2 * limits.httpSweepMs;

@@ -2,13 +2,13 @@
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { newProxyHttp, type ProxyHttp, type ProxyRoute } from '../../../../../proto/gen/node.ts';
 import { Proxy } from '../../../../../worker/proxy/proxy.ts';
-import { KeptLog } from '../../../../lib/kept-log.ts';
-import { MemoryDatagrams } from '../../../../lib/memory-datagrams.ts';
-import { memoryHttpPlatform } from '../../../../lib/memory-http-platform.ts';
-import { MemoryNetwork } from '../../../../lib/memory-net.ts';
-import { routeTo } from '../../../../lib/proxy-routes.ts';
-import { StreamPeer } from '../../../../lib/stream-peer.ts';
-import { VirtualClock } from '../../../../lib/virtual-clock.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
+import { MemoryDatagrams } from '../../../../lib/fakes/memory-datagrams.ts';
+import { memoryHttpPlatform } from '../../../../lib/fakes/memory-http-platform.ts';
+import { MemoryNetwork } from '../../../../lib/fakes/memory-net.ts';
+import { routeTo } from '../../../../lib/worker/proxy-routes.ts';
+import { StreamPeer } from '../../../../lib/peers/stream-peer.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
 export const never: AbortSignal = new AbortController().signal;
 export const ok = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok';

@@ -1,0 +1,41 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { Facet, Table } from '../../../proto/gen/objects.ts';
+import type { ClusterSpec } from '../../../proto/gen/specs.ts';
+import { putOp, readOf } from '../../store/ops.ts';
+import type { ClusterRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Change } from '../submit.ts';
+import { checkClusterSpec } from '../validate/cluster-spec.ts';
+
+/**
+ * Builds the change that updates the cluster spec. Error texts match the Docker API.
+ *
+ * @throws ShoalError `outOfSequence`, `invalidSpec {field}`
+ */
+export function updateClusterChange(
+  row: ClusterRow,
+  version: number,
+  spec: ClusterSpec,
+): Change<void> {
+  if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
+  checkClusterSpec(spec);
+  const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
+  // A client that omits `ForceRotate` must not reset the counter.
+  const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
+  // Docker's API has no field for the route settings.
+  const value = { ...spec, forceRotate, forceRotateDigits, routes: row.spec.routes };
+  return {
+    reason: 'cluster update',
+    reads: [readOf(facet, version)],
+    claims: [],
+    ops: [putOp(facet, { kind: 'clusterSpec', value })],
+    result: undefined,
+  };
+}
+
+export function requireCluster(view: StoreView): ClusterRow {
+  const row = view.cluster();
+  if (row === undefined)
+    throw new ShoalError('notFound', 'cluster not found', { fields: { kind: 'cluster', ref: '' } });
+  return row;
+}

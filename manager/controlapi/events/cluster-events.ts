@@ -1,0 +1,232 @@
+import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
+import {
+  Facet,
+  nodeStateName,
+  Table,
+  TaskState,
+  taskStateName,
+  UpdateState,
+  type ServiceLifecycle,
+} from '../../../proto/gen/objects.ts';
+import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import { taskState } from '../../store/task-state.ts';
+import { shownStatus } from '../nodes/node-status.ts';
+import { taskName } from '../tasks/task.ts';
+
+const actions = { create: 'create', update: 'update', delete: 'remove' } as const;
+
+/**
+ * Converts a store event to the events that users see on `/events` and NATS. An internal change has
+ * none.
+ *
+ * The attributes match swarm mode's; the types `task` and `cluster` are Shoal extensions. Events
+ * leave the cluster, so attributes hold no environment values, labels or error texts.
+ */
+export function clusterEvents(event: StoreEvent, timeMs: number): readonly ClusterEvent[] {
+  const attributes = new Map<string, string>();
+  const type = describe(event, attributes);
+  const events: ClusterEvent[] = [];
+  if (type !== undefined && isShown(event, attributes))
+    events.push({ type, action: actions[event.kind], id: event.key, attributes, timeMs });
+  const health = event.table === Table.tasks && describeHealth(event.before, event.after);
+  if (health)
+    events.push({
+      type: 'task',
+      action: 'health_status',
+      id: event.key,
+      attributes: health,
+      timeMs,
+    });
+  return events;
+}
+
+/**
+ * True when the event is worth publishing: a create, a delete, a spec change, or an update with an
+ * attribute besides `name`.
+ */
+function isShown(event: StoreEvent, attributes: ReadonlyMap<string, string>): boolean {
+  return event.kind !== 'update' || attributes.size > 1 || event.facets.includes(Facet.spec);
+}
+
+function describe(
+  { table, before, after }: StoreEvent,
+  attributes: Map<string, string>,
+): ClusterEvent['type'] | undefined {
+  switch (table) {
+    case Table.services:
+      describeService(before, after, attributes);
+      return 'service';
+    case Table.nodes:
+      describeNode(before, after, attributes);
+      return 'node';
+    case Table.networks:
+      attributes.set('name', (after ?? before)?.spec.name ?? '');
+      return 'network';
+    case Table.secrets:
+    case Table.configs:
+      attributes.set('name', (after ?? before)?.spec.name ?? '');
+      return table === Table.secrets ? 'secret' : 'config';
+    case Table.tasks:
+      describeTask(before, after, attributes);
+      return 'task';
+    case Table.clusters:
+      describeCluster(before, after, attributes);
+      return 'cluster';
+    case Table.authorities:
+    case Table.attachments:
+    case Table.apiTokens:
+    case Table.registryLogins:
+    case Table.pushedImages:
+    case Table.certificates:
+    case Table.volumes:
+    case Table.backupRepositories:
+      return undefined;
+  }
+}
+
+/** Sets `name.old` and `name.new` where a value changed. */
+function noteChange(
+  attributes: Map<string, string>,
+  name: string,
+  before: string | undefined,
+  after: string | undefined,
+): void {
+  if (before === undefined || after === undefined || before === after) return;
+  attributes.set(`${name}.old`, before);
+  attributes.set(`${name}.new`, after);
+}
+
+function describeCluster(
+  before: ClusterRow | undefined,
+  after: ClusterRow | undefined,
+  attributes: Map<string, string>,
+): void {
+  attributes.set('name', (after ?? before)?.spec.name ?? '');
+  for (const field of ['level', 'incarnation', 'rootRotationInProgress'] as const) {
+    const [old, now] = [before, after].map((row) => row?.lifecycle[field].toString());
+    noteChange(attributes, field.toLowerCase(), old, now);
+  }
+}
+
+function describeService(
+  before: ServiceRow | undefined,
+  after: ServiceRow | undefined,
+  attributes: Map<string, string>,
+): void {
+  attributes.set('name', (after ?? before)?.current.spec.name ?? '');
+  noteChange(attributes, 'replicas', replicas(before), replicas(after));
+  noteChange(
+    attributes,
+    'image',
+    before?.current.spec.task?.container?.image,
+    after?.current.spec.task?.container?.image,
+  );
+  const [old, now] = [before?.lifecycle, after?.lifecycle].map(updateStateWord);
+  if (before === undefined || now === undefined || old === now) return;
+  if (old !== undefined) attributes.set('updatestate.old', old);
+  attributes.set('updatestate.new', now);
+}
+
+function updateStateWord(status: ServiceLifecycle | undefined): string | undefined {
+  return status && updateStateWords[status.updateState];
+}
+
+/** Swarm mode's names for update states in events. */
+const updateStateWords: Readonly<Partial<Record<UpdateState, string>>> = {
+  [UpdateState.updating]: 'updating',
+  [UpdateState.paused]: 'paused',
+  [UpdateState.completed]: 'completed',
+  [UpdateState.rollbackStarted]: 'rollback_started',
+  [UpdateState.rollbackPaused]: 'rollback_paused',
+  [UpdateState.rollbackCompleted]: 'rollback_completed',
+};
+
+function replicas(row: ServiceRow | undefined): string | undefined {
+  const mode = row?.current.spec.mode?.mode;
+  return mode?.kind === 'replicated' ? String(mode.value.replicas) : undefined;
+}
+
+function describeNode(
+  before: NodeRow | undefined,
+  after: NodeRow | undefined,
+  attributes: Map<string, string>,
+): void {
+  attributes.set('name', (after ?? before)?.status.description?.hostname ?? '');
+  noteChange(attributes, 'state', stateWord(before), stateWord(after));
+  noteChange(attributes, 'availability', availabilityWord(before), availabilityWord(after));
+  noteChange(attributes, 'role', roleWord(before), roleWord(after));
+}
+
+function stateWord(row: NodeRow | undefined): string | undefined {
+  if (row === undefined) return undefined;
+  return nodeStateName(shownStatus(row.status).state).replace(/^node/, '').toLowerCase();
+}
+
+function availabilityWord(row: NodeRow | undefined): string | undefined {
+  return row === undefined ? undefined : nodeAvailabilityName(row.spec.availability);
+}
+
+function roleWord(row: NodeRow | undefined): string | undefined {
+  if (row === undefined) return undefined;
+  return row.spec.role === NodeRole.manager ? 'manager' : 'worker';
+}
+
+function describeTask(
+  before: TaskRow | undefined,
+  after: TaskRow | undefined,
+  attributes: Map<string, string>,
+): void {
+  const task = after ?? before;
+  if (task === undefined) return;
+  attributes.set('name', taskName(task));
+  if (before !== undefined && after !== undefined) {
+    noteChange(
+      attributes,
+      'state',
+      taskStateName(taskState(before)),
+      taskStateName(taskState(after)),
+    );
+    noteChange(
+      attributes,
+      'desiredstate',
+      taskStateName(before.desiredState),
+      taskStateName(after.desiredState),
+    );
+    if (attributes.size === 1) return;
+  }
+  attributes.set('service', task.serviceId);
+  attributes.set('node', task.nodeId);
+  const hasExited =
+    task.reportedState === TaskState.complete || task.reportedState === TaskState.failed;
+  if (hasExited && attributes.has('state.new')) attributes.set('exitcode', String(task.exitCode));
+}
+
+/** Returns the attributes of a `health_status` event, or undefined if the task's health is unchanged. */
+function describeHealth(
+  before: TaskRow | undefined,
+  after: TaskRow | undefined,
+): ReadonlyMap<string, string> | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  const health = healthOf(after);
+  if (health === undefined || health === healthOf(before)) return undefined;
+  return new Map([
+    ['name', taskName(after)],
+    ['health', health],
+    ['service', after.serviceId],
+    ['node', after.nodeId],
+  ]);
+}
+
+/**
+ * Derives a task's health from its status. A node reports RUNNING only after the health check has
+ * passed, and names a failed check in the task's error. Managers do not know an image's own check,
+ * so only a check in the spec makes a task `healthy`.
+ */
+function healthOf(task: TaskRow): 'healthy' | 'unhealthy' | undefined {
+  if (task.error.endsWith('unhealthy container')) return 'unhealthy';
+  if (task.reportedState !== TaskState.running) return undefined;
+  const kind = task.revision.spec.task?.container?.healthcheck?.test[0] ?? 'NONE';
+  return kind === 'NONE' ? undefined : 'healthy';
+}

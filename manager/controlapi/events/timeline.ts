@@ -1,0 +1,33 @@
+import type { TimelineQuery } from '../../../common/ports/cluster-api.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { TimelineLine } from '../../../proto/gen/changeset.ts';
+import type { TimelineReport } from '../../../proto/http/timeline.ts';
+import { readTimeline } from '../../timeline/read-timeline.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findService } from '../services/service.ts';
+
+/**
+ * Reads the timeline. A service's name also selects the removed services that had it.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`
+ */
+export function timelineReport(
+  view: StoreView,
+  lines: readonly TimelineLine[],
+  { service, sinceMs = 0, limit = Infinity }: TimelineQuery,
+): TimelineReport {
+  const select = (removedServices: (ref: string) => readonly string[]): readonly string[] => {
+    const removed = removedServices(service);
+    try {
+      return [findService(view, service).id, ...removed];
+    } catch (error) {
+      if (removed.length > 0 && isShoalError(error)) return removed;
+      throw error;
+    }
+  };
+  return readTimeline(view, lines, {
+    services: service === '' ? undefined : select,
+    sinceMs,
+    limit,
+  });
+}

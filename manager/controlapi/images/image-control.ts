@@ -1,0 +1,178 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type {
+  ImageApi,
+  Push,
+  PushedImageView,
+  PushRequest,
+} from '../../../common/ports/image-api.ts';
+import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import {
+  newDescribeImageRequest,
+  newDropImageRequest,
+  newFindImageResponse,
+  newReportImageResponse,
+  type DescribeImageResponse,
+  type FindImageRequest,
+  type FindImageResponse,
+  type ReportImageRequest,
+  type ReportImageResponse,
+} from '../../../proto/gen/images.ts';
+import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
+import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copyImage, fetchOn, obstacleOf, platformOf, platformText } from './image-copies.ts';
+import { findNode } from '../nodes/node.ts';
+import {
+  holderOf,
+  holdersOf,
+  holdingChange,
+  pushChange,
+  removeImageChange,
+} from './pushed-image.ts';
+import { imageUsers, pushedVersion, versionsWithId } from '../services/image.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { isImageReference } from '../validate/image-reference.ts';
+
+interface ImageParts extends SubmitParts {
+  readonly newServiceId: () => string;
+  readonly wallMs: () => number;
+}
+
+interface Nodes extends StreamOpener {
+  channelTo(nodeId: string): RpcChannel;
+}
+
+/** The use cases of pushed images on one manager, and the directory in which nodes look them up. */
+export class ImageControl implements ImageApi, ImageDirectoryServer {
+  readonly #parts: ImageParts;
+  readonly #nodes: Nodes;
+
+  constructor(parts: ImageParts, nodes: Nodes) {
+    this.#parts = parts;
+    this.#nodes = nodes;
+  }
+
+  async push(context: RequestContext, { image, from, copies }: PushRequest): Promise<Push> {
+    const { signal } = context;
+    if (!isImageReference(image) || digestOf(image) !== '' || image.startsWith('sha256:'))
+      throw new ShoalError('invalidArgument', 'give the image as NAME or NAME:TAG, such as api:42');
+    const tag = canonicalTag(image);
+    const view = await this.#freshView(signal);
+    const source = findNode(view, from);
+    const { imageId, platform, sizeBytes } = await this.#describe(source, tag, signal);
+    if (!view.nodes().some((node) => platformOf(node) === platformText(platform))) {
+      throw new ShoalError(
+        'invalidArgument',
+        `${tag} was built for ${platformText(platform)}, and no node has that platform`,
+      );
+    }
+    const pushedAtMs = Math.floor(this.#parts.wallMs());
+    const holders = [source.id];
+    const version = newImageVersion({ imageId, platform, sizeBytes, pushedAtMs, holders });
+    const pushed = { id: this.#parts.newServiceId(), tag, version };
+    const old = await submitChange(this.#parts, context, (now) => pushChange(now, pushed));
+    const pinned = `${tag}@${imageId}`;
+    // The source serves the image from now on.
+    await fetchOn(this.#nodes, { nodeId: source.id, image: pinned }, signal);
+    await this.#drop(old, signal);
+    const others = view.nodes().filter(({ id }) => id !== source.id);
+    const plan = { image: pinned, platform, source, others, copies };
+    return { tag, imageId, progress: copyImage(this.#nodes, plan, signal) };
+  }
+
+  async list(context: RequestContext): Promise<readonly PushedImageView[]> {
+    const view = await this.#freshView(context.signal);
+    const users = imageUsers(view);
+    return view
+      .rows(Table.pushedImages)
+      .toSorted((left, right) => (left.spec.tag < right.spec.tag ? -1 : 1))
+      .flatMap(({ spec: { tag, versions } }) =>
+        versions.map((version, index) => ({
+          ...version,
+          tag,
+          isCurrent: index === 0,
+          holders: holdersOf(view, version.imageId),
+          services: users.get(`${tag}@${version.imageId}`) ?? [],
+        })),
+      );
+  }
+
+  async remove(context: RequestContext, image: string): Promise<void> {
+    if (digestOf(image) !== '')
+      throw new ShoalError('invalidArgument', 'give a tag: all its versions are removed together');
+    const tag = canonicalTag(image);
+    const ids = await submitAnyway(this.#parts, context, (view) => removeImageChange(view, tag));
+    await this.#drop(ids, context.signal);
+  }
+
+  async resolve(context: RequestContext, image: string): Promise<ImageVersion | undefined> {
+    // A lookup of any other image must not wait for a leader.
+    if (pushedVersion(this.#parts.proposer.view, canonicalTag(image)) === undefined)
+      return undefined;
+    return pushedVersion(await this.#freshView(context.signal), image);
+  }
+
+  async findImage({ imageId }: FindImageRequest, call: ServerCall): Promise<FindImageResponse> {
+    const view = await this.#viewFor(call);
+    const [version] = versionsWithId(view, imageId);
+    if (version === undefined) throw new ShoalError('notFound', 'it is no longer a pushed image');
+    const holders = holdersOf(view, imageId).filter(({ nodeId }) => nodeId !== call.peer.nodeId);
+    return newFindImageResponse({ sizeBytes: version.sizeBytes, holders });
+  }
+
+  async reportImage(request: ReportImageRequest, call: ServerCall): Promise<ReportImageResponse> {
+    const { nodeId } = call.peer;
+    const holding = { ...request, nodeId };
+    const context: RequestContext = {
+      actor: { kind: 'node', nodeId },
+      traceId: '',
+      signal: call.signal,
+    };
+    if (holdingChange(await this.#viewFor(call), holding).ops.length > 0)
+      await submitChange(this.#parts, context, (view) => holdingChange(view, holding));
+    return newReportImageResponse();
+  }
+
+  async #describe(node: NodeRow, tag: string, signal: AbortSignal): Promise<DescribeImageResponse> {
+    const failure = (reason: string): string =>
+      `cannot push ${tag} from ${holderOf(node).hostname}: ${reason}`;
+    if (obstacleOf(node) !== '') throw new ShoalError('unavailable', failure(obstacleOf(node)));
+    try {
+      const client = nodeImagesClient(this.#nodes.channelTo(node.id));
+      return await client.describeImage(newDescribeImageRequest({ reference: tag }), { signal });
+    } catch (cause) {
+      if (!isShoalError(cause)) throw cause;
+      const code = cause.code === 'notFound' ? 'notFound' : 'unavailable';
+      throw new ShoalError(code, failure(cause.message), { cause });
+    }
+  }
+
+  /** Removes the copies of images that no tag has any more. A node that does not respond keeps its copy. */
+  async #drop(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    const { view } = this.#parts.proposer;
+    const unused = ids.filter((imageId) => versionsWithId(view, imageId).length === 0);
+    const dropOn = async ({ id }: NodeRow): Promise<void> => {
+      const client = nodeImagesClient(this.#nodes.channelTo(id));
+      for (const imageId of unused)
+        await client.dropImage(newDropImageRequest({ imageId }), { signal });
+    };
+    const nodes = view.nodes().filter((node) => obstacleOf(node) === '');
+    await Promise.allSettled(nodes.map(dropOn));
+  }
+
+  /** A certificate may outlive its node's membership. */
+  async #viewFor({ peer, signal }: ServerCall): Promise<StoreView> {
+    const view = await this.#freshView(signal);
+    if (view.node(peer.nodeId) !== undefined) return view;
+    throw new ShoalError('permissionDenied', 'the caller is not a node of this cluster');
+  }
+
+  async #freshView(signal: AbortSignal): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+}

@@ -1,0 +1,114 @@
+import { imageStreams } from '../../../common/ports/engine-images.ts';
+import type { PushProgress } from '../../../common/ports/image-api.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import type { Platform } from '../../../proto/gen/specs.ts';
+import { normaliseArchitecture } from '../../specs/architecture.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { holderOf } from './pushed-image.ts';
+
+export interface CopyPlan {
+  /** `name:tag@id` */
+  readonly image: string;
+  readonly platform: Platform | undefined;
+  readonly source: NodeRow;
+  readonly others: readonly NodeRow[];
+  /** See `PushRequest`. */
+  readonly copies: number;
+}
+
+export function platformText(platform: Platform | undefined): string {
+  const architecture = normaliseArchitecture(platform?.architecture ?? '');
+  return `${platform?.os ?? ''}/${architecture.replace(/^armv\dl$/, 'arm')}`;
+}
+
+export function platformOf({ status }: NodeRow): string {
+  return platformText(status.description?.platform);
+}
+
+/** Why a node cannot take a copy now; empty if it can. */
+export function obstacleOf(node: NodeRow): string {
+  if (holderOf(node).down) return 'the node is down';
+  const isAble = node.status.description?.capabilities.includes(Capability.images) === true;
+  return isAble ? '' : 'the node runs an older release of Shoal';
+}
+
+/** Has the planned nodes fetch an image, a few at a time. A reader that falls behind gets only each node's latest progress. */
+export async function* copyImage(
+  streams: StreamOpener,
+  plan: CopyPlan,
+  signal: AbortSignal,
+): AsyncGenerator<PushProgress> {
+  const unread = new Map<string, PushProgress>();
+  const wakeup = new Wakeup();
+  const note = (node: NodeRow, state: PushProgress['state'], message: string): void => {
+    unread.set(node.id, { hostname: holderOf(node).hostname, state, message });
+    wakeup.notify();
+  };
+  const able = plan.others.filter((node) => {
+    const isForeign = platformOf(node) !== platformText(plan.platform);
+    const reason = obstacleOf(node) || (isForeign ? `the node is ${platformOf(node)}` : '');
+    if (reason !== '') note(node, 'skipped', reason);
+    return reason === '';
+  });
+  const copyTo = async (node: NodeRow, inner: AbortSignal): Promise<void> => {
+    try {
+      const progress = (line: string): void => {
+        note(node, 'copying', line);
+      };
+      await fetchOn(streams, { nodeId: node.id, image: plan.image, progress }, inner);
+      note(node, 'done', 'has the image');
+    } catch (error) {
+      if (inner.aborted) return;
+      if (!isShoalError(error)) throw error;
+      note(node, 'failed', error.message);
+    }
+  };
+  const waiting = (plan.copies === 0 ? able : able.slice(0, plan.copies - 1)).values();
+  const work = async (inner: AbortSignal): Promise<void> => {
+    for (const node of waiting) if (!inner.aborted) await copyTo(node, inner);
+  };
+  const state = { isRunning: true };
+  await using group = new TaskGroup(signal);
+  group.spawn('image copies', async (inner) => {
+    await Promise.all(Array.from({ length: limits.pushFanOut }, () => work(inner)));
+    state.isRunning = false;
+    wakeup.notify();
+  });
+  note(plan.source, 'done', 'has the image');
+  while ((state.isRunning || unread.size > 0) && !group.signal.aborted) {
+    if (unread.size === 0) await wakeup.wait(group.signal);
+    for (const [id, progress] of unread) {
+      unread.delete(id);
+      yield progress;
+    }
+  }
+}
+
+interface Fetch {
+  readonly nodeId: string;
+  /** `name:tag@id` */
+  readonly image: string;
+  readonly progress?: (line: string) => void;
+}
+
+/** Has one node get and keep a copy of an image. */
+export async function fetchOn(
+  streams: StreamOpener,
+  { nodeId, image, progress }: Fetch,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = { nodeId, handler: imageStreams.fetch, request: encodeUtf8(image) };
+  using stream = await streams.openStream(target, signal);
+  let rest = '';
+  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
+    const lines = (rest + (readUtf8(bytes, 0, bytes.length) ?? '')).split('\n');
+    rest = (lines.pop() ?? '').slice(0, limits.taskTextLength);
+    for (const line of lines) progress?.(line);
+  }
+}

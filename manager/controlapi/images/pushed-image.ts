@@ -1,0 +1,129 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { newImageHolder, type ImageHolder } from '../../../proto/gen/images.ts';
+import {
+  Facet,
+  newPushedImage,
+  newPushedImageSpec,
+  NodeState,
+  Table,
+  type ImageVersion,
+} from '../../../proto/gen/objects.ts';
+import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
+import type { StoreView } from '../../store/view.ts';
+import { imageUsers, versionsWithId } from '../services/image.ts';
+import type { Change } from '../submit.ts';
+
+const claimSpace = 'image-tag';
+
+export interface NewVersion {
+  /** The id of the row, if the tag is new. */
+  readonly id: string;
+  readonly tag: string;
+  readonly version: ImageVersion;
+}
+
+/** Makes a version the tag's newest, and forgets old versions that no service needs. The result lists their image ids. */
+export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly string[]> {
+  const { id, tag } = pushed;
+  const { imageId } = pushed.version;
+  const known = holdersOf(view, imageId).map(({ nodeId }) => nodeId);
+  const holders = [...new Set([...pushed.version.holders, ...known])];
+  const version = { ...pushed.version, holders };
+  const change = { reason: `image push ${tag}`, reads: [], claims: [], needsFreshView: true };
+  const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  if (row === undefined) {
+    if (view.claimCount(claimSpace) >= limits.pushedTags) {
+      throw new ShoalError(
+        'limitExceeded',
+        `the cluster has ${limits.pushedTags} pushed tags, which is the limit: remove one first`,
+      );
+    }
+    const spec = newPushedImageSpec({ tag, versions: [version] });
+    const ops = [createOp({ kind: 'pushedImage', value: newPushedImage({ id, spec }) })];
+    return { ...change, claims: [take(claimSpace, tag, id)], ops, result: [] };
+  }
+  const users = imageUsers(view);
+  const all = [version, ...row.spec.versions.filter((old) => old.imageId !== imageId)];
+  const kept = all.filter(
+    (each, index) => index < limits.pushedVersions || users.has(`${tag}@${each.imageId}`),
+  );
+  const result = all.filter((each) => !kept.includes(each)).map((each) => each.imageId);
+  return { ...change, ...rewrite(row, kept), result };
+}
+
+/** Removes a tag. The result lists the image ids of its versions. */
+export function removeImageChange(view: StoreView, tag: string): Change<readonly string[]> {
+  const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  if (row === undefined) throw new ShoalError('notFound', `${tag} is not a pushed image`);
+  const ids = row.spec.versions.map(({ imageId }) => imageId);
+  const users = imageUsers(view);
+  const names = new Set(ids.flatMap((imageId) => users.get(`${tag}@${imageId}`) ?? []));
+  if (names.size > 0) {
+    throw new ShoalError(
+      'conflict',
+      `these services run ${tag} or can roll back to it: ${[...names].join(', ')}`,
+    );
+  }
+  return {
+    reason: `image remove ${tag}`,
+    reads: [readOf({ table: Table.pushedImages, key: row.id, facet: Facet.row }, row.rowVersion)],
+    claims: [giveBack(claimSpace, tag, row.id)],
+    ops: [deleteOp(Table.pushedImages, row.id)],
+    result: ids,
+    needsFreshView: true,
+  };
+}
+
+export interface Holding {
+  readonly nodeId: string;
+  readonly imageId: string;
+  readonly held: boolean;
+}
+
+/** Records that a node has or lacks an image. The change has no operations if the store already says so. */
+export function holdingChange(view: StoreView, { nodeId, imageId, held }: Holding): Change<void> {
+  const isOutdated = (version: ImageVersion): boolean =>
+    version.imageId === imageId && version.holders.includes(nodeId) !== held;
+  const updated = (version: ImageVersion): ImageVersion => {
+    if (!isOutdated(version)) return version;
+    const others = version.holders.filter((id) => id !== nodeId && view.node(asId(id)));
+    return { ...version, holders: held ? [...others, nodeId] : others };
+  };
+  const writes = view
+    .rowsBy(Table.pushedImages, imageIdKey(imageId))
+    .filter(({ spec }) => spec.versions.some(isOutdated))
+    .map((row) => rewrite(row, row.spec.versions.map(updated)));
+  return {
+    reason: held ? 'image copied' : 'image copy lost',
+    reads: writes.flatMap(({ reads }) => reads),
+    claims: [],
+    ops: writes.flatMap(({ ops }) => ops),
+    result: undefined,
+  };
+}
+
+/** The nodes of the cluster that hold an image, under any tag. */
+export function holdersOf(view: StoreView, imageId: string): readonly ImageHolder[] {
+  const ids = new Set(versionsWithId(view, imageId).flatMap(({ holders }) => holders));
+  return [...ids].flatMap((id) => view.node(asId(id)) ?? []).map(holderOf);
+}
+
+export function holderOf({ id, status }: NodeRow): ImageHolder {
+  const hostname = status.description?.hostname || id;
+  return newImageHolder({ nodeId: id, hostname, down: status.state === NodeState.nodeDown });
+}
+
+function rewrite(
+  row: PushedImageRow,
+  versions: readonly ImageVersion[],
+): Pick<Change<void>, 'reads' | 'ops'> {
+  const facet = { table: Table.pushedImages, key: row.id, facet: Facet.spec };
+  return {
+    reads: [readOf(facet, row.specVersion)],
+    ops: [putOp(facet, { kind: 'pushedImageSpec', value: { ...row.spec, versions } })],
+  };
+}

@@ -1,0 +1,85 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { MoveApi } from '../../../common/ports/move-api.ts';
+import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
+import { putPlan, readRebalance } from '../../orchestrator/rebalance/rebalance-ops.ts';
+import { planRebalance } from '../../relocation/rebalance-plan.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
+import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
+import { findNode } from '../nodes/node.ts';
+import { findService } from '../services/service.ts';
+import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+
+interface MoveParts extends SubmitParts {
+  readonly ca: Pick<CaParts, 'clock'>;
+}
+
+/** The use cases of drains and rebalances on one manager. */
+export class MoveControl implements MoveApi {
+  readonly #parts: MoveParts;
+
+  constructor(parts: MoveParts) {
+    this.#parts = parts;
+  }
+
+  async drainProgress(context: RequestContext, nodeRef: string): Promise<readonly DrainedTask[]> {
+    const view = await this.#freshView(context);
+    return drainedTasks(view, findNode(view, nodeRef));
+  }
+
+  async planRebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
+    return rebalanceChange(await this.#freshView(context), refs, this.#wallMs()).result;
+  }
+
+  async rebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
+    await this.#freshView(context);
+    return submitChange(this.#parts, context, (view) =>
+      rebalanceChange(view, refs, this.#wallMs()),
+    );
+  }
+
+  async rebalanceProgress(context: RequestContext): Promise<readonly RebalanceMove[]> {
+    const view = await this.#freshView(context);
+    return view.services().flatMap((row) => moveViews(view, row, row.rebalance?.moves ?? []));
+  }
+
+  async #freshView({ signal }: RequestContext): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+
+  #wallMs(): number {
+    return Math.floor(this.#parts.ca.clock.wallMs());
+  }
+}
+
+/**
+ * Builds the change that stores the plans of a rebalance. A plan need not be current when it is
+ * stored, because the rebalance decider checks each move again before it starts.
+ *
+ * @throws ShoalError `notFound`, `ambiguous`, `levelTooLow`
+ */
+export function rebalanceChange(
+  view: StoreView,
+  refs: readonly string[],
+  wallMs: number,
+): Change<RebalanceReport> {
+  if (!hasFeature(view, 'moves'))
+    throw new ShoalError(
+      'levelTooLow',
+      'a rebalance needs a newer version of Shoal on every manager: upgrade all managers, then try again',
+    );
+  const named = [...new Set(refs.map((ref) => findService(view, ref)))];
+  // The store's time stands still while nothing changes.
+  const clusterMs = Math.max(view.clusterMs, wallMs);
+  const plan = planRebalance(view, clusterMs, named.length === 0 ? undefined : named);
+  return {
+    reason: 'rebalance',
+    reads: [...plan.moves.keys()].flatMap(readRebalance),
+    claims: [],
+    ops: [...plan.moves].map(([service, moves]) => putPlan(service, moves, clusterMs)),
+    result: rebalanceReport(view, plan),
+  };
+}

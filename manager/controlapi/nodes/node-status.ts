@@ -1,0 +1,13 @@
+import { newNodeStatus, NodeState } from '../../../proto/gen/objects.ts';
+import type { NodeStatus } from '../../../proto/gen/objects.ts';
+
+/**
+ * Returns a node's status as the API shows it. A connected node whose engine is unavailable cannot
+ * start tasks, so it is shown as down, as in swarm mode.
+ */
+export function shownStatus(status: NodeStatus): NodeStatus {
+  const isWithoutEngine = status.description?.engineAvailable === false;
+  if (status.state === NodeState.nodeUnknown || !isWithoutEngine) return status;
+  const message = status.message || 'the Docker Engine of this node does not answer';
+  return newNodeStatus({ ...status, state: NodeState.nodeDown, message });
+}

@@ -1,0 +1,138 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { RouteApi, RouteSettingsChange } from '../../../common/ports/route-api.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
+import { newReportRouteRequest, type NodeRouteReport } from '../../../proto/gen/routes.ts';
+import { newRouteSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
+import type { RouteDetails, RouteSummary } from '../../../proto/http/routes.ts';
+import { routeReportsClient } from '../../../proto/rpc/routes.ts';
+import { internalCaId, stateOf } from '../../https/records.ts';
+import type { RouteCertificates } from '../../https/route-certificates.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { putOp } from '../../store/ops.ts';
+import { routeSettingsOf, withDefaultPorts } from '../../specs/routes.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { requireCluster } from '../cluster/cluster.ts';
+import { guardRouteSettings } from './route-ports.ts';
+import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
+import { findService } from '../services/service.ts';
+import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { checkRouteSettings } from '../validate/route-settings.ts';
+
+/** A node's report, if it gave one, and the problems to show for the node. */
+interface NodeAnswer {
+  readonly report?: NodeRouteReport;
+  readonly problems: readonly string[];
+}
+
+interface RouteParts extends SubmitParts {
+  readonly certificates?: RouteCertificates | undefined;
+}
+
+/** The use cases of HTTP routes on one manager. */
+export class RouteControl implements RouteApi {
+  readonly #parts: RouteParts;
+  readonly #channelTo: (nodeId: string) => RpcChannel;
+
+  constructor(parts: RouteParts, channelTo: (nodeId: string) => RpcChannel) {
+    this.#parts = parts;
+    this.#channelTo = channelTo;
+  }
+
+  async list(context: RequestContext): Promise<readonly RouteSummary[]> {
+    const view = await this.#freshView(context);
+    const certificates = this.#parts.certificates?.statuses();
+    return view.servicesWithRoutes().flatMap((row) => {
+      const { route } = row.current.spec;
+      return route === undefined ? [] : routeSummary(view, row, route, certificates);
+    });
+  }
+
+  async inspect(context: RequestContext, ref: string): Promise<RouteDetails> {
+    const view = await this.#freshView(context);
+    const row = findService(view, ref);
+    const { route, name } = row.current.spec;
+    if (route === undefined) {
+      const fields = { kind: 'route', ref };
+      throw new ShoalError('notFound', `service ${name} has no route`, { fields });
+    }
+    const summary = routeSummary(view, row, route, this.#parts.certificates?.statuses());
+    const URLs = routeUrls(route, routeSettingsOf(view));
+    const nodes = view.nodes().filter(({ status }) => status.state !== NodeState.nodeDown);
+    const answers = await Promise.all(nodes.map((node) => this.#ask(node, row.id, context.signal)));
+    return {
+      ...summary,
+      Problems: [...summary.Problems, ...answers.flatMap(({ problems }) => problems)],
+      URLs,
+      Traffic: sumTraffic(answers.flatMap(({ report }) => report ?? [])),
+    };
+  }
+
+  async settings(context: RequestContext): Promise<RouteSettings> {
+    return routeSettingsOf(await this.#freshView(context));
+  }
+
+  updateSettings(context: RequestContext, changed: RouteSettingsChange): Promise<RouteSettings> {
+    return submitChange(this.#parts, context, (view) => {
+      const before = view.cluster()?.spec.routes?.acme;
+      const acme = changed.acme && this.#parts.certificates?.changeSettings(before, changed.acme);
+      return settingsChange(view, { ...changed, acme: acme ?? before });
+    });
+  }
+
+  async internalRoot(context: RequestContext): Promise<string> {
+    const { chainPem } = stateOf(await this.#freshView(context), internalCaId);
+    if (chainPem !== '') return chainPem;
+    throw new ShoalError(
+      'notFound',
+      'there is no internal CA yet: the first route with shoal.http.tls=internal creates it',
+    );
+  }
+
+  async #ask({ id, status }: NodeRow, serviceId: string, signal: AbortSignal): Promise<NodeAnswer> {
+    const node = `node ${status.description?.hostname || id}`;
+    if (status.description?.capabilities.includes(Capability.labels) === false)
+      return { problems: [`${node} serves no routes: upgrade Shoal there`] };
+    try {
+      const report = await routeReportsClient(this.#channelTo(id)).reportRoute(
+        newReportRouteRequest({ serviceId }),
+        { signal, deadlineMs: limits.routeReportMs },
+      );
+      return { report, problems: report.problems.map((problem) => `${node}: ${problem}`) };
+    } catch (error) {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      return { problems: [`${node} did not report: ${error.message}`] };
+    }
+  }
+
+  async #freshView({ signal }: RequestContext): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+}
+
+function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Change<RouteSettings> {
+  if (!hasFeature(view, 'routes'))
+    throw new ShoalError(
+      'levelTooLow',
+      'route settings need a newer version of Shoal on every manager: upgrade all managers, then try again',
+    );
+  const cluster = requireCluster(view);
+  const routes = { ...(cluster.spec.routes ?? newRouteSettings()), ...changed };
+  const settings = withDefaultPorts(routes);
+  checkRouteSettings(settings);
+  const { reads, claims } = guardRouteSettings(view, settings);
+  const facet = { table: Table.clusters, key: cluster.id, facet: Facet.spec };
+  return {
+    reason: 'route settings update',
+    reads,
+    claims,
+    ops: [putOp(facet, { kind: 'clusterSpec', value: { ...cluster.spec, routes } })],
+    result: settings,
+    needsFreshView: true,
+  };
+}

@@ -1,0 +1,129 @@
+import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { ServiceId } from '../../../common/pure/ids.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { localMountsOf } from '../../homes/mounts.ts';
+import type { SecretCertificates } from '../../https/secret-certificate.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { newJobWarnings } from './job.ts';
+import { checkRouteSecret } from '../routes/route-secret.ts';
+import { secretReads } from '../secrets/secret.ts';
+import { withBackups } from './backups.ts';
+import { isPushed, withPushedImage } from './image.ts';
+import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
+import { resolveNetworks } from './networks.ts';
+import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
+import { guardRoute, withRoute } from './route.ts';
+import { previousSpec, updateWrite } from './update.ts';
+import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
+import { createWrite, findService } from './service.ts';
+import type { Change } from '../submit.ts';
+import { checkCron } from '../validate/cron.ts';
+import { checkDependencies, hasDependencies } from '../validate/dependencies.ts';
+import { checkLabels } from '../validate/labels.ts';
+import { checkRunnable } from '../validate/runnable.ts';
+import { checkServiceSpec } from '../validate/service-spec.ts';
+import { checkServiceUpdate } from '../validate/service-update.ts';
+import { volumeWarnings } from '../validate/volume-labels.ts';
+
+/** `version` is the spec version that the client read; only a spec change since then is a conflict. */
+export type ServiceRequest =
+  | { readonly kind: 'create'; readonly id: ServiceId; readonly spec: ServiceSpec }
+  | {
+      readonly kind: 'update';
+      readonly ref: string;
+      readonly version: number;
+      readonly spec: ServiceSpec;
+    }
+  | { readonly kind: 'rollback'; readonly ref: string; readonly version: number };
+
+export interface AdmissionParts {
+  readonly calendar: Calendar;
+  readonly role: ApiRole | undefined;
+  readonly secrets?: SecretCertificates | undefined;
+}
+
+/**
+ * Runs every check of a create, update or rollback, and returns the change with the spec that it
+ * would store. Its result is a list of warnings. Nothing is written until the caller submits the
+ * change, so a plan calls this function alone.
+ */
+export function admitService(
+  view: StoreView,
+  request: ServiceRequest,
+  parts: AdmissionParts,
+): Change<readonly string[]> & { readonly spec: ServiceSpec } {
+  const { id, row, given } = subjectOf(view, request, parts);
+  const before = row?.current.spec;
+  if (row !== undefined) checkRunsAtHome(view, row, given);
+  checkDependencies(view, given, before);
+  const { spec, ...networks } = resolveNetworks(view, given, before);
+  const write = row
+    ? updateWrite(row, spec, request.kind === 'rollback')
+    : createWrite(view, id, spec);
+  checkPortsFree(view, spec, id);
+  const specChange = { id, before, after: spec };
+  const route = guardRoute(view, specChange);
+  const change = {
+    reason: `service ${request.kind}`,
+    reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
+    claims: [...write.claims, ...portClaims(view, specChange), ...route.claims],
+    ops: [...write.ops, ...networks.ops, ...route.ops],
+    result: [
+      ...serviceLabelWarnings(spec),
+      ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...volumeWarnings(spec),
+    ],
+    needsFreshView:
+      isPushed(spec) ||
+      publishesPorts(spec) ||
+      spec.route !== undefined ||
+      hasDependencies(spec) ||
+      (row
+        ? spec.volumes !== undefined
+        : !hasFeature(view, 'volumes') && localMountsOf(spec).length > 0),
+  };
+  if (request.kind !== 'rollback') checkRouteSecret(view, parts.secrets, spec, before);
+  return { ...withBackups(view, change, { ...parts, serviceId: id, spec, before: row }), spec };
+}
+
+/** Finds the service and the spec that it is to get. A rollback restores a spec that was completed when it was stored. */
+function subjectOf(
+  view: StoreView,
+  request: ServiceRequest,
+  { calendar }: AdmissionParts,
+): { readonly id: ServiceId; readonly row?: ServiceRow; readonly given: ServiceSpec } {
+  if (request.kind === 'create')
+    return { id: request.id, given: completeSpec(view, request.spec, calendar) };
+  const row = findService(view, request.ref);
+  if (row.current.version !== request.version)
+    throw new ShoalError('outOfSequence', 'update out of sequence');
+  const given =
+    request.kind === 'rollback'
+      ? previousSpec(row)
+      : completeSpec(view, request.spec, calendar, row);
+  return { id: row.id, row, given };
+}
+
+/**
+ * Validates a client's spec and adds what is derived from its image and labels. Nothing is merged
+ * from the old spec, so the client must include registry credentials that should stay.
+ */
+function completeSpec(
+  view: StoreView,
+  spec: ServiceSpec,
+  calendar: Calendar,
+  row?: ServiceRow,
+): ServiceSpec {
+  const current = row?.current.spec;
+  checkServiceSpec(spec, current);
+  if (current !== undefined) checkServiceUpdate(current, spec);
+  checkRunnable(view, spec, current);
+  checkLabels(spec, { level: view.level, current });
+  checkCron(spec, { calendar, nowMs: view.clusterMs, current });
+  const pinned = withPushedImage(view, spec);
+  return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
+}

@@ -1,0 +1,66 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { JobTrigger, newServiceJob, type ServiceJob } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { putJob, readJob, withNewRun, withRunsReplaced } from '../../orchestrator/job/runs.ts';
+import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
+import { cronOf, isScheduled } from '../../specs/cron-labels.ts';
+import { isActiveRun, isJobSpec } from '../../store/job.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { Change } from '../submit.ts';
+
+/**
+ * The job state that is stored with a new spec, or undefined for a service that is not a job. As in
+ * swarm mode, every update runs a job again. A cron job does not run, and its active runs continue.
+ *
+ * @param before the service that is updated, if any
+ */
+export function jobAfterDeploy(spec: ServiceSpec, before?: ServiceRow): ServiceJob | undefined {
+  if (!isJobSpec(spec)) return undefined;
+  const job = before?.job ?? newServiceJob();
+  const cron = cronOf(spec);
+  if (cron === undefined) {
+    const unscheduled = { ...withRunsReplaced(job), nextRunAtMs: 0 };
+    return withNewRun(unscheduled, { trigger: JobTrigger.byDeploy });
+  }
+  const old = before && cronOf(before.current.spec);
+  // With the same schedule, a run that is due at this moment must not be lost.
+  const isSame = old?.pattern === cron.pattern && old.timeZone === cron.timeZone;
+  return isSame ? job : { ...job, nextRunAtMs: 0 };
+}
+
+/** Explains why `docker service create` does not return. */
+export function newJobWarnings(spec: ServiceSpec): readonly string[] {
+  const text = 'this job runs on its schedule: without --detach, docker waits for its first run';
+  return isScheduled(spec) ? [text] : [];
+}
+
+/**
+ * Starts a run of a job now. It follows a cron job's overlap policy, and `skip` for other jobs,
+ * unless `replace` is set. The result is the iteration of the new run.
+ *
+ * @throws ShoalError `invalidArgument` for a service that is not a job; `conflict` when an active run
+ * prevents a new one
+ */
+export function runJobChange(service: ServiceRow, replace: boolean): Change<number> {
+  const { spec } = service.current;
+  if (service.job === undefined)
+    throw new ShoalError('invalidArgument', `service ${spec.name} is not a job`);
+  const overlap = replace ? 'replace' : (cronOf(spec)?.overlap ?? 'skip');
+  const before = overlap === 'replace' ? withRunsReplaced(service.job) : service.job;
+  const active = before.runs.filter(isActiveRun);
+  if (active.length >= (overlap === 'allow' ? limits.jobRunsActive : 1)) {
+    throw new ShoalError(
+      'conflict',
+      `run ${active[0]?.iteration ?? 0} of job ${spec.name} is still active: wait for it, or use --replace`,
+    );
+  }
+  const job = withNewRun(before, { trigger: JobTrigger.byUser });
+  return {
+    reason: 'job run',
+    reads: [readServiceSpec(service.id, service), ...readJob(service)],
+    claims: [],
+    ops: [putJob(service, job)],
+    result: job.runs.at(-1)?.iteration ?? 0,
+  };
+}

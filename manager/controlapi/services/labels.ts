@@ -1,0 +1,66 @@
+import {
+  hostOptionLabels,
+  isOptionOff,
+  parseHostOptions,
+} from '../../../common/pure/host-options.ts';
+import { labelWarnings } from '../../../common/pure/label-warnings.ts';
+import { RouteLabel } from '../../../common/pure/labels.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+
+/**
+ * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.
+ *
+ * A label that an older release stored stays without effect until its value changes: scaling a service must not make it privileged.
+ *
+ * @param current the spec that this one replaces, if any
+ * @throws ShoalError `invalidSpec {field}` for a bad value
+ */
+export function withHostOptions(spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
+  const { task } = spec;
+  if (task?.container === undefined) return spec;
+  const dormant = current === undefined ? new Map<string, string>() : dormantOptions(current);
+  const hostOptions = new Map(
+    [...askedOptions(spec)].filter(([name, value]) => dormant.get(name) !== value),
+  );
+  parseHostOptions(hostOptions);
+  return { ...spec, task: { ...task, container: { ...task.container, hostOptions } } };
+}
+
+/** Warnings about the labels of a spec that have no effect. */
+export function serviceLabelWarnings(spec: ServiceSpec): string[] {
+  const containerLabels = spec.task?.container?.labels.keys() ?? [];
+  return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
+}
+
+/** Warnings about the labels that `withHostOptions` or `withRoute` left without effect. */
+export function dormantLabelWarnings(spec: ServiceSpec): string[] {
+  const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
+  return [...dormantOptions(spec).keys(), ...(isRouteDormant ? [RouteLabel.host] : [])].map(
+    (name) =>
+      `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
+  );
+}
+
+/**
+ * Returns the `shoal.container.*` options that a spec sets. A container label overrides the service
+ * label of the same name.
+ */
+function askedOptions({ labels, task }: ServiceSpec): Map<string, string> {
+  const values = hostOptionLabels.map((name) => {
+    const value = task?.container?.labels.get(name) ?? labels.get(name) ?? '';
+    return [name, value.trim()] as const;
+  });
+  return new Map(values.filter(([name, value]) => !isOptionOff(name, value)));
+}
+
+function hostlessRouteWarnings({ labels }: ServiceSpec): string[] {
+  if (labels.has(RouteLabel.host)) return [];
+  return Object.values(RouteLabel)
+    .filter((name) => labels.has(name))
+    .map((name) => `label ${name} has no effect without ${RouteLabel.host}`);
+}
+
+function dormantOptions(spec: ServiceSpec): Map<string, string> {
+  const active = spec.task?.container?.hostOptions;
+  return new Map([...askedOptions(spec)].filter(([name]) => active?.has(name) !== true));
+}

@@ -1,0 +1,59 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { hasSameRouteLabels, parseRouteLabels } from '../../specs/route-labels.ts';
+import { routeClaims, routeOwner } from '../../specs/routes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
+import { withSecretId } from '../routes/route-secret.ts';
+import type { SpecChange } from './ports.ts';
+import { checkLabelLevel } from '../validate/labels.ts';
+
+/**
+ * Sets a spec's route from its `shoal.http.*` labels.
+ *
+ * Labels that an older release stored are not checked and stay without effect until one of them changes, so such a service can be updated.
+ *
+ * @param current the spec that this one replaces, if any
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ */
+export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
+  if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels))
+    return { ...spec, route: withSecretId(view, current.route) };
+  const route = parseRouteLabels(spec.labels);
+  if (route !== undefined && isJobSpec(spec))
+    throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
+  if (route !== undefined) checkLabelLevel(view, RouteLabel.host);
+  return { ...spec, route: withSecretId(view, route) };
+}
+
+/**
+ * Claims the hosts of a service's route, and keeps routes and published ports apart.
+ *
+ * @throws ShoalError `invalidSpec {field}` if a host or a port is taken
+ */
+export function guardRoute(view: StoreView, change: SpecChange): Guard {
+  const { route } = change.after;
+  if (route !== undefined) checkHostsFree(view, change, route);
+  const published = guardPublishedPorts(view, change);
+  const { reads, claims, ops } = guardRoutePorts(view, change);
+  return {
+    reads: [...published, ...reads],
+    claims: [...claims, ...routeClaims(view, change.id, route)],
+    ops,
+  };
+}
+
+/** A host that the spec already names passes, so that a service which lost it in a rollback can still be updated. */
+function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: HttpRoute): void {
+  const known = before?.route?.path === route.path ? before.route.hosts : [];
+  for (const host of route.hosts) {
+    const owner = routeOwner(view, host, route.path);
+    if (owner === undefined || owner === id || known.includes(host)) continue;
+    const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
+    throw labelError(
+      `label ${RouteLabel.host}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
+    );
+  }
+}

@@ -1,0 +1,82 @@
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import { Facet, Table } from '../../../proto/gen/objects.ts';
+import { encodeServiceSpec, newHttpRoute, newServiceSpec } from '../../../proto/gen/specs.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isInProgress } from '../../orchestrator/slot/update-state.ts';
+import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
+import { deleteFacetOp, putOp, readOf } from '../../store/ops.ts';
+import type { ServiceRow, SpecRevisionRow } from '../../store/rows.ts';
+import { putJob, readJob } from '../../orchestrator/job/runs.ts';
+import { jobAfterDeploy } from './job.ts';
+import type { SpecWrite } from './service.ts';
+
+/**
+ * Replaces a service's spec. A new spec resets the update status, which resumes a paused update. A
+ * spec that does not affect the tasks leaves a running update alone.
+ */
+export function updateWrite(row: ServiceRow, spec: ServiceSpec, isRollback: boolean): SpecWrite {
+  const facet = { table: Table.services, key: row.id, facet: Facet.spec };
+  return {
+    reads: [
+      readOf(facet, row.current.version),
+      readOf(lifecycleOf(row), row.lifecycleVersion),
+      ...readJob(row),
+    ],
+    claims: [],
+    ops: [
+      putOp(facet, { kind: 'serviceSpec', value: spec }),
+      ...(isRollback && row.job === undefined ? [rollbackOp(row)] : statusOps(row, spec)),
+    ],
+  };
+}
+
+/**
+ * Returns the revision that a rollback restores. A revision that failed and was rolled back is not
+ * eligible.
+ */
+export function previousRevision({ previous, lifecycle }: ServiceRow): SpecRevisionRow | undefined {
+  const failedVersion = lifecycle?.failedVersion ?? 0;
+  return previous?.version === failedVersion ? undefined : previous;
+}
+
+export function previousSpec(row: ServiceRow): ServiceSpec {
+  const previous = previousRevision(row);
+  if (previous !== undefined) return previous.spec;
+  throw new ShoalError('failedPrecondition', 'service does not have a previous spec', {
+    fields: { service: row.id },
+  });
+}
+
+function lifecycleOf(row: ServiceRow): {
+  readonly table: Table;
+  readonly key: string;
+  readonly facet: Facet;
+} {
+  return { table: Table.services, key: row.id, facet: Facet.lifecycle };
+}
+
+function rollbackOp(row: ServiceRow): Op {
+  return putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: requestedRollback(row) });
+}
+
+/**
+ * Returns the operations that clear or hide the last update's status when the service gets the spec
+ * `wanted`.
+ */
+export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
+  const job = jobAfterDeploy(wanted, row);
+  if (job !== undefined) return [putJob(row, job)];
+  if (row.lifecycle === undefined) return [];
+  const isSameWork = equalBytes(workOf(row.current.spec), workOf(wanted));
+  if (isSameWork && isInProgress(row.lifecycle)) return [];
+  if (!isSameWork || row.lifecycle.completedAtMs === 0) return [deleteFacetOp(lifecycleOf(row))];
+  return [putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: silentStatus(row) })];
+}
+
+/** Encodes the parts of a service spec that affect its tasks. */
+function workOf({ task, endpoint, route }: ServiceSpec): Uint8Array {
+  const routePort = route && newHttpRoute({ port: route.port });
+  return encodeServiceSpec(newServiceSpec({ task, endpoint, route: routePort }));
+}

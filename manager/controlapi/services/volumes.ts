@@ -1,0 +1,113 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { homeName } from '../../homes/copies.ts';
+import {
+  firstSlotOf,
+  localMountsOf,
+  needsHome,
+  usesOfTask,
+  usesUnder,
+} from '../../homes/mounts.ts';
+import { describeVolume, pathsLabel, policyLabel } from '../../homes/policy.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { nodeNameOf } from '../../timeline/names.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import { isLive, isPlaced } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkLabelLevel } from '../validate/labels.ts';
+import { askedVolumeLabels, checkVolumeLabels } from '../validate/volume-labels.ts';
+
+/**
+ * Stores the service's volume settings beside its spec: the labels that are in effect, and the
+ * policy that applies without one. That default is decided when the service first writes to a local
+ * volume. A service that an older release stored has no settings until one of its labels changes.
+ *
+ * @param row the service that gets the spec, unless it is new
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ */
+export function withVolumeSettings(
+  view: StoreView,
+  given: ServiceSpec,
+  row?: ServiceRow,
+): ServiceSpec {
+  const current = row?.current.spec;
+  const labels = labelsInEffect(given, current);
+  if (!hasFeature(view, 'volumes')) {
+    for (const name of labels.keys()) checkLabelLevel(view, name);
+    return given;
+  }
+  const labelled = { ...given, volumes: newVolumeSettings({ labels }) };
+  const isUndecided = decidesDefault(labelled, current);
+  const hasSettings = isUndecided || current?.volumes !== undefined;
+  if (labels.size === 0 && (!hasSettings || localMountsOf(labelled).length === 0))
+    return { ...given, volumes: undefined };
+  const defaultPolicy = isUndecided
+    ? defaultPolicyOf(labelled)
+    : (current?.volumes?.defaultPolicy ?? VolumePolicy.volumesPerNode);
+  const firstSlot = row === undefined ? 1 : firstSlotIn(view, row);
+  const spec = { ...given, volumes: newVolumeSettings({ labels, defaultPolicy, firstSlot }) };
+  checkVolumeLabels(spec);
+  return spec;
+}
+
+function labelsInEffect(spec: ServiceSpec, current: ServiceSpec | undefined): Map<string, string> {
+  const before = current === undefined ? new Map<string, string>() : askedVolumeLabels(current);
+  const isDormant = (name: string, value: string): boolean =>
+    before.get(name) === value && current?.volumes?.labels.has(name) !== true;
+  return new Map([...askedVolumeLabels(spec)].filter(([name, value]) => !isDormant(name, value)));
+}
+
+/** A first policy label decides the default too, so that dropping the label later does not drop the protection. */
+function decidesDefault(spec: ServiceSpec, current: ServiceSpec | undefined): boolean {
+  if (current === undefined || localMountsOf(current).length === 0) return true;
+  const writes = (of: ServiceSpec): boolean => localMountsOf(of).some((one) => !one.isReadOnly);
+  if (writes(spec) && !writes(current)) return true;
+  const isNew = (name: string): boolean =>
+    spec.volumes?.labels.has(name) === true && current.volumes?.labels.has(name) !== true;
+  const isPerNode = current.volumes?.defaultPolicy !== VolumePolicy.volumesExclusive;
+  return isPerNode && [policyLabel, pathsLabel].some(isNew);
+}
+
+function defaultPolicyOf(spec: ServiceSpec): VolumePolicy {
+  const mode = spec.mode?.mode;
+  if (mode?.kind === 'global' || mode?.kind === 'globalJob') return VolumePolicy.volumesPerNode;
+  const isSeveral = mode?.kind === 'replicated' && mode.value.replicas > 1;
+  return isSeveral && !localMountsOf(spec).some(({ isOfSlot }) => isOfSlot)
+    ? VolumePolicy.volumesPerNode
+    : VolumePolicy.volumesExclusive;
+}
+
+/** A service that was scaled down while no slot kept the home may have any slot numbers left. */
+function firstSlotIn(view: StoreView, { id, current }: ServiceRow): number {
+  const stored = current.spec.volumes?.firstSlot ?? 1;
+  if (current.spec.mode?.mode?.kind !== 'replicated' || firstSlotOf(current.spec) !== undefined)
+    return stored;
+  const slots = view
+    .tasksOfService(id)
+    .filter(isLive)
+    .map(({ slot }) => slot);
+  return slots.includes(stored)
+    ? stored
+    : (slots.toSorted((left, right) => left - right)[0] ?? stored);
+}
+
+/** Refuses a policy that would silently take a running task from its own copy to the home's. @throws ShoalError `failedPrecondition` */
+export function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceSpec): void {
+  if (spec.volumes === undefined) return;
+  // The first replica of such a service is at the home already, and the warning about its other replicas asks for the label.
+  if (firstSlotOf(row.current.spec) !== undefined) return;
+  for (const task of view.tasksOfService(row.id).filter((one) => isLive(one) && isPlaced(one))) {
+    const own = usesOfTask(view, task).filter(({ bond }) => bond === 'per-node');
+    for (const { name } of usesUnder(task, spec).filter(needsHome)) {
+      const volume = volumeRow(view, name);
+      const isAway = volume !== undefined && volume.home.nodeId !== task.nodeId;
+      if (!isAway || !own.some((use) => use.name === name)) continue;
+      const [here, home] = [nodeNameOf(view, task.nodeId), homeName(view, volume)];
+      throw new ShoalError(
+        'failedPrecondition',
+        `the service runs on ${here}, but the home of ${describeVolume(name)} is ${home}: to use the copy on ${here}, first run "shoal volume adopt ${name} ${here}"; to use the one on ${home}, first scale the service to 0`,
+      );
+    }
+  }
+}

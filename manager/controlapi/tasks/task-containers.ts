@@ -1,0 +1,102 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { NodeState, TaskState, taskStateName } from '../../../proto/gen/objects.ts';
+import { nodeNameOf, taskName as shortName } from '../../timeline/names.ts';
+import { accessReason } from '../../timeline/reasons.ts';
+import { shownSlot } from '../../specs/job.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { serviceNamed } from '../services/service.ts';
+import { submitAnyway, type SubmitParts } from '../submit.ts';
+import { taskView } from './task-view.ts';
+import { taskName } from './task.ts';
+
+/** Finds the containers of tasks by the names that users type, and records who uses them. */
+export class TaskContainers implements TaskContainerApi {
+  readonly #parts: SubmitParts;
+
+  constructor(parts: SubmitParts) {
+    this.#parts = parts;
+  }
+
+  find(ref: string): TaskContainer | undefined {
+    const { view } = this.#parts.proposer;
+    return ref.includes('.') ? findByName(view, ref) : findById(view, ref);
+  }
+
+  ofTask(taskId: string): TaskContainer | undefined {
+    const { view } = this.#parts.proposer;
+    const task = view.task(asId<'task'>(taskId));
+    return task && containerOf(view, task);
+  }
+
+  /** The change set is empty: the timeline keeps its actor and reason. */
+  recordAccess(context: RequestContext, serviceId: string, text: string): Promise<void> {
+    const reason = accessReason(serviceId, text);
+    const change = { reason, reads: [], claims: [], ops: [], result: undefined };
+    return submitAnyway(this.#parts, context, () => change);
+  }
+}
+
+function findById(view: StoreView, ref: string): TaskContainer | undefined {
+  if (!/^[0-9a-f]{12,64}$/.test(ref)) return undefined;
+  for (const task of view.tasks())
+    if (task.containerId.startsWith(ref)) return containerOf(view, task);
+  return undefined;
+}
+
+function findByName(view: StoreView, ref: string): TaskContainer | undefined {
+  const named = view.task(asId<'task'>(ref.slice(ref.lastIndexOf('.') + 1)));
+  if (named !== undefined && taskName(named) === ref) return containerOf(view, named);
+  // A node's name may contain dots, and a service's name cannot.
+  const [name, slot] = [ref.slice(0, ref.indexOf('.')), ref.slice(ref.indexOf('.') + 1)];
+  const service = serviceNamed(view, name);
+  if (service === undefined) return undefined;
+  const tasks = view.tasksOfService(service.id).filter((task) => isInSlot(view, task, slot));
+  const [best] = tasks.toSorted(
+    (a, b) => rank(view, b) - rank(view, a) || b.rowVersion - a.rowVersion,
+  );
+  if (best === undefined)
+    throw new ShoalError('notFound', `No such container: ${ref}: service ${name} has no such task`);
+  if (best.slot === 0 && tasks.some((task) => task.nodeId !== best.nodeId && isLive(view, task)))
+    throw new ShoalError('invalidArgument', `several nodes are named ${slot}: use the node's id`);
+  return containerOf(view, best);
+}
+
+function isInSlot(view: StoreView, task: TaskRow, slot: string): boolean {
+  if (task.slot !== 0) return String(shownSlot(task)) === slot;
+  return task.nodeId === slot || nodeNameOf(view, task.nodeId) === slot;
+}
+
+/** A slot means its running task. Without one it means the last that had a container, whose logs say why it ended. */
+function rank(view: StoreView, task: TaskRow): number {
+  if (task.containerId === '' || !isLive(view, task)) return 0;
+  if (task.reportedState === TaskState.running) return 4;
+  if (task.reportedState === TaskState.starting) return 3;
+  return task.reportedState > TaskState.running ? 2 : 1;
+}
+
+function isLive(view: StoreView, task: TaskRow): boolean {
+  const node = view.node(asId<'node'>(task.nodeId));
+  return node !== undefined && node.status.state !== NodeState.nodeDown;
+}
+
+function containerOf(view: StoreView, task: TaskRow): TaskContainer {
+  const { status, spec } = taskView(task, view);
+  const { state, error, containerId } = status;
+  return {
+    taskId: task.id,
+    serviceId: task.serviceId,
+    name: shortName(view, task),
+    fullName: taskName(task),
+    containerId,
+    nodeId: task.nodeId,
+    nodeName: nodeNameOf(view, task.nodeId),
+    isNodeDown: task.nodeId !== '' && !isLive(view, task),
+    isRunning: containerId !== '' && (state === TaskState.starting || state === TaskState.running),
+    stateText: `${taskStateName(state)}${error === '' ? '' : ` (${error})`}`,
+    tty: spec.container?.tty === true,
+  };
+}

@@ -1,0 +1,114 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import type { UsageApi, UsageScope } from '../../../common/ports/usage-api.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { RecentResults } from '../../../common/run/recent-results.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
+import { newReportUsageRequest, type ServiceUsageReport } from '../../../proto/gen/usage.ts';
+import type { ClusterUsage, MissingNode, NodeUsage, Usage } from '../../../proto/http/usage.ts';
+import { usageReportsClient } from '../../../proto/rpc/usage.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { isTerminal } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../nodes/node.ts';
+import { findService } from '../services/service.ts';
+import type { SubmitParts } from '../submit.ts';
+
+/** A node's figures, or the reason why it has none. */
+type NodeAnswer = readonly ServiceUsageReport[] | string;
+
+interface UsageControlParts extends Pick<SubmitParts, 'proposer'> {
+  readonly wallMs: () => number;
+}
+
+/** Gathers the CPU and memory use of tasks from the nodes. All viewers share one call to each node. */
+export class UsageControl implements UsageApi {
+  readonly #parts: UsageControlParts;
+  readonly #channelTo: (nodeId: string) => RpcChannel;
+  readonly #answers: RecentResults<NodeAnswer>;
+
+  constructor(parts: UsageControlParts, channelTo: (nodeId: string) => RpcChannel) {
+    this.#channelTo = channelTo;
+    this.#parts = parts;
+    this.#answers = new RecentResults(parts.wallMs, limits.usageReuseMs);
+  }
+
+  async measure({ signal }: RequestContext, scope: UsageScope): Promise<ClusterUsage> {
+    await this.#parts.proposer.barrier(signal);
+    const { view } = this.#parts.proposer;
+    const serviceIds = new Set<string>(scope.services.map((ref) => findService(view, ref).id));
+    const answers = await Promise.all(
+      nodesToAsk(view, scope.nodes, serviceIds).map(async (node) => ({
+        node,
+        answer: await this.#answers.run(node.id, (inner) => this.#ask(node, inner), signal),
+      })),
+    );
+    const Nodes: NodeUsage[] = [];
+    const Missing: MissingNode[] = [];
+    const reports: ServiceUsageReport[] = [];
+    for (const { node, answer } of answers) {
+      const { hostname, nanoCpus = 0, memoryBytes = 0 } = node.status.description ?? {};
+      const names = { ID: node.id, Hostname: hostname || node.id };
+      if (typeof answer === 'string') {
+        Missing.push({ ...names, Reason: answer });
+        continue;
+      }
+      const wanted = answer.filter(
+        (each) => serviceIds.size === 0 || serviceIds.has(each.serviceId),
+      );
+      const Capacity = { CPUs: nanoCpus / 1e9, MemoryBytes: memoryBytes };
+      Nodes.push({ ...names, ...sumOf(wanted), Capacity });
+      reports.push(...wanted);
+    }
+    // The containers of a removed service run until they have stopped.
+    const Services = [...Map.groupBy(reports, (each) => each.serviceId)].map(([ID, group]) => ({
+      ID,
+      Name: view.service(asId(ID))?.current.spec.name ?? ID,
+      ...sumOf(group),
+    }));
+    return { Services, Nodes, Missing };
+  }
+
+  async #ask({ id, status }: NodeRow, signal: AbortSignal): Promise<NodeAnswer> {
+    if (status.state === NodeState.nodeDown) return 'it is down';
+    if (status.description?.capabilities.includes(Capability.usage) === false)
+      return 'it runs an older release of Shoal';
+    try {
+      const client = usageReportsClient(this.#channelTo(id));
+      const options = { signal, deadlineMs: limits.usageReportMs };
+      return (await client.reportUsage(newReportUsageRequest(), options)).services;
+    } catch (error) {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      if (error.code !== 'timeout') return error.message;
+      return `it did not respond within ${String(limits.usageReportMs / 1000)} s`;
+    }
+  }
+}
+
+/** Returns the named nodes, or all. If services are named, only the nodes that have their tasks remain. */
+function nodesToAsk(
+  view: StoreView,
+  refs: readonly string[],
+  serviceIds: ReadonlySet<string>,
+): readonly NodeRow[] {
+  const nodes =
+    refs.length === 0 ? view.nodes() : [...new Set(refs.map((ref) => findNode(view, ref)))];
+  if (serviceIds.size === 0) return nodes;
+  const tasks = [...serviceIds].flatMap((id) => view.tasksOfService(asId(id)));
+  const used = new Set(tasks.filter((task) => !isTerminal(task)).map((task) => task.nodeId));
+  return nodes.filter(({ id }) => used.has(id));
+}
+
+function sumOf(reports: readonly ServiceUsageReport[]): Usage {
+  const sum = (field: Exclude<keyof ServiceUsageReport, 'serviceId' | 'unknown'>): number =>
+    reports.reduce((total, report) => total + report[field], 0);
+  return {
+    Tasks: sum('tasks'),
+    Unmeasured: sum('unmeasured'),
+    CPUPercent: Math.round(sum('cpuPercent') * 100) / 100,
+    MemoryBytes: sum('memoryBytes'),
+  };
+}

@@ -1,0 +1,125 @@
+import { asId } from '../../common/pure/ids.ts';
+import { TaskState, taskStateName } from '../../proto/gen/objects.ts';
+import type { WaitingTasks } from '../../proto/http/explanation.ts';
+import { volumeHoldOf } from '../homes/gate.ts';
+import { holdText } from '../homes/holds.ts';
+import { backoffReason, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
+import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
+import { remainingMs } from '../orchestrator/slot/decision-time.ts';
+import type { Hold } from '../specs/dependencies.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isPlaced, isTerminal, taskState } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeNameOf } from '../timeline/names.ts';
+
+export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
+
+export interface WaitScope {
+  readonly view: StoreView;
+  readonly service: ServiceRow;
+  readonly clusterMs: number;
+  /** The dependencies that keep the scheduler from assigning the service's tasks. */
+  readonly hold: Hold | undefined;
+}
+
+/**
+ * Returns what a task that should run waits for, or undefined if it waits for a node.
+ *
+ * @param slot all tasks of its slot, oldest first.
+ */
+export function waitOf(
+  scope: WaitScope,
+  task: TaskRow,
+  slot: readonly TaskRow[],
+): Wait | undefined {
+  if (isTerminal(task)) {
+    // A task that ends during its own restart delay, as after a failed pull, stays until the delay is over.
+    const Message = `${endOf(scope.view, task)}; the restart policy applies next`;
+    return { Cause: 'restart', Blocked: false, Message };
+  }
+  if (task.allocatedAtMs === 0) return allocationWait(scope, task);
+  const { view, clusterMs, hold } = scope;
+  const forVolume = volumeWait(view, task);
+  if (forVolume !== undefined) return forVolume;
+  if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
+  const earlier = slot.filter((other) => other !== task);
+  if (task.desiredState === TaskState.ready) {
+    const delay = { sinceMs: task.delaySinceMs, delayMs: task.delayMs };
+    const restMs = remainingMs(delay, { nowMs: 0, clusterMs });
+    if (restMs > 0) return restartWait(view, { task, restMs }, earlier);
+    if (earlier.some((other) => isStillStopping(view, other)))
+      return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
+  }
+  const state = taskStateName(taskState(task));
+  const remark = task.error || (startingRemarks[state] ?? '');
+  const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
+  return { Cause: 'starting', Blocked: false, Message };
+}
+
+/** Describes a task that a volume keeps from being placed, or that is stuck on its volume's lost home. */
+export function volumeWait(view: StoreView, task: TaskRow): Wait | undefined {
+  const hold = volumeHoldOf(view, task);
+  if (hold === undefined) return undefined;
+  return {
+    Cause: 'volume',
+    Blocked: hold.kind !== 'transient',
+    Message: `waits: ${holdText(hold)}`,
+  };
+}
+
+/** A task in a crash loop runs for a moment each time. Undefined for any other running task. */
+export function crashLoopWait(
+  { view, clusterMs }: WaitScope,
+  task: TaskRow,
+  slot: readonly TaskRow[],
+): Wait | undefined {
+  if (!isInCrashLoop(task, clusterMs)) return undefined;
+  const Message = `has just been restarted in a crash loop${lastEnd(view, slot)}`;
+  return { Cause: 'restart', Blocked: false, Message };
+}
+
+/** Describes the last task of a slot in which nothing should run any more. */
+export function endedWait(view: StoreView, task: TaskRow): Wait {
+  const Message = `${endOf(view, task)}; the restart policy does not replace it`;
+  return { Cause: 'ended', Blocked: true, Message };
+}
+
+const startingRemarks: Readonly<Record<string, string>> = {
+  assigned: 'its node has not reported yet',
+  preparing: 'its node pulls the image and creates the container',
+  starting: 'the container starts, or has not passed its health check yet',
+};
+
+function allocationWait({ view, service }: WaitScope, task: TaskRow): Wait {
+  const ofNetworks = (task.revision.spec.task?.networks ?? []).map(
+    ({ target }) => view.network(asId<'network'>(target))?.allocation?.error ?? '',
+  );
+  const error = [task.networkError, service.endpoint?.error ?? '', ...ofNetworks].find(Boolean);
+  const Message = `waits for the allocator${error === undefined ? '' : `: ${error}`}`;
+  return { Cause: 'allocation', Blocked: error !== undefined, Message };
+}
+
+function restartWait(
+  view: StoreView,
+  { task, restMs }: { readonly task: TaskRow; readonly restMs: number },
+  slot: readonly TaskRow[],
+): Wait {
+  const delay = backoffReason(task) ?? `restart delay ${task.delayMs / 1000}s`;
+  const Message = `starts in ${Math.ceil(restMs / 1000)}s (${delay})${lastEnd(view, slot)}`;
+  return { Cause: 'restart', Blocked: false, Message };
+}
+
+function lastEnd(view: StoreView, slot: readonly TaskRow[]): string {
+  const last = slot.findLast(isTerminal);
+  return last === undefined ? '' : `; the last task ${endOf(view, last)}`;
+}
+
+function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {
+  const verbs: Partial<Record<TaskState, string>> = {
+    [TaskState.complete]: 'exited with 0',
+    [TaskState.failed]: 'failed',
+    [TaskState.rejected]: 'was rejected',
+  };
+  const where = nodeId === '' ? '' : ` on ${nodeNameOf(view, nodeId)}`;
+  return `${verbs[reportedState] ?? 'stopped'}${where}${error === '' ? '' : `: ${error}`}`;
+}

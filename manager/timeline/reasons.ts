@@ -1,0 +1,53 @@
+import type { Op } from '../../proto/gen/changeset.ts';
+import { NodeState, type NodeStatus } from '../../proto/gen/objects.ts';
+import type { NodeSpec } from '../../proto/gen/specs.ts';
+import { nodeChanges } from './spec-changes.ts';
+
+// The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
+// the change set's reason, as `action: detail`. Older releases wrote only the action.
+
+/** Bounds what one record adds to the timeline. */
+const detailLengthMax = 200;
+
+export function reasonWith(action: string, detail: string): string {
+  return detail === '' ? action : `${action}: ${detail.slice(0, detailLengthMax).toWellFormed()}`;
+}
+
+export function parseReason(reason: string): { readonly action: string; readonly detail: string } {
+  const at = reason.indexOf(': ');
+  if (at < 0) return { action: reason, detail: '' };
+  return { action: reason.slice(0, at), detail: reason.slice(at + 2) };
+}
+
+export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {
+  return reasonWith('node update', nodeChanges(before, after).join('; '));
+}
+
+/** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up. */
+export function nodeStatusReason(before: NodeStatus | undefined, { op }: Op): string {
+  const written = op?.kind === 'put' ? op.value.value : undefined;
+  if (written?.kind !== 'nodeStatus') return 'node status';
+  const after = written.value;
+  const health = healthOf(after);
+  if (before !== undefined && healthOf(before) === health) return 'node status';
+  return reasonWith('node status', after.message === '' ? health : `${health} (${after.message})`);
+}
+
+function healthOf({ state, description }: NodeStatus): string {
+  if (state === NodeState.nodeDown) return 'down';
+  if (state !== NodeState.nodeReady) return 'not connected';
+  return description?.engineAvailable === false ? 'without its Docker Engine' : 'ready';
+}
+
+/** The reason of the empty change set that records an exec, a copy or a kill in a task of a service. */
+export function accessReason(serviceId: string, text: string): string {
+  return `task access ${serviceId} ${text.toWellFormed()}`;
+}
+
+/** The inverse of `accessReason`; undefined for any other reason. */
+export function parseAccess(
+  reason: string,
+): { readonly serviceId: string; readonly text: string } | undefined {
+  const [, serviceId, text = ''] = /^task access (\w+) (.*)$/s.exec(reason) ?? [];
+  return serviceId === undefined ? undefined : { serviceId, text };
+}

@@ -1,0 +1,118 @@
+import { exitCodeHelp } from '../../../cli/program.ts';
+import type { ArgumentInfo, CommandInfo, OptionInfo } from '../../../cli/render/command-info.ts';
+
+const envFileSection = [
+  '## Env files',
+  '',
+  '`--env-file` reads the format of `docker run --env-file`; `-` reads standard input. `--env` and `--env-add` override it.',
+  'On `service update` it adds or changes variables and removes none.',
+  '',
+  '- Each line is `NAME=VALUE`. Blank lines and lines that start with `#` are ignored.',
+  '- The value is everything after the first `=`, including quotes, ` # comments` and trailing spaces. These cause a warning.',
+  "- A bare `NAME` takes its value from the caller's environment, and is skipped if it is not set there.",
+  '- The file is UTF-8, or UTF-16 with a byte order mark. Lines end with LF, CRLF or CR.',
+  '- An error names the file and the line, and never prints the line.',
+  '',
+];
+
+/** Generates the Markdown reference of the CLI from its command tree. */
+export function renderReference(tree: CommandInfo): string {
+  const commands = leaves(tree, 'shoal');
+  return [
+    '# The command line',
+    '',
+    '`shoal` talks to the daemon of this machine over a unix socket. `shoal daemon` runs that daemon; its options are in',
+    '[operations.md](../guides/operations.md). This page is generated from the command definitions.',
+    '',
+    'Results go to standard output; progress, warnings and errors go to standard error. On a terminal progress is drawn in',
+    'place, elsewhere a line is written for each change.',
+    '',
+    ...exitCodeTable(),
+    '',
+    '## Global options',
+    '',
+    ...optionTable(tree.options),
+    '',
+    ...commands.flatMap(({ path, command }) => [...section(path, command), '']),
+    ...envFileSection,
+    '## Completion',
+    '',
+    'Each script asks `shoal` for the candidates at the cursor: verbs, options, their values, and the names of services,',
+    'nodes, networks, secrets and configs if the daemon answers at once. None of them evaluates what was typed.',
+    '',
+    '    source <(shoal completion bash)',
+    '    source <(shoal completion zsh)     # after compinit',
+    '    shoal completion fish | source',
+    '',
+  ].join('\n');
+}
+
+/**
+ * The commands that get a section in the CLI reference: those without subcommands. `shoal daemon`
+ * has its own page.
+ */
+function leaves(
+  command: CommandInfo,
+  path: string,
+): readonly { readonly path: string; readonly command: CommandInfo }[] {
+  return command.commands
+    .filter((each) => each.name !== 'daemon')
+    .flatMap((each) => {
+      const below = `${path} ${each.name}`;
+      return each.commands.length > 0 ? leaves(each, below) : [{ path: below, command: each }];
+    });
+}
+
+function exitCodeTable(): readonly string[] {
+  const rows = [...exitCodeHelp.matchAll(/^ {2}(\d+) +(.+)$/gm)].map(
+    ([, code = '', meaning = '']) => `| ${code} | ${meaning} |`,
+  );
+  return ['| exit code | meaning |', '|---|---|', ...rows];
+}
+
+function section(path: string, command: CommandInfo): readonly string[] {
+  const words = command.arguments.map(argumentText).join(' ');
+  const options = command.options.filter(({ long }) => long !== '--help');
+  const usage = [path, options.length > 0 ? '[options]' : '', words].filter((text) => text !== '');
+  const aliases = command.aliases.map((alias) => `\`${alias}\``).join(', ');
+  const also = aliases === '' ? '' : ` Also called ${aliases}.`;
+  const about = `${command.description.charAt(0).toUpperCase()}${command.description.slice(1)}.`;
+  const explained = command.arguments.map(
+    ({ name, description, choices }) =>
+      `- \`${name}\`: ${description}${choices.length > 0 ? ` (${choices.join(', ')})` : ''}`,
+  );
+  return [
+    `## ${path}`,
+    '',
+    `    ${usage.join(' ')}`,
+    '',
+    about + also,
+    ...(explained.length === 0 ? [] : ['', ...explained]),
+    ...(options.length === 0 ? [] : ['', ...optionTable(options)]),
+  ];
+}
+
+function argumentText({ name, isRequired, isVariadic }: ArgumentInfo): string {
+  const words = isVariadic ? `${name}...` : name;
+  return isRequired ? `<${words}>` : `[${words}]`;
+}
+
+function optionTable(options: readonly OptionInfo[]): readonly string[] {
+  const rows = options
+    .filter(({ long }) => long !== '--help')
+    .map((option) => `| \`${escape(option.flags)}\` | ${escape(meaning(option))} |`);
+  return ['| option | meaning |', '|---|---|', ...rows];
+}
+
+function meaning({ description, choices, defaultText, variable }: OptionInfo): string {
+  const notes = [
+    choices.length > 0 ? `one of ${choices.join(', ')}` : '',
+    defaultText === '' ? '' : `default ${defaultText}`,
+    variable === '' ? '' : `variable ${variable}`,
+  ].filter((note) => note !== '');
+  return notes.length === 0 ? description : `${description}; ${notes.join('; ')}`;
+}
+
+function escape(text: string): string {
+  return text.replaceAll('|', String.raw`\|`);
+}

@@ -1,0 +1,107 @@
+import type {
+  ContainerCreateBody,
+  ContainerDetails,
+  ContainerStatus,
+  EndpointDetails,
+  EndpointSettings,
+  HealthStatus,
+  PortBinding,
+} from '../../../../common/ports/engine-api.ts';
+import { FakeLog } from './log.ts';
+import type { FakeProgram } from './program.ts';
+
+/** A container of the fake engine. Only the engine changes it. */
+export interface FakeContainer {
+  readonly id: string;
+  readonly name: string;
+  readonly body: ContainerCreateBody;
+  /**
+   * The networks that the container joins when it starts, keyed by the name or id that the client
+   * gave.
+   */
+  readonly networks: Map<string, EndpointSettings>;
+  /** The container's position in the engine's order of creation. */
+  readonly sequence: number;
+  status: ContainerStatus;
+  pid: number;
+  exitCode: number;
+  error: string;
+  oomKilled: boolean;
+  health: HealthStatus;
+  startedAtMs: number | undefined;
+  finishedAtMs: number | undefined;
+  starts: number;
+  program: FakeProgram;
+  ports: Record<string, readonly PortBinding[]>;
+  /** The container's endpoints on the networks that it is attached to now, by network name. */
+  endpoints: Record<string, EndpointDetails>;
+  /** Cancels the timers of the container's current run. Replaced at each start. */
+  run: AbortController;
+  /** Callbacks that run when the container exits. */
+  readonly waiters: Set<() => void>;
+  /** The output of the container's process. */
+  readonly log: FakeLog;
+}
+
+export function newContainer(
+  given: Pick<FakeContainer, 'id' | 'name' | 'body' | 'sequence'>,
+): FakeContainer {
+  const mode = given.body.HostConfig?.NetworkMode ?? 'default';
+  const named = mode === 'default' ? 'bridge' : mode;
+  const endpoints = given.body.NetworkingConfig?.EndpointsConfig ?? {};
+  return {
+    ...given,
+    networks: new Map([[named, endpoints[named] ?? {}]]),
+    status: 'created',
+    pid: 0,
+    exitCode: 0,
+    error: '',
+    oomKilled: false,
+    health: 'none',
+    startedAtMs: undefined,
+    finishedAtMs: undefined,
+    starts: 0,
+    program: {},
+    ports: {},
+    endpoints: {},
+    run: new AbortController(),
+    waiters: new Set(),
+    log: new FakeLog(),
+  };
+}
+
+export function containerDetails(container: FakeContainer): ContainerDetails {
+  return {
+    Id: container.id,
+    Name: `/${container.name}`,
+    Image: container.body.Image,
+    State: {
+      Status: container.status,
+      Pid: container.pid,
+      ExitCode: container.exitCode,
+      Error: container.error,
+      OOMKilled: container.oomKilled,
+      StartedAt: formatTime(container.startedAtMs),
+      FinishedAt: formatTime(container.finishedAtMs),
+      Health: container.health,
+    },
+    Labels: container.body.Labels ?? {},
+    Ports: container.ports,
+    Networks: { ...joinedNetworks(container), ...container.endpoints },
+  };
+}
+
+/**
+ * Lists a container's networks without addresses, as Docker does for a container that is not
+ * running.
+ */
+function joinedNetworks({ networks }: FakeContainer): ContainerDetails['Networks'] {
+  const detached = { NetworkID: '', IPAddress: '', IPPrefixLen: 0, Gateway: '' };
+  return Object.fromEntries([...networks.keys()].map((name) => [name, detached]));
+}
+
+/** Formats a timestamp as the Docker Engine does. An unset time becomes the year 1. */
+function formatTime(wallMs: number | undefined): string {
+  if (wallMs === undefined) return '0001-01-01T00:00:00Z';
+  return new Date(wallMs).toISOString();
+}

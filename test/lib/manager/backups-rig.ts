@@ -1,0 +1,175 @@
+import { onTestFinished } from 'vitest';
+
+import { systemCalendar } from '../../../common/platform/calendar.ts';
+import { sha256 } from '../../../manager/ca/signer/public-key.ts';
+import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ClusterVolumes } from '../../../manager/volumes/cluster-volumes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  BackupPass,
+  decodeBackupJob,
+  encodeBackupResult,
+  newBackupResult,
+  newBackupSnapshot,
+} from '../../../proto/gen/backups.ts';
+import { context, ControlRig } from './control-rig.ts';
+import { HomesRig, volumeSpec } from './homes-rig.ts';
+import { KeptLog } from '../fakes/kept-log.ts';
+import { noCa } from '../fakes/no-signer.ts';
+import { StoreProposer } from './store-proposer.ts';
+import { VirtualClock } from '../fakes/virtual-clock.ts';
+
+export const admin = { ...context, role: 'admin' };
+export const operator = { ...context, role: 'operator' };
+
+const passNames = ['pause', 'warm', 'stopped', 'command'];
+
+/** A leader with its deciders and its control API on n1, and nodes whose restic jobs are scripted. It starts at midnight UTC. */
+export class BackupsRig extends HomesRig {
+  readonly clock = new VirtualClock({ wallStartMs: this.fixture.wallMs });
+  readonly proposer = new StoreProposer(this.fixture);
+  /** Each job as `KIND@NODE`, or for a backup as `PASS@NODE`. */
+  steps = [];
+  /** The jobs in full, with the tasks of `db` that ran when each began. */
+  jobs = [];
+  /** Runs before a job of that kind or pass, and may throw or wait. */
+  hooks = {};
+  /** By location. */
+  readonly repositories = new Map();
+  readonly streams = { openStream: async (target, signal) => this.#open(target, signal) };
+  readonly api = new ControlApi({
+    ...new ControlRig().parts,
+    ca: { ...noCa, signer: { ...noCa.signer, sha256 }, clock: this.clock },
+    nodeId: 'n1',
+    proposer: this.proposer,
+    streams: this.streams,
+    wallMs: () => this.clock.wallMs(),
+    newSetId: this.proposer.newSetId,
+    newServiceId: () => `s${(this.#ids += 1)}`,
+  });
+  readonly backups = this.api.volumeBackups;
+  #ids = 0;
+  #term;
+
+  constructor() {
+    super();
+    this.#lead();
+    onTestFinished(() => this.resign());
+  }
+
+  async resign() {
+    this.#term.stop.abort(new ShoalError('notLeader', 'deposed'));
+    await this.#term.ended.catch((error) => {
+      if (error.code !== 'notLeader') throw error;
+    });
+  }
+
+  /** Ends the term, lets `withoutLeaderMs` pass, and begins the next. */
+  async changeLeader(withoutLeaderMs = 0) {
+    await this.resign();
+    await this.clock.advance(withoutLeaderMs);
+    this.fixture.term += 1;
+    this.#lead();
+    await this.pass();
+  }
+
+  /** Lets the leader, the deciders and the nodes work for `durationMs`. */
+  async pass(durationMs = 0) {
+    const endMs = this.clock.nowMs() + durationMs;
+    do {
+      for (let seen; seen !== this.view.revision; await this.clock.settle()) {
+        seen = this.view.revision;
+        this.advance(this.clock.wallMs() - this.fixture.wallMs);
+        this.run();
+      }
+      const nextMs = Math.min(this.clock.nextDueMs() ?? Infinity, endMs);
+      if (nextMs === this.clock.nowMs() && this.clock.nextDueMs() !== nextMs) break;
+      await this.clock.advance(nextMs - this.clock.nowMs());
+    } while (this.clock.nowMs() <= endMs);
+  }
+
+  setRepository(fields = {}) {
+    return this.backups.setRepository(admin, { Location: 's3:host/bucket', ...fields });
+  }
+
+  /** Creates or updates a service whose `shoal.backup.*` labels are `backup`. Returns the warnings. */
+  async deploy(backup, { name = 'db', as = admin, rollback = false, ...options } = {}) {
+    const own = Object.entries(backup).map(([key, value]) => [`shoal.backup.${key}`, value]);
+    const labels = { ...options.labels, ...Object.fromEntries(own) };
+    const spec = volumeSpec(name, { constraints: ['node.id!=n1'], ...options, labels });
+    const row = this.serviceNamed(name);
+    const { warnings } = await (row === undefined
+      ? this.api.createService(as, spec)
+      : this.api.updateService(as, name, row.current.version, spec, { rollback }));
+    await this.pass();
+    return warnings;
+  }
+
+  async backUp(name = 'data') {
+    await this.backups.request(operator, name);
+    await this.pass();
+    return await this.backups.status(operator, name);
+  }
+
+  async restore(fields = {}) {
+    const request = { Name: 'data', Snapshot: '', To: '', DryRun: false, ...fields };
+    const response = await this.backups.restore(admin, request);
+    await this.pass();
+    return response;
+  }
+
+  /** Returns the steps since the last call. */
+  takeSteps() {
+    return this.steps.splice(0);
+  }
+
+  #lead() {
+    const stop = new AbortController();
+    const { proposer, clock, streams } = this;
+    const volumes = new ClusterVolumes({
+      proposer,
+      clock,
+      streams,
+      sha256,
+      calendar: systemCalendar,
+      subscribe: proposer.subscribe,
+      newSetId: proposer.newSetId,
+      channelTo: () => ({ unary: async () => ({}) }),
+      log: new KeptLog(),
+    });
+    this.#term = { stop, ended: volumes.lead(this.fixture.term, stop.signal) };
+  }
+
+  #open({ nodeId, request }, signal) {
+    const { repository, job } = decodeBackupJob(request);
+    const step = job.kind === 'backUp' ? passNames[job.value.pass] : job.kind;
+    const running = this.serviceNamed('db') && this.running('db');
+    this.steps.push(`${step}@${nodeId}`);
+    this.jobs.push({ step, nodeId, repository, running, ...job.value });
+    let isRead = false;
+    const read = async () => {
+      if (isRead) return undefined;
+      isRead = true;
+      await this.hooks[step]?.(signal);
+      if (step === 'dump') return new TextEncoder().encode(`dump of ${job.value.snapshot[0]}`);
+      return encodeBackupResult(newBackupResult(this.#result(nodeId, repository, job)));
+    };
+    return { read, [Symbol.dispose]: () => undefined };
+  }
+
+  #result(nodeId, { location, password }, { kind, value }) {
+    const stored = this.repositories.get(location) ?? { password, snapshots: [] };
+    if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
+    if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
+    if (kind !== 'backUp') return { snapshots: stored.snapshots };
+    if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };
+    const snapshot = newBackupSnapshot({
+      id: `${stored.snapshots.length + 1}`.padEnd(64, 'a'),
+      timeMs: this.clock.wallMs(),
+      hostname: nodeId,
+      fileName: value.pass === BackupPass.passCommand ? 'dump' : '',
+    });
+    stored.snapshots.push(snapshot);
+    return { snapshots: [snapshot] };
+  }
+}

@@ -1,0 +1,73 @@
+import type { Net } from '../../../common/ports/net.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import type { World } from '../world.ts';
+
+/**
+ * How long an external client waits for a response from a published port, in virtual milliseconds.
+ */
+const visitMs = 10_000;
+
+/**
+ * The result of connecting to a published port: the id of the task that responded, or a failure.
+ */
+export type Visit =
+  | { readonly kind: 'answered'; readonly taskId: string }
+  | { readonly kind: 'refused' }
+  | { readonly kind: 'broken' };
+
+/** An external client that connects to published ports. */
+export class Visitor {
+  readonly #world: World;
+  readonly #net: Net;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#net = world.network.host('visitor', ['203.0.113.1']);
+  }
+
+  /** Connects to `port` of the machine at `address` and reads the answer. */
+  async visit(address: string, port: number): Promise<Visit> {
+    const { clock } = this.#world;
+    const signal = new AbortController().signal;
+    try {
+      return await withDeadline({ clock, durationMs: visitMs, signal }, async (inner) => {
+        const stream = await this.#net.dial({ kind: 'tcp', host: address, port }, inner);
+        return await readAnswer(stream, inner);
+      });
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      return { kind: error.message.includes('refused') ? 'refused' : 'broken' };
+    }
+  }
+}
+
+async function readAnswer(
+  stream: Awaited<ReturnType<Net['dial']>>,
+  signal: AbortSignal,
+): Promise<Visit> {
+  const { promise, resolve } = Promise.withResolvers<Visit>();
+  let taskId = '';
+  const give = (): void => {
+    resolve(taskId === '' ? { kind: 'broken' } : { kind: 'answered', taskId });
+  };
+  const onAbort = (): void => {
+    stream.destroy();
+    give();
+  };
+  signal.addEventListener('abort', onAbort, { once: true });
+  stream.start({
+    data: (chunk) => {
+      taskId += new TextDecoder().decode(chunk);
+    },
+    end: give,
+    drained: () => undefined,
+    closed: give,
+  });
+  try {
+    return await promise;
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+    stream.destroy();
+  }
+}

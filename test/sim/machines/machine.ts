@@ -1,0 +1,28 @@
+import type { FakeKernel } from '../../lib/fakes/kernel/fake-kernel.ts';
+import type { MemoryDisk } from '../../lib/fakes/memory-disk.ts';
+import type { VirtualProxyProcess } from '../../lib/worker/virtual-proxy.ts';
+import type { NodeLink } from '../network/links.ts';
+import type { MemoryFiles } from '../../lib/fakes/memory-files.ts';
+import type { NodeCopies } from '../volumes/node-copies.ts';
+
+/** The parts of a simulated machine that its daemon and the network use. */
+export interface Machine {
+  readonly index: number;
+  readonly name: string;
+  readonly address: string;
+  readonly link: NodeLink;
+  readonly proxy: VirtualProxyProcess;
+  readonly kernel: FakeKernel;
+  readonly disk: MemoryDisk;
+  /** The tmpfs that holds secrets and configs. */
+  readonly files: MemoryFiles;
+  readonly volumes: NodeCopies;
+  /** Extra latency of each disk call, at most, in virtual milliseconds. */
+  readonly diskSlowMs: number;
+  /** The offset of the machine's wall clock from the true time, in milliseconds. */
+  readonly skewMs: number;
+  /** True while the machine has power. */
+  readonly isOn: boolean;
+  /** The ids of all dispatcher sessions that this machine's daemons have had, oldest first. */
+  readonly sessionIds: string[];
+}

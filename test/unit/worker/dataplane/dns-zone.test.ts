@@ -1,0 +1,206 @@
+// Shows which cluster DNS names a container can resolve, and that incremental updates give the same
+// answers as a full state.
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { newNetworkUpdate, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import { DnsZone } from '../../../../worker/dataplane/dns-zone.ts';
+import {
+  completeUpdate,
+  localNode,
+  localServiceOf,
+  memberOf,
+  serviceOf,
+} from '../../../lib/worker/network-state.ts';
+
+const onFront = '127.50.0.9';
+const onBoth = '127.51.0.8';
+const onVault = '127.52.0.9';
+const clients = [
+  localServiceOf('one', ['127.49.0.9', onFront]),
+  localServiceOf('two', ['127.50.0.8', onBoth]),
+  localServiceOf('locked', [onVault]),
+];
+const web = serviceOf(
+  'Web',
+  [
+    memberOf('Web.1.a', ['127.49.0.1', '127.50.0.1']),
+    memberOf('Web.2.b', ['127.49.0.2', '127.50.0.2']),
+    memberOf('Web.3.c', ['127.49.0.3', '127.50.0.3'], { serving: false }),
+  ],
+  { vips: ['127.49.0.200', '127.50.0.200'], aliases: ['www'] },
+);
+const db = serviceOf('db', [
+  memberOf('db.1.a', ['127.51.0.1']),
+  memberOf('db.2.b', ['127.51.0.2']),
+]);
+
+function zoneOf(...sets: EndpointSet[]): DnsZone {
+  const zone = new DnsZone(localNode);
+  zone.apply(completeUpdate([...clients, ...sets]));
+  return zone;
+}
+
+/** Queries the zone, and returns the sorted addresses, the PTR name, or the kind of response. */
+function ask(zone: DnsZone, source: string, name: string): string | string[] {
+  const client = zone.client(source);
+  if (client === undefined) return 'dropped';
+  const answer = zone.lookup(client, name);
+  if (answer.kind === 'addresses') return answer.addresses.toSorted();
+  return answer.kind === 'pointer' ? answer.name : answer.kind;
+}
+
+function attachmentOf(id: string, address: string): EndpointSet {
+  const member = memberOf('box', [address], { id, nodeId: localNode });
+  return { ...serviceOf(id, [member], { aliases: ['shell'] }), serviceName: '' };
+}
+
+describe('DnsZone', () => {
+  it('serves a stopping container whose network was removed, and forgets the network after it', () => {
+    const zone = zoneOf(web);
+    const topology = { ...completeUpdate([]).topology, networks: [] };
+    zone.apply(newNetworkUpdate({ topology }));
+    expect(ask(zone, onFront, 'example.org')).toBe('forward');
+    expect(ask(zone, onVault, 'example.org')).toBe('missing');
+    zone.apply(newNetworkUpdate({ remove: clients.map(({ serviceId }) => serviceId) }));
+    zone.apply(newNetworkUpdate({ topology, put: clients }));
+    expect(ask(zone, onFront, 'example.org')).toBe('missing');
+  });
+
+  it('has no clients while the local containers are on ingress alone', () => {
+    const zone = new DnsZone(localNode);
+    zone.apply(completeUpdate([localServiceOf('published', ['127.49.0.9'])]));
+    expect(zone.hasClients).toBe(false);
+    zone.apply(newNetworkUpdate({ put: clients }));
+    expect(zone.hasClients).toBe(true);
+  });
+
+  it.each([
+    [onFront, 'web', ['127.50.0.200']],
+    [onFront, 'WWW', ['127.50.0.200']],
+    [onFront, 'web.app_FRONT', ['127.50.0.200']],
+    [onFront, 'tasks.web', ['127.50.0.1', '127.50.0.2']],
+    [onFront, 'tasks.www.app_front', ['127.50.0.1', '127.50.0.2']],
+    [onFront, 'web.2.b', ['127.50.0.2']],
+    [onFront, 'web.2.b.app_front', ['127.50.0.2']],
+    [onFront, 'web.3.c', []],
+    [onFront, '3.0.50.127.in-addr.arpa', 'Web.3.c.app_front'],
+    [onFront, '200.0.50.127.IN-ADDR.ARPA', 'Web.app_front'],
+    [onFront, '77.0.50.127.in-addr.arpa', 'missing'],
+    [onFront, 'example.test', 'forward'],
+    [onFront, 'db', 'forward'],
+    [onFront, 'db.back', 'forward'],
+    [onFront, '1.0.51.127.in-addr.arpa', 'forward'],
+    [onFront, 'web.1.a.ingress', 'forward'],
+    [onFront, '1.0.49.127.in-addr.arpa', 'forward'],
+    ['127.49.0.9', 'web', ['127.50.0.200']],
+    [onBoth, 'web', ['127.50.0.200']],
+    [onBoth, 'web.back', 'forward'],
+    [onBoth, 'db', ['127.51.0.1', '127.51.0.2']],
+    [onVault, 'locked', [onVault]],
+    [onVault, 'web', 'missing'],
+    [onVault, 'example.test', 'missing'],
+    ['127.50.0.1', 'web', 'dropped'],
+    ['127.0.0.1', 'web', 'dropped'],
+  ])('answers %s asking for %s with %j', (source, name, expected) => {
+    expect(ask(zoneOf(web, db), source, name)).toEqual(expected);
+  });
+
+  it('prefers an encrypted network when two networks have the name', () => {
+    const zone = zoneOf(serviceOf('both', [memberOf('both.1.a', ['127.50.0.5', '127.51.0.5'])]));
+    expect(ask(zone, onBoth, 'tasks.both')).toEqual(['127.50.0.5']);
+    const { topology } = completeUpdate([]);
+    const driverOptions = new Map([['encrypted', '']]);
+    const networks = topology.networks.map((one) =>
+      one.name === 'back' ? { ...one, driverOptions } : one,
+    );
+    zone.apply(newNetworkUpdate({ topology: { ...topology, networks } }));
+    expect(ask(zone, onBoth, 'tasks.both')).toEqual(['127.51.0.5']);
+  });
+
+  it('keeps the names of a service without a serving task', () => {
+    const starting = memberOf('slow.1.a', ['127.50.0.5'], { serving: false });
+    const zone = zoneOf(
+      serviceOf('idle', [], { vips: ['127.50.0.201'] }),
+      serviceOf('slow', [starting]),
+    );
+    const answers = ['idle', 'tasks.idle', 'slow'].map((name) => ask(zone, onFront, name));
+    expect(answers).toEqual([['127.50.0.201'], [], []]);
+  });
+
+  it('answers a shared alias with the VIPs of the services that serve', () => {
+    const aliases = ['www'];
+    const zone = zoneOf(
+      web,
+      serviceOf('blue', [memberOf('blue.1.a', ['127.50.0.5'])], {
+        vips: ['127.50.0.201'],
+        aliases,
+      }),
+      serviceOf('green', [], { vips: ['127.50.0.202'], aliases }),
+    );
+    expect(ask(zone, onFront, 'www')).toEqual(['127.50.0.200', '127.50.0.201']);
+    zone.apply(newNetworkUpdate({ remove: ['Web'] }));
+    expect(ask(zone, onFront, 'www')).toEqual(['127.50.0.201']);
+  });
+
+  it('answers from one network when client and service share two', () => {
+    const member = memberOf('api.1.a', ['127.50.0.5', '127.51.0.5']);
+    const zone = zoneOf(serviceOf('api', [member]));
+    expect([ask(zone, onBoth, 'api'), ask(zone, onBoth, 'api.back')]).toEqual([
+      ['127.50.0.5'],
+      ['127.51.0.5'],
+    ]);
+  });
+
+  it('lets an attached container see all its networks, whichever address it asks from', () => {
+    const zone = zoneOf(web, db, attachmentOf('a', '127.50.0.7'), attachmentOf('b', '127.51.0.7'));
+    expect(ask(zone, '127.50.0.7', 'db.1.a')).toEqual(['127.51.0.1']);
+    expect(['box', 'shell', 'tasks.shell'].map((name) => ask(zone, onFront, name))).toEqual([
+      ['127.50.0.7'],
+      ['127.50.0.7'],
+      'forward',
+    ]);
+    zone.apply(newNetworkUpdate({ remove: ['b'] }));
+    expect(ask(zone, '127.50.0.7', 'db.1.a')).toBe('forward');
+  });
+
+  it('answers after any differences as a zone built from the final state does', () => {
+    const ids = [1, 2, 3];
+    const change = fc.record({
+      id: fc.constantFrom(...ids),
+      tasks: fc.integer({ min: -1, max: 2 }),
+      hasVip: fc.boolean(),
+      hasAlias: fc.boolean(),
+      isLocal: fc.boolean(),
+    });
+    const names = [
+      'shared',
+      'tasks.shared',
+      ...ids.flatMap((id) => [`s${id}`, `tasks.s${id}`, `s${id}.1`, `1.${id}.50.127.in-addr.arpa`]),
+    ];
+    const sources = [onFront, ...ids.map((id) => `127.50.${id}.1`)];
+    const answers = (zone: DnsZone) =>
+      sources.map((source) => names.map((name) => ask(zone, source, name)));
+    fc.assert(
+      fc.property(fc.array(change), (changes) => {
+        const zone = zoneOf();
+        const state = new Map<string, EndpointSet>();
+        for (const { id, tasks, hasVip, hasAlias, isLocal } of changes) {
+          const name = `s${id}`;
+          const members = Array.from({ length: tasks }, (_, slot) =>
+            memberOf(`${name}.${slot}`, [`127.50.${id}.${slot}`], {
+              nodeId: isLocal ? localNode : 'there',
+            }),
+          );
+          const set = serviceOf(name, members, {
+            vips: hasVip ? [`127.50.${id}.200`] : [],
+            aliases: hasAlias ? ['shared'] : [],
+          });
+          zone.apply(newNetworkUpdate(tasks < 0 ? { remove: [name] } : { put: [set] }));
+          if (tasks < 0) state.delete(name);
+          else state.set(name, set);
+        }
+        expect(answers(zone)).toEqual(answers(zoneOf(...state.values())));
+      }),
+    );
+  });
+});
