@@ -8,7 +8,6 @@ import { noMetrics, type Metrics } from '../common/ports/metrics.ts';
 import type { RpcDialer, RpcHandler } from '../common/ports/rpc.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { newId } from '../common/pure/ids.ts';
-import { limits } from '../common/pure/limits.ts';
 import type { NodeId, SetId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
@@ -65,6 +64,9 @@ import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { ClusterVolumes } from './volumes/cluster-volumes.ts';
+
+/** How long a manager without a leader keeps serving agent sessions. */
+const sessionsLeaderlessMs = 2000;
 
 export interface ManagerParts {
   readonly nodeId: NodeId;
@@ -435,7 +437,7 @@ export class Manager implements AsyncDisposable {
   }
 
   /**
-   * Suspends agent sessions after `limits.sessionsLeaderlessMs` without a leader. This manager
+   * Suspends agent sessions after `sessionsLeaderlessMs` without a leader. This manager
    * cannot commit their reports then, and another manager may be able to.
    */
   #serveNodesWhileLed(): void {
@@ -448,7 +450,7 @@ export class Manager implements AsyncDisposable {
     const leaderless = {};
     this.#leaderless = leaderless;
     this.#spawn('sessions without a leader', async (signal) => {
-      await this.#parts.clock.sleep(limits.sessionsLeaderlessMs, signal);
+      await this.#parts.clock.sleep(sessionsLeaderlessMs, signal);
       if (this.#leaderless === leaderless) this.#dispatcher.suspend();
     });
   }

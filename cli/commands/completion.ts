@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import type { CommandInfo } from '../render/command-info.ts';
 import {
   type Candidate,
@@ -13,6 +12,9 @@ import { replicasText } from '../render/service-list.ts';
 import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
 import { askList, listNodes, listServices } from './resources.ts';
+
+/** How long shell completion waits for object names. */
+const clientCompletionMs = 300;
 
 /** The output and daemon access that shell completion needs. */
 export interface CompletionPorts {
@@ -70,7 +72,7 @@ async function endLater(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await context.clock.sleep(limits.clientCompletionMs, signal);
+    await context.clock.sleep(clientCompletionMs, signal);
   } catch {
     return;
   }

@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import { type LogFrame, LogFrames } from '../../common/pure/log-frames.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from '../render/log-line.ts';
@@ -9,6 +8,9 @@ import { LogNames } from './log-names.ts';
 import { apiPath, getService, isNotFound } from './resources.ts';
 import { sinceText } from './since.ts';
 import { parseCount } from './spec/quantities.ts';
+
+/** Size of one log line that the CLI reassembles. */
+const maxClientLogFrameBytes = 4_194_304;
 
 export interface ServiceLogsFlags {
   readonly follow?: boolean;
@@ -121,7 +123,7 @@ async function printFrames(
   printer: LogPrinter,
   signal: AbortSignal,
 ): Promise<void> {
-  const frames = new LogFrames(limits.clientLogFrameBytes);
+  const frames = new LogFrames(maxClientLogFrameBytes);
   for await (const piece of pieces) {
     const found = frames.push(piece);
     if (found === undefined) throw new LogStreamError('the daemon sent something else than logs');

@@ -31,7 +31,7 @@ export interface Commands {
   /**
    * Resolves when the program has exited, whatever its exit code.
    * @throws ShoalError `notFound` when the program is not installed; `unavailable` when it could not start or was killed, as after
-   * `limits.commandMs`; the signal's reason
+   * `commandMs`; the signal's reason
    */
   run(command: Command, signal: AbortSignal): Promise<CommandResult>;
 }

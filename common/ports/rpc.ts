@@ -38,7 +38,7 @@ export interface ServerCall {
 
 /**
  * Carries calls to one server. Failures are `ShoalError`s; `unavailable` if the connection is lost.
- * Streams have flow control: the writer pauses when `limits.rpcStreamBytes` are unread.
+ * Streams have flow control: the writer pauses when `maxRpcStreamBytes` are unread.
  */
 export interface RpcChannel {
   unary<Request, Response>(

@@ -14,7 +14,7 @@ export interface NodeConnection {
 export type ConnectionServer = (connection: NodeConnection, peer: PeerIdentity) => Promise<void>;
 
 /**
- * One end of a two-way byte stream between nodes. At most `limits.streamWindowBytes` are unread in
+ * One end of a two-way byte stream between nodes. At most `streamWindowBytes` are unread in
  * each direction. Disposing it closes it.
  */
 export interface ByteStream extends Disposable {
@@ -40,7 +40,7 @@ export interface ByteStream extends Disposable {
 export interface StreamTarget {
   readonly nodeId: string;
   readonly handler: string;
-  /** The handler's parameters, at most `limits.streamRequestBytes`. */
+  /** The handler's parameters, at most `maxStreamRequestBytes`. */
   readonly request: Uint8Array;
 }
 

@@ -1,5 +1,4 @@
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { NodeState, Table, type ClusterLifecycle } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { noDecision, type Decider, type DecideTime, type Decision } from '../store/decider.ts';
@@ -8,10 +7,13 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { caWrite, completeRotation } from './rotation.ts';
 
+/** How long a root CA rotation waits for nodes that are down. */
+export const rootRotationGraceMs = 30_000;
+
 const scope: readonly string[] = ['cluster'];
 
 /**
- * Completes a root rotation once every node has a certificate of the new root. After `limits.rootRotationGraceMs` nodes that are down no
+ * Completes a root rotation once every node has a certificate of the new root. After `rootRotationGraceMs` nodes that are down no
  * longer count, as long as a majority of the managers has followed: they get their certificate through `Joining.Reissue` when they return.
  *
  * Pure. All progress is stored, so a new leader continues.
@@ -39,7 +41,7 @@ export class RootRotationDecider implements Decider {
     if (behind.some(({ status }) => status.state !== NodeState.nodeDown)) return noDecision;
     if (countManagers(behind) * 2 >= countManagers(view.nodes())) return noDecision;
     // The authority row was last written when the rotation started.
-    const graceMs = authority.updatedAtMs + limits.rootRotationGraceMs - now.clusterMs;
+    const graceMs = authority.updatedAtMs + rootRotationGraceMs - now.clusterMs;
     if (behind.length > 0 && graceMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + graceMs };
     const next = completeRotation({ keys: authority.keys, lifecycle }, rotation);
     const write = caWrite({ cluster, authority }, next);

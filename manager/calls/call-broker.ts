@@ -22,6 +22,9 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import { nodeCallsClient, type NodeCallsServer } from '../../proto/rpc/calls.ts';
 import type { StoreView } from '../store/view.ts';
 
+/** Calls in flight from one manager to one node. */
+export const maxNodeCalls = 32;
+
 export interface CallBrokerParts {
   /** Id of this manager's node. */
   readonly nodeId: NodeId;
@@ -142,7 +145,7 @@ export class CallBroker implements NodeCallsServer {
     const listener = this.#listeners.get(nodeId);
     if (listener === undefined)
       throw new ShoalError('unavailable', 'the node has no session that takes calls');
-    if (listener.unanswered.size >= limits.nodeCalls)
+    if (listener.unanswered.size >= maxNodeCalls)
       throw new ShoalError('tooBusy', 'too many calls to the node are pending');
     signal.throwIfAborted();
     this.#callCount += 1;

@@ -3,6 +3,24 @@ import { limits } from '../../common/pure/limits.ts';
 import type { RaftOptions } from '../raft/config.ts';
 import type { StorageOptions } from './storage.ts';
 
+/** Duration of one Raft tick. */
+const raftTickMs = 50;
+/** Election timeout. Raft randomizes it between this value and twice this value. */
+const raftElectionTicks = 10;
+/** Interval of the leader's heartbeats. */
+const raftHeartbeatTicks = 2;
+/** Size of the entries in one Raft message, unless a single entry is larger. */
+export const maxRaftMessageBytes = 262_144;
+/** Unacknowledged append messages to one follower, and the size of their entries. */
+export const maxRaftInflightMessages = 256;
+const maxRaftInflightBytes = 4_194_304;
+/** Bytes that the WAL writes with one fsync (group commit). */
+export const walGroupBytes = 1_048_576;
+/** Entries that trigger a snapshot, provided they cost as much to load as the last snapshot. */
+const snapshotEntries = 10_000;
+/** Entries kept in the log after compaction, for followers that lag slightly. */
+const snapshotTrailingEntries = 500;
+
 /** Settings of one member's consensus driver. They cannot change after startup. */
 export interface DriverOptions extends StorageOptions {
   /**
@@ -30,14 +48,14 @@ export interface DriverOptions extends StorageOptions {
 }
 
 const raftOptions: DriverOptions['raft'] = {
-  electionTicks: limits.raftElectionTicks,
-  heartbeatTicks: limits.raftHeartbeatTicks,
-  messageBytesMax: limits.raftMessageBytes,
+  electionTicks: raftElectionTicks,
+  heartbeatTicks: raftHeartbeatTicks,
+  messageBytesMax: maxRaftMessageBytes,
   applyingBytesMax: limits.consensusCreditBytes,
   // The driver enforces its own limit on uncommitted bytes, `backlogBytes`.
   uncommittedBytesMax: Number.POSITIVE_INFINITY,
-  inflightMessagesMax: limits.raftInflightMessages,
-  inflightBytesMax: limits.raftInflightBytes,
+  inflightMessagesMax: maxRaftInflightMessages,
+  inflightBytesMax: maxRaftInflightBytes,
   checkQuorum: true,
   preVote: true,
   readOnly: 'safe',
@@ -65,16 +83,16 @@ export function driverOptions(
   invariant(isRaftId && member.memberId < 2 ** 48, 'a raft id has 48 bits and is not 0');
   return Object.freeze({
     segmentBytes: limits.walSegmentBytes,
-    groupBytes: limits.walGroupBytes,
+    groupBytes: walGroupBytes,
     entryBytes: limits.entryBytes,
-    trailingEntries: limits.snapshotTrailingEntries,
-    snapshotEntries: limits.snapshotEntries,
+    trailingEntries: snapshotTrailingEntries,
+    snapshotEntries,
     snapshotBytes: limits.snapshotLogBytes,
     backlogBytes: limits.proposerBytes,
     waitingBytes: limits.raftWaitingBytes,
     voters: [member.memberId],
     recover: false,
-    tickMs: limits.raftTickMs,
+    tickMs: raftTickMs,
     raft: raftOptions,
     ...member,
     ...changes,

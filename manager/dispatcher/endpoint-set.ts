@@ -2,19 +2,21 @@ import { newEndpoint, newEndpointSet } from '../../proto/gen/dispatcher.ts';
 import type { Endpoint, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { NetworkId, ServiceId } from '../../common/pure/ids.ts';
 import { balancingOf } from '../specs/balancing-labels.ts';
 import { servedRoute } from '../specs/routes.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
+/** Endpoints of one service that are sent to a node. */
+const maxEndpointSetTasks = 8192;
+
 /**
  * Returns the endpoints behind a service's published ports and HTTP route; undefined if it has no
  * route and publishes no port in ingress mode.
  *
  * An endpoint is a task that is running (and hence healthy), is desired to run, and has an address
- * on the ingress network. Only the first `limits.endpointSetTasks` are included.
+ * on the ingress network. Only the first `maxEndpointSetTasks` are included.
  */
 export function endpointSetOf(
   view: StoreView,
@@ -55,7 +57,7 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
   const { route } = service.current.spec;
   for (const task of view.tasksOfService(service.id)) {
     const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
-    if (endpoints.length === limits.endpointSetTasks) break;
+    if (endpoints.length === maxEndpointSetTasks) break;
     if (address === undefined) continue;
     const routePort = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
     endpoints.push(newEndpoint({ taskId: task.id, nodeId: task.nodeId, address, routePort }));

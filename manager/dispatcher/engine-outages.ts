@@ -1,7 +1,12 @@
 import type { NodeId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
+
+/**
+ * How long a node's Docker Engine may be unavailable before its tasks are rescheduled. Longer
+ * than an engine restart or upgrade.
+ */
+export const engineAwayMs = 300_000;
 
 /** Tracks since when the Docker Engine of each ready node has been unavailable. Not replicated. */
 export class EngineOutages {
@@ -18,11 +23,9 @@ export class EngineOutages {
     this.#sinceMs.delete(nodeId);
   }
 
-  /** Returns the nodes whose engine has been unavailable for `limits.engineAwayMs` or longer. */
+  /** Returns the nodes whose engine has been unavailable for `engineAwayMs` or longer. */
   lost(nowMs: number): NodeId[] {
     const away = [...this.#sinceMs];
-    return away
-      .filter(([, sinceMs]) => nowMs - sinceMs >= limits.engineAwayMs)
-      .map(([nodeId]) => nodeId);
+    return away.filter(([, sinceMs]) => nowMs - sinceMs >= engineAwayMs).map(([nodeId]) => nodeId);
   }
 }

@@ -38,7 +38,7 @@ export interface FailureDetectorParts {
 
 /**
  * Marks a node down when its grace period without heartbeats has ended (see `judgeNodes`), or when
- * its Docker Engine has been unavailable for `limits.engineAwayMs`.
+ * its Docker Engine has been unavailable for `engineAwayMs`.
  *
  * Every manager tracks the heartbeats and probe reports of all nodes, so that a new leader starts
  * with current data, and asks the suspected nodes among its own sessions for extra heartbeats. Only

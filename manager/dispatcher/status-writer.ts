@@ -11,6 +11,9 @@ import { nodeStatusReason } from '../timeline/reasons.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 
+/** Encoded size of a node's description, which every manager stores. */
+export const maxNodeDescriptionBytes = 65_536;
+
 /** How often a status report is planned again after concurrent changes to the store. */
 const attemptsMax = 8;
 
@@ -52,7 +55,7 @@ export class StatusWriter {
     term?: number,
   ): Promise<void> {
     const { description } = status;
-    if (description && encodeNodeDescription(description).length > limits.nodeDescriptionBytes)
+    if (description && encodeNodeDescription(description).length > maxNodeDescriptionBytes)
       throw new ShoalError('limitExceeded', 'the description of the node is too long');
     const { view } = this.#parts.proposer;
     const op = nodeStatusOp(view, nodeId, status);

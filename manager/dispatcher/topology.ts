@@ -1,7 +1,6 @@
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { defaultDataPathPort, isWireGuardKey } from '../../common/pure/data-plane.ts';
 import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { newPeer, newTopology } from '../../proto/gen/dispatcher.ts';
 import type { Peer, Topology } from '../../proto/gen/dispatcher.ts';
 import {
@@ -13,6 +12,9 @@ import { routeSettingsOf } from '../specs/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
+
+/** Addresses of a node, besides its data path address, that are sent to the other nodes. */
+const maxPeerAddresses = 8;
 
 /**
  * Matches a host address in a node's description. Addresses of Docker bridges are excluded: they
@@ -76,7 +78,7 @@ function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
   const otherAddresses = (status.description?.hostNetworks ?? [])
     .flatMap(({ description }) => hostAddress.exec(description)?.[1] ?? [])
     .filter((address) => address !== dataPathAddress && parseIpv4(address) !== undefined)
-    .slice(0, limits.peerAddresses);
+    .slice(0, maxPeerAddresses);
   return newPeer({
     nodeId: id,
     dataPathAddress,

@@ -1,12 +1,16 @@
-import { limits } from '../../common/pure/limits.ts';
 import type { PlacedMessage } from './message.ts';
 import { beginning, isBefore, type Position } from './position.ts';
+
+/** Events that a manager keeps until NATS has them. Older ones are replaced by a gap event. */
+export const maxNatsBacklogEvents = 100_000;
+/** Characters of JSON in that backlog. */
+const maxNatsBacklogChars = 50_000_000;
 
 /**
  * The events that this manager has applied and the broker may not have yet, oldest first.
  *
- * It holds every applied event after `floor`. Beyond `limits.natsBacklogEvents` or
- * `limits.natsBacklogChars` it drops the oldest ones, which raises the floor.
+ * It holds every applied event after `floor`. Beyond `maxNatsBacklogEvents` or
+ * `maxNatsBacklogChars` it drops the oldest ones, which raises the floor.
  */
 export class Backlog {
   /** Dropped messages leave undefined entries before `#first`. */
@@ -33,9 +37,7 @@ export class Backlog {
     if (!isBefore(this.#floor, message.position)) return;
     this.#messages.push(message);
     this.#chars += message.body.length;
-    this.dropWhile(
-      () => this.size > limits.natsBacklogEvents || this.#chars > limits.natsBacklogChars,
-    );
+    this.dropWhile(() => this.size > maxNatsBacklogEvents || this.#chars > maxNatsBacklogChars);
   }
 
   /** Returns the oldest messages, without removing them. */

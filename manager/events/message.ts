@@ -1,8 +1,10 @@
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { EventMessage } from './port.ts';
 import { eventId, type Position } from './position.ts';
+
+/** Characters of one attribute of a published event, so that no event exceeds a server's limit. */
+const maxNatsAttributeChars = 1024;
 
 /** A message with its place in the cluster's history. */
 export interface PlacedMessage extends EventMessage {
@@ -23,7 +25,7 @@ export function eventMessage(
   const id = eventId(clusterId, position) + idSuffix;
   const attributes: Record<string, string> = {};
   for (const [name, value] of event.attributes)
-    attributes[name] = value.slice(0, limits.natsAttributeChars);
+    attributes[name] = value.slice(0, maxNatsAttributeChars);
   const body = JSON.stringify({
     id,
     cluster: clusterId,

@@ -3,7 +3,6 @@ import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
@@ -14,6 +13,19 @@ import type { CoreConnection, EventBroker, StreamConnection, StreamHead } from '
 import { beginning, isBefore, parseEventId, type Position } from './position.ts';
 import { EventRecorder, type RecorderParts } from './recorder.ts';
 
+/** Events that are sent to NATS before one acknowledgement. */
+const maxNatsBatchEvents = 256;
+/** The pause after a batch that is not full, in which the next batch gathers. */
+const natsGatherMs = 25;
+/** How often an idle manager checks its NATS connection and reads the stream's end. */
+const natsPollMs = 1000;
+/** How long the stream must stall before a follower publishes. */
+const natsTakeoverMs = 3000;
+/** How long the leader leaves other managers to supply missing events before it publishes a gap. */
+const natsGapDelayMs = 10_000;
+/** The longest pause between attempts to connect to NATS. */
+const natsRetryMs = 2000;
+
 export interface PublisherParts extends RecorderParts {
   readonly broker: EventBroker;
   /** True if this manager creates the cluster, so that no event can have been published before. */
@@ -23,7 +35,7 @@ export interface PublisherParts extends RecorderParts {
   readonly metrics?: Metrics | undefined;
 }
 
-const retries = { firstMs: 100, maxMs: limits.natsRetryMs };
+const retries = { firstMs: 100, maxMs: natsRetryMs };
 
 /**
  * Publishes the cluster's events to NATS. It runs on every manager, and nothing waits for it.
@@ -112,7 +124,7 @@ export class EventPublisher implements Disposable {
       if (stalledSinceMs !== undefined && clock.nowMs() - stalledSinceMs >= this.#turnDelayMs()) {
         await this.#appendUntilIdle(stream, signal);
         stalledSinceMs = undefined;
-      } else if (this.#isLeader && hasWork) await clock.sleep(limits.natsPollMs, signal);
+      } else if (this.#isLeader && hasWork) await clock.sleep(natsPollMs, signal);
       else await this.#awaitWork(signal);
     }
   }
@@ -146,18 +158,18 @@ export class EventPublisher implements Disposable {
    * manager may still have the missing events.
    */
   #turnDelayMs(): number {
-    if (!this.#hasGap) return this.#isLeader ? 0 : limits.natsTakeoverMs;
-    if (!this.#isLeader) return 2 * limits.natsGapDelayMs;
+    if (!this.#hasGap) return this.#isLeader ? 0 : natsTakeoverMs;
+    if (!this.#isLeader) return 2 * natsGapDelayMs;
     const nodes = this.#parts.store.view.nodes();
     const managers = nodes.filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
-    return managers.length > 1 ? limits.natsGapDelayMs : 0;
+    return managers.length > 1 ? natsGapDelayMs : 0;
   }
 
   /** Appends batches until no event comes, the backlog overflows, or another manager appends. */
   async #appendUntilIdle(stream: StreamConnection, signal: AbortSignal): Promise<void> {
     // Only a batch's last message is acknowledged. The first message goes alone, so that the stream
     // states its reason if it refuses that message.
-    for (let count = 1; count === 1 || !this.#hasGap; count = limits.natsBatchEvents) {
+    for (let count = 1; count === 1 || !this.#hasGap; count = maxNatsBatchEvents) {
       const hasGap = this.#hasGap;
       const batch = hasGap ? [this.#gap()] : this.#backlog.peek(count);
       const last = batch.at(-1);
@@ -167,8 +179,8 @@ export class EventPublisher implements Disposable {
         this.#confirm(last.position, sequence);
         this.#published(batch, hasGap);
       }
-      if (sequence === undefined || this.#backlog.size < limits.natsBatchEvents)
-        await this.#parts.clock.sleep(limits.natsGatherMs, signal);
+      if (sequence === undefined || this.#backlog.size < maxNatsBatchEvents)
+        await this.#parts.clock.sleep(natsGatherMs, signal);
       if (sequence === undefined) return;
       if (this.#backlog.size === 0) await this.#awaitWork(signal);
     }
@@ -182,14 +194,14 @@ export class EventPublisher implements Disposable {
     for (;;) {
       this.#backlog.dropThrough(this.#isLeader ? this.#inherited : this.#backlog.end);
       const hasGap = this.#isLeader && this.#hasGap;
-      const batch = hasGap ? [this.#gap()] : this.#backlog.peek(limits.natsBatchEvents);
+      const batch = hasGap ? [this.#gap()] : this.#backlog.peek(maxNatsBatchEvents);
       const last = batch.at(-1);
       if (last !== undefined) this.#backlog.dropThrough(last.position);
       await core.publish(batch, signal);
       if (last !== undefined) this.#confirm(last.position, 0);
       this.#published(batch, hasGap);
-      if (this.#backlog.size < limits.natsBatchEvents)
-        await this.#parts.clock.sleep(limits.natsGatherMs, signal);
+      if (this.#backlog.size < maxNatsBatchEvents)
+        await this.#parts.clock.sleep(natsGatherMs, signal);
       if (this.#backlog.size === 0) await this.#awaitWork(signal);
     }
   }
@@ -216,7 +228,7 @@ export class EventPublisher implements Disposable {
 
   /** Waits for a leadership change or the leader's next event, at most one polling interval. */
   async #awaitWork(signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: limits.natsPollMs, signal };
+    const deadline = { clock: this.#parts.clock, durationMs: natsPollMs, signal };
     await withDeadline(deadline, (inner) => this.#wakeup.wait(inner));
     signal.throwIfAborted();
   }

@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { JobRunState, TaskState, UpdateState } from '../../proto/gen/objects.ts';
 import type { ServiceExplanation, WaitingTasks } from '../../proto/http/explanation.ts';
@@ -22,6 +21,7 @@ import {
   type Wait,
   type WaitScope,
 } from './waits.ts';
+import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 interface Waiting {
@@ -53,7 +53,7 @@ export function explainService(
   const isConverged = isDone && !isUpdating && groups.length === 0;
   const State = isBlocked ? 'blocked' : isConverged ? 'converged' : 'converging';
   const { name } = service.current.spec;
-  const omitted = groups.length - limits.explainGroups;
+  const omitted = groups.length - maxExplainGroups;
   const hasRolledBack = updateState === UpdateState.rollbackCompleted;
   return {
     ID: service.id,
@@ -66,7 +66,7 @@ export function explainService(
       ...homeNotes(view, service),
       omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
     ].filter(Boolean),
-    Waiting: groups.slice(0, limits.explainGroups),
+    Waiting: groups.slice(0, maxExplainGroups),
   };
 }
 
@@ -111,7 +111,7 @@ function groupsOf(scope: WaitScope, waiting: readonly Waiting[]): readonly Waiti
     const [first] = group;
     if (first === undefined) return [];
     const tasks = group.map(({ task }) => task);
-    const Tasks = tasks.slice(0, limits.explainTasks).map((task) => ({
+    const Tasks = tasks.slice(0, maxExplainTasks).map((task) => ({
       ID: task.id,
       Name: taskName(view, task),
       CreatedAt: formatRfc3339(task.createdAtMs),

@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import type { SuggestedChange } from '../../proto/http/explanation.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -7,6 +6,7 @@ import { nodeName } from '../timeline/names.ts';
 import type { Problem } from './problems.ts';
 import type { Remedy } from './remedies.ts';
 import { refusalsOf, type Trial } from './trial.ts';
+import { maxExplainChanges } from './limits.ts';
 
 /** A node and what keeps a task off it. */
 export interface JudgedNode {
@@ -43,7 +43,7 @@ export function suggestChanges(
   const minimal: (readonly Fix[])[] = [];
   for (const alike of byKind.values())
     if (!minimal.some(([smaller]) => includesAll(alike[0], smaller))) minimal.push(alike);
-  return minimal.slice(0, limits.explainChanges).flatMap((alike) => {
+  return minimal.slice(0, maxExplainChanges).flatMap((alike) => {
     const [best] = alike;
     if (best === undefined) return [];
     const Description = describe(best);

@@ -1,6 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { encodeBase64 } from '../../common/pure/base64.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { AcmeSettings } from '../../proto/gen/specs.ts';
@@ -15,6 +14,9 @@ import {
 } from './acme-messages.ts';
 import { directoryOf } from './acme-settings.ts';
 import type { HttpsPlatform, HttpsRequest, HttpsResponse } from './port.ts';
+
+/** Deadline of one request to an ACME server. */
+const acmeRequestMs = 30_000;
 
 /** How often a request is sent while the server rejects its nonce. */
 const nonceAttempts = 10;
@@ -93,7 +95,7 @@ export class AcmeClient {
 
   async #send(request: Omit<HttpsRequest, 'trustedCaPem'>): Promise<HttpsResponse> {
     const { platform, clock, settings, signal } = this.#parts;
-    const deadline = { clock, durationMs: limits.acmeRequestMs, signal };
+    const deadline = { clock, durationMs: acmeRequestMs, signal };
     const response = await withDeadline(deadline, async (inner) => {
       try {
         return await platform.request({ ...request, trustedCaPem: settings.trustedCaPem }, inner);

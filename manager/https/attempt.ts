@@ -1,6 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { StoreView } from '../store/view.ts';
 import { AcmeError } from './acme-messages.ts';
@@ -11,6 +10,9 @@ import { keyPemOf } from './pem-blocks.ts';
 import type { HttpsPlatform } from './port.ts';
 import { hostId, internalIssuer, type CertificateRecords } from './records.ts';
 import { nextFailure, renewalMs, type Goal } from './schedule.ts';
+
+/** Deadline of one attempt to complete an ACME order. */
+const acmeAttemptMs = 300_000;
 
 export interface AttemptParts {
   readonly platform: HttpsPlatform;
@@ -38,7 +40,7 @@ export async function attemptCertificate(
   const { records, clock, log } = parts;
   const { host, scope } = attempt;
   const late = (): Error => new AcmeError('the CA did not complete the order in time');
-  const deadline = { clock, durationMs: limits.acmeAttemptMs, error: late, signal };
+  const deadline = { clock, durationMs: acmeAttemptMs, error: late, signal };
   try {
     const issued = await withDeadline(deadline, (inner) => issue(parts, attempt, inner));
     await store(parts, attempt, issued, signal);

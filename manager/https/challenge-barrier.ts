@@ -3,13 +3,15 @@ import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { newAwaitChallengeRequest } from '../../proto/gen/certificates.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import { challengeChecksClient } from '../../proto/rpc/certificates.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import type { AwaitChallenge } from './acme-order.ts';
+
+/** How long an ACME order waits for a node to confirm that it answers the challenge. */
+export const acmeChallengeMs = 60_000;
 
 const callMs = 5000;
 const retryMs = 250;
@@ -21,7 +23,7 @@ interface BarrierParts {
 }
 
 /**
- * The CA may ask any node, so an order waits for all that are not down. It waits at most `limits.acmeChallengeMs`, so that one broken node
+ * The CA may ask any node, so an order waits for all that are not down. It waits at most `acmeChallengeMs`, so that one broken node
  * cannot make every certificate expire.
  */
 export function challengeBarrier({ view, channelTo, clock }: BarrierParts): AwaitChallenge {
@@ -41,7 +43,7 @@ export function challengeBarrier({ view, channelTo, clock }: BarrierParts): Awai
       view()
         .nodes()
         .filter((node) => servesRoutes(node) && !confirmed.has(node.id));
-    const endMs = clock.nowMs() + limits.acmeChallengeMs;
+    const endMs = clock.nowMs() + acmeChallengeMs;
     for (;;) {
       await Promise.all(missing().map(ask));
       const names = missing().map(({ id, status }) => status.description?.hostname || id);

@@ -1,5 +1,4 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -8,6 +7,10 @@ import { attemptCertificate, type AttemptParts } from './attempt.ts';
 import { hostId, internalIssuer, storedHosts } from './records.ts';
 import { deletionMs, goalOf, nextAttemptMs, type Goal } from './schedule.ts';
 import { certificateSources } from './sources.ts';
+import { certificateRetryFirstMs } from './limits.ts';
+
+/** Certificates that the leader orders or signs at the same time. */
+const maxCertificateOrders = 4;
 
 /** The longest time between passes over the hosts. Due times are wall times, which can jump. */
 const passMs = 60_000;
@@ -87,7 +90,7 @@ export class CertificateIssuer {
   /** Orders have their own share, so that a slow CA delays nothing else. */
   #hasRoomFor({ isOrder }: Step): boolean {
     const alike = [...this.#running.values()].filter((running) => running.isOrder === isOrder);
-    return alike.length < limits.certificateOrders;
+    return alike.length < maxCertificateOrders;
   }
 
   #issueStep(host: string, goal: Goal): Step {
@@ -138,7 +141,7 @@ export class CertificateIssuer {
       if (signal.aborted || !isShoalError(error)) throw error;
       // The store takes no writes, so the backoff has to be kept here.
       this.#parts.log.at('warn', 'cannot store the state of a certificate', { host, error });
-      await this.#parts.clock.sleep(limits.certificateRetryFirstMs, signal);
+      await this.#parts.clock.sleep(certificateRetryFirstMs, signal);
     }
   }
 }

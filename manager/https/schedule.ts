@@ -1,6 +1,5 @@
 // Decides when the leader next works on the certificate of a host. Everything that the decision needs is stored.
 import { backoffMs } from '../../common/pure/backoff.ts';
-import { limits } from '../../common/pure/limits.ts';
 import {
   newCertificateFailure,
   type CertificateFailure,
@@ -10,8 +9,16 @@ import { RouteTls, type AcmeSettings } from '../../proto/gen/specs.ts';
 import { directoryOf } from './acme-settings.ts';
 import { internalIssuer } from './records.ts';
 import type { CertificateSource } from './sources.ts';
+import { certificateRetryFirstMs } from './limits.ts';
 
-const retries = { firstMs: limits.certificateRetryFirstMs, maxMs: limits.certificateRetryMaxMs };
+/** Longest delay between attempts to get a certificate, unless the CA asks for more. */
+const certificateRetryMaxMs = 21_600_000;
+/** Longest delay that an ACME server can ask for with `Retry-After`. */
+const acmeRetryAfterMaxMs = 604_800_000;
+/** How long the managers keep an ACME certificate that no route needs, so that redeploying a stack orders no new one. */
+export const certificateUnusedMs = 86_400_000;
+
+const retries = { firstMs: certificateRetryFirstMs, maxMs: certificateRetryMaxMs };
 const messageChars = 1000;
 
 /** The CA from which a host should have its certificate. */
@@ -48,7 +55,7 @@ export function nextAttemptMs(state: CertificateState, { issuer, scope }: Goal):
 /** Returns the wall time at which the row of a host without a route is deleted. Only what an ACME server has seen is worth keeping. */
 export function deletionMs({ issuer, failure, unusedSinceMs }: CertificateState): number {
   if (failure === undefined && (issuer === '' || issuer === internalIssuer)) return 0;
-  return unusedSinceMs === 0 ? Infinity : unusedSinceMs + limits.certificateUnusedMs;
+  return unusedSinceMs === 0 ? Infinity : unusedSinceMs + certificateUnusedMs;
 }
 
 interface FailedAttempt {
@@ -64,7 +71,7 @@ export function nextFailure(
   { scope, message, atMs, retryAfterMs }: FailedAttempt,
 ): CertificateFailure {
   const earlier = before?.scope === scope ? before.count : 0;
-  const askedMs = Math.min(retryAfterMs, limits.acmeRetryAfterMaxMs);
+  const askedMs = Math.min(retryAfterMs, acmeRetryAfterMaxMs);
   return newCertificateFailure({
     scope,
     message: message.slice(0, messageChars),

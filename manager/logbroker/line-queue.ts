@@ -6,6 +6,9 @@ import { LogVerdict } from '../../proto/gen/logs.ts';
 import type { LogLine } from '../../proto/gen/logs.ts';
 import type { TaskRead } from './task-read.ts';
 
+/** Log bytes queued for one slow client; one more batch may exceed it. */
+export const maxLogQueueBytes = 262_144;
+
 /** A batch of lines from one task's log. */
 export interface LineBatch {
   readonly read: TaskRead;
@@ -25,7 +28,7 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
   #bytes = 0;
 
   get isFull(): boolean {
-    return this.#bytes >= limits.logQueueBytes;
+    return this.#bytes >= maxLogQueueBytes;
   }
 
   push(batch: Batch): void {
@@ -37,7 +40,7 @@ export class LineQueue<Batch extends LineBatch = LineBatch> {
   take(): Batch | undefined {
     const batch = this.#batches.shift();
     if (batch !== undefined) this.#bytes -= bytesOf(batch);
-    if (this.#bytes <= limits.logQueueBytes / 2) this.release();
+    if (this.#bytes <= maxLogQueueBytes / 2) this.release();
     return batch;
   }
 

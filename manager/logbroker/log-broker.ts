@@ -3,7 +3,6 @@ import type { LogMessage, LogOptions } from '../../common/ports/cluster-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { LogVerdict, newPublishLogsResponse } from '../../proto/gen/logs.ts';
 import type {
@@ -26,6 +25,9 @@ import type { LogManagers } from './port.ts';
 import { RemoteLogs } from './remote-logs.ts';
 import { stopOrder } from './task-read.ts';
 import type { TaskRead } from './task-read.ts';
+
+/** Clients that read logs from one manager. */
+export const maxLogReaders = 128;
 
 export interface LogBrokerParts {
   readonly view: () => StoreView;
@@ -105,7 +107,7 @@ export class LogBroker implements LogBrokerServer, Disposable {
     options: LogOptions,
     signal: AbortSignal,
   ): AsyncGenerator<readonly LogMessage[], void> {
-    if (this.#readers.size >= limits.logReaders)
+    if (this.#readers.size >= maxLogReaders)
       throw new ShoalError('tooBusy', 'too many logs are being read');
     await using group = new TaskGroup(AbortSignal.any([signal, this.#ended.signal]));
     const reader = this.#newReader(target, options, group);

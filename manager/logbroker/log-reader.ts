@@ -15,6 +15,10 @@ import { LineQueue } from './line-queue.ts';
 import type { LineBatch } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
+import { maxLogReads } from './limits.ts';
+
+/** How long a node may be unavailable before clients that read its logs are notified. */
+export const logNodeMs = 5000;
 
 /** The service or task whose logs are read. */
 export type LogTarget =
@@ -135,7 +139,7 @@ export class LogReader implements LogSink {
     this.#missed.delete(nodeId);
   }
 
-  /** Called when the node disconnects. It is reported unavailable after `limits.logNodeMs`. */
+  /** Called when the node disconnects. It is reported unavailable after `logNodeMs`. */
   nodeWent(nodeId: NodeId): void {
     if (this.#awaited.has(nodeId) || !this.#isReading(nodeId)) return;
     const status = this.#parts.view().node(nodeId)?.status;
@@ -145,7 +149,7 @@ export class LogReader implements LogSink {
     }
     this.#awaited.add(nodeId);
     this.#group?.spawn('node that is away', async (signal) => {
-      await this.#parts.clock.sleep(limits.logNodeMs, signal);
+      await this.#parts.clock.sleep(logNodeMs, signal);
       this.#awaited.delete(nodeId);
       if (!this.#parts.isListening(nodeId)) this.#giveUp(nodeId);
     });
@@ -193,7 +197,7 @@ export class LogReader implements LogSink {
     this.#isFilling = true;
     for (const taskId of this.#waiting) {
       const task = this.#parts.view().task(taskId);
-      if (task !== undefined && this.#reads.size >= limits.logReads) {
+      if (task !== undefined && this.#reads.size >= maxLogReads) {
         this.#tellOfLimit(task);
         break;
       }
@@ -231,7 +235,7 @@ export class LogReader implements LogSink {
   #tellOfLimit({ id: taskId, serviceId, nodeId }: TaskRow): void {
     if (!this.#options.follow || this.#hasToldOfLimit) return;
     this.#hasToldOfLimit = true;
-    const reason = `no more than ${limits.logReads} tasks are followed at once`;
+    const reason = `no more than ${maxLogReads} tasks are followed at once`;
     this.#notice({ kind: 'taskMissing', serviceId, taskId, nodeId, reason });
   }
 

@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogVerdict, newPublishLogsRequest } from '../../proto/gen/logs.ts';
 import type { LogRead, PublishLogsRequest } from '../../proto/gen/logs.ts';
@@ -12,6 +11,7 @@ import { LineQueue } from './line-queue.ts';
 import type { LineBatch } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
+import { maxLogReads } from './limits.ts';
 
 export interface LogRelayParts {
   readonly clock: Clock;
@@ -112,7 +112,7 @@ export class LogRelay implements LogSink {
   }
 
   #start(readId: string, nodeId: NodeId, order: LogRead): void {
-    if (this.#reads.size >= limits.logReads)
+    if (this.#reads.size >= maxLogReads)
       throw new ShoalError('tooBusy', 'too many task logs are being read for one request');
     const read = new TaskRead({ id: this.#parts.newReadId(), serviceId: asId(''), nodeId, order });
     this.#reads.set(readId, read);

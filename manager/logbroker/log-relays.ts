@@ -1,9 +1,11 @@
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { LogBatch, OrderLogsRequest } from '../../proto/gen/managers.ts';
 import { LogRelay, type LogRelayParts } from './log-relay.ts';
+
+/** Log subscriptions that one manager relays for other managers. */
+export const maxLogRelays = 256;
 
 interface OpenRelay {
   readonly managerId: NodeId;
@@ -23,7 +25,7 @@ export class LogRelays {
 
   /** Opens a log relay for the `Managers.ReadLogs` RPC. @throws ShoalError `tooBusy` */
   async *read({ nodeId }: ServerCall['peer'], signal: AbortSignal): AsyncGenerator<LogBatch, void> {
-    if (this.#open.size >= limits.logRelays)
+    if (this.#open.size >= maxLogRelays)
       throw new ShoalError('tooBusy', 'too many logs are being read for other managers');
     const name = this.#parts.newReadId();
     const relay = new LogRelay(this.#parts);

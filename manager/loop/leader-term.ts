@@ -28,6 +28,12 @@ import { Retries } from './retries.ts';
 import { AdaptiveBudget } from './row-budget.ts';
 import { stampIds } from './stamp.ts';
 import { WorkQueue, type WorkItem } from './work-queue.ts';
+import { loopRetryMs, loopRetryMsMax, loopSliceMs } from './limits.ts';
+
+/** Uncommitted change sets of the control loop. At this limit the loop stops deciding. */
+const maxLoopSetsInFlight = 256;
+/** Pause between the parts of a full resync of a large store. */
+const loopResyncRestMs = 100;
 
 /**
  * Decisions and proposals after which the control loop yields even if no time has passed, as on a
@@ -123,7 +129,7 @@ export class LeaderTerm {
         this.#ports.log.at('debug', 'controllers are waiting for a read barrier; retrying', {
           error,
         });
-        await this.#ports.clock.sleep(limits.loopRetryMsMax, signal);
+        await this.#ports.clock.sleep(loopRetryMsMax, signal);
       }
     }
   }
@@ -197,7 +203,7 @@ export class LeaderTerm {
   async #step(signal: AbortSignal): Promise<void> {
     this.#queue.wakeDue(this.#ports.clock.nowMs());
     this.#refill();
-    const item = this.#inFlight < limits.loopSetsInFlight ? this.#queue.take() : undefined;
+    const item = this.#inFlight < maxLoopSetsInFlight ? this.#queue.take() : undefined;
     if (item === undefined && this.#isPassing) {
       if (this.#isSliceOver()) await this.#yield(signal);
       return;
@@ -234,7 +240,7 @@ export class LeaderTerm {
   }
 
   get #isTimeOver(): boolean {
-    return this.#ports.clock.nowMs() - this.#sliceStartMs >= limits.loopSliceMs;
+    return this.#ports.clock.nowMs() - this.#sliceStartMs >= loopSliceMs;
   }
 
   /** True if a resync is in progress and is neither resting nor paused by a long work queue. */
@@ -248,7 +254,7 @@ export class LeaderTerm {
    * flight, their outcomes wake the loop instead.
    */
   get #passAtMs(): number {
-    const isWaiting = this.#inFlight >= limits.loopSetsInFlight;
+    const isWaiting = this.#inFlight >= maxLoopSetsInFlight;
     return isWaiting ? this.#resyncAtMs : (this.#resync?.restsUntilMs ?? this.#resyncAtMs);
   }
 
@@ -257,7 +263,7 @@ export class LeaderTerm {
     const nowMs = this.#ports.clock.nowMs();
     if (this.#resync === undefined) {
       if (nowMs < this.#resyncAtMs) return;
-      this.#beginPass(limits.loopResyncRestMs);
+      this.#beginPass(loopResyncRestMs);
       this.#retries.clearAll();
     }
     this.#resyncAtMs = nowMs + limits.loopResyncMs;
@@ -353,7 +359,7 @@ export class LeaderTerm {
     let outcome = await proposer.submit(request, signal);
     while (outcome.kind === 'unknown') {
       metrics.settled(actorName(request.actor), 'unknown');
-      await clock.sleep(limits.loopRetryMs, signal);
+      await clock.sleep(loopRetryMs, signal);
       await this.#catchUp(signal);
       outcome = await proposer.submit(request, signal);
     }

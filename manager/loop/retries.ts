@@ -1,8 +1,8 @@
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
+import { loopRetryMs, loopRetryMsMax } from './limits.ts';
 
-const retryBackoff = { firstMs: limits.loopRetryMs, maxMs: limits.loopRetryMsMax };
+const retryBackoff = { firstMs: loopRetryMs, maxMs: loopRetryMsMax };
 
 /** Per-key backoff for deciders whose change sets are refused repeatedly. */
 export class Retries {

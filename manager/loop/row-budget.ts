@@ -1,5 +1,9 @@
-import { limits } from '../../common/pure/limits.ts';
 import type { Budget } from '../store/decider.ts';
+import { loopSliceMs } from './limits.ts';
+
+/** Smallest and largest number of rows that one decision may process. */
+const loopBudgetRowsMin = 256;
+const loopBudgetRowsMax = 65_536;
 
 /** Limits the number of store rows that one decision may examine. */
 export class RowBudget implements Budget {
@@ -37,7 +41,7 @@ export class AdaptiveBudget {
 
   /** @param fixedRows a constant budget, for deterministic runs; undefined to adapt. */
   constructor(fixedRows: number | undefined) {
-    this.#rows = fixedRows ?? limits.loopBudgetRowsMin * 16;
+    this.#rows = fixedRows ?? loopBudgetRowsMin * 16;
     this.#isFixed = fixedRows !== undefined;
   }
 
@@ -48,10 +52,10 @@ export class AdaptiveBudget {
   /** Adjusts the row budget after a decision that took `tookMs`. */
   learn(budget: RowBudget, tookMs: number): void {
     if (this.#isFixed) return;
-    if (tookMs > limits.loopSliceMs) {
-      this.#rows = Math.max(limits.loopBudgetRowsMin, this.#rows >> 1);
-    } else if (budget.isUsedUp && tookMs < limits.loopSliceMs / 2) {
-      this.#rows = Math.min(limits.loopBudgetRowsMax, this.#rows * 2);
+    if (tookMs > loopSliceMs) {
+      this.#rows = Math.max(loopBudgetRowsMin, this.#rows >> 1);
+    } else if (budget.isUsedUp && tookMs < loopSliceMs / 2) {
+      this.#rows = Math.min(loopBudgetRowsMax, this.#rows * 2);
     }
   }
 }

@@ -1,10 +1,17 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError, type ErrorFields } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { StateCheck } from '../../proto/gen/changeset.ts';
 import { agrees } from '../store/state-checks.ts';
+
+/** State checksums that a manager keeps for itself and for each peer, to compare them. */
+const stateChecksKept = 16;
+/**
+ * How long a manager whose state checksum differs from the leader's waits for the other managers'
+ * checksums.
+ */
+const stateVotesMs = 10_000;
 
 const remedy =
   'on another manager demote this node and promote it again to copy their state (if they have no quorum without it, run init with --force-new-cluster on one of them instead)';
@@ -25,7 +32,7 @@ export interface ConsistencyCheckParts {
  *
  * At each check in the log, all managers exchange their state checksums. A manager that disagrees
  * with the majority is wrong, even the leader. Without a majority (two managers, or too few
- * respond), the leader wins after `limits.stateVotesMs`, because clients were served from its
+ * respond), the leader wins after `stateVotesMs`, because clients were served from its
  * state. A live manager must still report a different checksum: the log alone is not enough, since
  * it is replayed at each start and may hold checks from a leader that had itself diverged.
  */
@@ -49,7 +56,7 @@ export class ConsistencyCheck {
    * index.
    */
   applied(own: StateCheck, leader: StateCheck): void {
-    this.#own = [...this.#own, own].slice(-limits.stateChecksKept);
+    this.#own = [...this.#own, own].slice(-stateChecksKept);
     for (const stream of this.#streams) stream.notify();
     this.#judge(own);
     if (!agrees(own, leader) && own.index > this.#sharedIndex) this.#doubt(own.index);
@@ -60,7 +67,7 @@ export class ConsistencyCheck {
     try {
       for await (const check of checks) {
         const told = this.#told.get(managerId) ?? [];
-        this.#told.set(managerId, [...told, check].slice(-limits.stateChecksKept));
+        this.#told.set(managerId, [...told, check].slice(-stateChecksKept));
         const own = this.#own.find(({ index }) => index === check.index);
         if (own !== undefined) this.#judge(own);
       }
@@ -114,7 +121,7 @@ export class ConsistencyCheck {
     const { spawn, clock, log } = this.#parts;
     log.at('error', "the state of this manager differs from the leader's", { index });
     spawn('states that differ', async (signal) => {
-      await clock.sleep(limits.stateVotesMs, signal);
+      await clock.sleep(stateVotesMs, signal);
       this.#isInDoubt = false;
       if (this.#sharedIndex >= index || !this.#isContradicted()) return;
       this.#fail("the state of this manager differs from the leader's", index);

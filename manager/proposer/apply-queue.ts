@@ -5,6 +5,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { CommittedEntry, FromConsensus } from '../consensus/port.ts';
 import { SnapshotInstaller } from '../store/snapshot-installer.ts';
 import type { ApplyResult, SetResult, Store } from '../store/store.ts';
+import { maxApplyTurnBytes } from './limits.ts';
 
 type SnapshotChunk = Extract<FromConsensus, { kind: 'snapshotChunk' }>;
 
@@ -79,7 +80,7 @@ export class ApplyQueue {
         done += work.entry.data.length;
       } else {
         isReplaced = this.#install(work.chunk, isOver) || isReplaced;
-        done += limits.applyTurnBytes;
+        done += maxApplyTurnBytes;
       }
       if (done >= bytes || isOver()) break;
     }

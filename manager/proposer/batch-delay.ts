@@ -1,5 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { limits } from '../../common/pure/limits.ts';
+
+/** Maximum batching delay: how long a change set waits for others to share its Raft entry. */
+export const proposerGatherMs = 10;
 
 export interface BatchDelayParts {
   readonly clock: Clock;
@@ -32,11 +34,11 @@ export class BatchDelay {
 
   /**
    * Starts a delay after a batch of `sets` change sets completed in `tookMs`. The delay lasts at
-   * most that long, capped by `limits.proposerGatherMs`.
+   * most that long, capped by `proposerGatherMs`.
    */
   begin(sets: number, tookMs: number): void {
     const { clock, spawn, factor, over } = this.#parts;
-    const waitMs = Math.min(tookMs, limits.proposerGatherMs);
+    const waitMs = Math.min(tookMs, proposerGatherMs);
     if (sets < busySets || waitMs <= 0) return;
     this.end();
     this.#wanted = sets * factor;

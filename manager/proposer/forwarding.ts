@@ -5,6 +5,12 @@ import { newSubmitRequest, SubmitResult, type SubmitResponse } from '../../proto
 import { BatchDelay } from './batch-delay.ts';
 import type { Outbox, WaitingSet } from './outbox.ts';
 import type { DropReason, LeaderLink, SetOutcome } from './port.ts';
+import { maxProposerSets, proposerRetryMs } from './limits.ts';
+
+/** Full batches that a follower may have in flight to the leader. */
+export const maxProposerForwards = 8;
+/** Batches in flight to the leader before a follower holds back a partial batch to fill it up. */
+const proposerSharedForwards = 1;
 
 export interface ForwardingParts {
   readonly leader: LeaderLink;
@@ -52,7 +58,7 @@ const delayFactor = 1;
  * Cap on change sets that the leader has applied and this member has not: the maximum number of
  * pending sets, plus as many that have timed out.
  */
-const decidedMax = 2 * limits.proposerSets;
+const decidedMax = 2 * maxProposerSets;
 
 /**
  * Forwards change sets in batches to a remote leader.
@@ -103,9 +109,9 @@ export class Forwarding {
   }
 
   #batchesMax(): number {
-    const { proposerForwards, proposerSharedForwards, rpcMessageBytes } = limits;
+    const { rpcMessageBytes } = limits;
     return this.#parts.outbox.overflows(rpcMessageBytes)
-      ? proposerForwards
+      ? maxProposerForwards
       : proposerSharedForwards;
   }
 
@@ -153,7 +159,7 @@ export class Forwarding {
       if (signal.aborted) return;
       if (!isShoalError(error)) throw error;
     }
-    await clock.sleep(limits.proposerRetryMs, signal).catch(() => undefined);
+    await clock.sleep(proposerRetryMs, signal).catch(() => undefined);
   }
 
   /**

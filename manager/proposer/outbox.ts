@@ -2,6 +2,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { TransientMap } from '../../common/pure/transient-map.ts';
 import { Writer } from '../../proto/gen/wire.ts';
 import type { SetOutcome } from './port.ts';
+import { maxProposerSets } from './limits.ts';
 
 /** Protobuf tag of `Batch.sets`: field 1, length-delimited. */
 const setsTag = 10;
@@ -56,7 +57,7 @@ export class Outbox {
    * True if adding a change set of size `bytes` would exceed the limit on pending sets or bytes.
    */
   isFull(bytes: number): boolean {
-    return this.size >= limits.proposerSets || this.#bytes + bytes > limits.proposerBytes;
+    return this.size >= maxProposerSets || this.#bytes + bytes > limits.proposerBytes;
   }
 
   /** True if the queued change sets do not all fit in one batch of `bytesMax`. */

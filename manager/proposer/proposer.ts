@@ -32,6 +32,18 @@ import type {
 import { ApplyAcks } from './apply-acks.ts';
 import { storeMetrics, type StoreMetrics } from './store-metrics.ts';
 import { WallStamp } from './wall-stamp.ts';
+import { maxApplyTurnBytes, proposerRetryMs } from './limits.ts';
+
+/** Full Raft entries that may be proposed and not yet resolved. */
+export const maxProposerEntries = 64;
+/** Raft entries in flight before the proposer holds back a partial batch to fill it up. */
+const proposerSharedEntries = 1;
+/** Maximum delay before the main thread reports its applied index to the consensus thread. */
+export const proposerReceiptMs = 50;
+/** How long writes and reads wait for a leader. After this long without one they fail at once. */
+export const leaderlessMs = 10_000;
+/** How long the main thread applies entries before it yields. An entry is never split. */
+const applyTurnMs = 2;
 
 type ConsensusOutcome = Extract<FromConsensus, { kind: 'outcome' }>['outcome'];
 
@@ -118,7 +130,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   #isTurnPlanned = false;
   /**
    * True if an applied-index acknowledgement went to the consensus thread within the last
-   * `limits.proposerReceiptMs`.
+   * `proposerReceiptMs`.
    */
   #hasSentAck = false;
   /** Monotonic time at which the last log entry was proposed. */
@@ -344,10 +356,10 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return this.#leadership?.self === true;
   }
 
-  /** True when there has been no leader for `limits.leaderlessMs`, so requests should fail fast. */
+  /** True when there has been no leader for `leaderlessMs`, so requests should fail fast. */
   get #isLeaderless(): boolean {
     const sinceMs = this.#leaderlessMs;
-    return sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= limits.leaderlessMs;
+    return sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= leaderlessMs;
   }
 
   get #localTime(): LocalTime {
@@ -408,8 +420,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   }
 
   #entriesMax(): number {
-    const { proposerEntries, proposerSharedEntries, entryBytes } = limits;
-    return this.#outbox.overflows(entryBytes) ? proposerEntries : proposerSharedEntries;
+    const { entryBytes } = limits;
+    return this.#outbox.overflows(entryBytes) ? maxProposerEntries : proposerSharedEntries;
   }
 
   /**
@@ -483,7 +495,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
 
   /** Applies queued entries and snapshot chunks, up to the budget of this event-loop iteration. */
   #applyQueued(): void {
-    if (this.#applyQueue.isEmpty || this.#turnBytes >= limits.applyTurnBytes) return;
+    if (this.#applyQueue.isEmpty || this.#turnBytes >= maxApplyTurnBytes) return;
     try {
       this.#applyRound();
     } catch (error) {
@@ -491,22 +503,22 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     }
     // Small rounds may share one budget across event-loop iterations. Schedule a reset only when
     // half of it is used, or when work remains that no other event would resume.
-    const isHalfFull = this.#turnBytes >= limits.applyTurnBytes / 2;
+    const isHalfFull = this.#turnBytes >= maxApplyTurnBytes / 2;
     if (isHalfFull || !this.#applyQueue.isEmpty) this.#planTurn();
   }
 
   #applyRound(): void {
     const startMs = this.#clock.nowMs();
     const wasBehind = this.#isBehind;
-    const isOver = (): boolean => this.#clock.nowMs() - startMs >= limits.applyTurnMs;
-    const round = this.#applyQueue.round(limits.applyTurnBytes - this.#turnBytes, isOver);
+    const isOver = (): boolean => this.#clock.nowMs() - startMs >= applyTurnMs;
+    const round = this.#applyQueue.round(maxApplyTurnBytes - this.#turnBytes, isOver);
     const nowMs = this.#clock.nowMs();
     this.#storeMetrics.applied(round.entries, nowMs - startMs);
     const { index } = this.#store.applied;
     // A snapshot chunk uses the iteration's whole byte budget, as does a round that ran out of
     // time.
     const isWhole = round.entries === 0 || isOver();
-    this.#turnBytes += isWhole ? limits.applyTurnBytes : round.bytes;
+    this.#turnBytes += isWhole ? maxApplyTurnBytes : round.bytes;
     this.#stamp.follow(this.view.clusterMs, this.#localTime);
     this.#applyAcks.add(index, round);
     this.#sendAck();
@@ -541,7 +553,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     if (this.#hasSentAck) return;
     this.#hasSentAck = true;
     this.#spawn('receipts', async (signal) => {
-      do await this.#clock.sleep(limits.proposerReceiptMs, signal);
+      do await this.#clock.sleep(proposerReceiptMs, signal);
       while (this.#applyAcks.send());
       this.#hasSentAck = false;
     });
@@ -590,12 +602,12 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#outbox.settle(set.id, set.isInDoubt ? { kind: 'unknown' } : { kind: 'dropped', reason });
   }
 
-  /** Flushes the queue again after `limits.proposerRetryMs`. */
+  /** Flushes the queue again after `proposerRetryMs`. */
   #planRetry(): void {
     if (this.#isRetryPlanned) return;
     this.#isRetryPlanned = true;
     this.#spawn('retry', async (signal) => {
-      await this.#clock.sleep(limits.proposerRetryMs, signal);
+      await this.#clock.sleep(proposerRetryMs, signal);
       this.#isRetryPlanned = false;
       this.#flush();
     });

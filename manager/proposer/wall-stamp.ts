@@ -1,9 +1,11 @@
-import { limits } from '../../common/pure/limits.ts';
 import { ClusterTime, type LocalTime } from '../store/cluster-time.ts';
+
+/** How far a change set's timestamp may exceed cluster time plus the leader's elapsed time. */
+export const wallAheadMs = 5000;
 
 /**
  * Computes the timestamp that the leader puts on change sets. It is the leader's wall clock,
- * clamped between cluster time (extrapolated with the monotonic clock) and `limits.wallAheadMs`
+ * clamped between cluster time (extrapolated with the monotonic clock) and `wallAheadMs`
  * beyond that. So a clock that is set back does not stop cluster time. A clock that jumps ahead, as
  * after a suspend, advances cluster time one step per applied set.
  *
@@ -37,7 +39,7 @@ export class WallStamp {
   /** Returns the timestamp for a change set, in whole milliseconds. */
   at(local: LocalTime): number {
     const clusterMs = this.#time?.at(this.#storeMs, local) ?? 0;
-    const latestMs = this.#isFree ? Infinity : clusterMs + limits.wallAheadMs;
+    const latestMs = this.#isFree ? Infinity : clusterMs + wallAheadMs;
     const wholeMs = Math.max(clusterMs, Math.floor(Math.min(local.wallMs, latestMs)));
     this.#firstMs ??= wholeMs;
     return wholeMs;

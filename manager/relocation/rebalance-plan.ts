@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import { newPlannedMove, type PlannedMove } from '../../proto/gen/objects.ts';
 import { isRebalancing, whyNeverMoved, whyUnsettled } from '../orchestrator/rebalance/movable.ts';
 import type { SpreadPlanner } from '../orchestrator/rebalance/rebalance.ts';
@@ -6,6 +5,9 @@ import { NodeIndex } from '../scheduler/node-index.ts';
 import { PlannedNodes, ServiceSpread, type SpreadMove } from '../scheduler/service-spread.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+
+/** Moves in one rebalance. The plans of all its services must fit one change set. */
+const maxRebalanceMoves = 400;
 
 export interface RebalancePlan {
   /** The moves of each service that has any. */
@@ -92,7 +94,7 @@ class Moves {
   }
 
   get isFull(): boolean {
-    return this.#count >= limits.rebalanceMoves;
+    return this.#count >= maxRebalanceMoves;
   }
 }
 

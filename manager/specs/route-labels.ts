@@ -5,8 +5,12 @@ import {
   labelWord,
   RouteLabel,
 } from '../../common/pure/labels.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { newHttpRoute, RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+
+/** Host names of one HTTP route. Let's Encrypt puts no more into one certificate. */
+const maxRouteHosts = 100;
+/** Length of an HTTP route's path prefix. */
+const maxRoutePathChars = 256;
 
 type Labels = ReadonlyMap<string, string>;
 
@@ -60,8 +64,8 @@ function parseHosts(value: string): string[] {
   const names = value.split(/[\s,]+/).filter((name) => name !== '');
   if (names.length === 0) refuse(RouteLabel.host, value);
   const hosts = [...new Set(names.map(parseHost))];
-  if (hosts.length > limits.routeHosts)
-    refuse(RouteLabel.host, value, `must have at most ${limits.routeHosts} host names`);
+  if (hosts.length > maxRouteHosts)
+    refuse(RouteLabel.host, value, `must have at most ${maxRouteHosts} host names`);
   return hosts;
 }
 
@@ -88,8 +92,8 @@ function parsePath(labels: Labels): string {
   const value = labels.get(RouteLabel.path) ?? '';
   const path = value.trim().replace(/\/$/, '');
   if (path === '') return '/';
-  if (path.length > limits.routePathChars)
-    refuse(RouteLabel.path, value, `must have at most ${limits.routePathChars} characters`);
+  if (path.length > maxRoutePathChars)
+    refuse(RouteLabel.path, value, `must have at most ${maxRoutePathChars} characters`);
   const [first, ...segments] = path.split('/');
   if (first !== '' || !segments.every((part) => pathSegment.test(part) && !/^\.\.?$/.test(part))) {
     refuse(

@@ -1,8 +1,10 @@
 import type { ChangeSet, TimelineLine } from '../../proto/gen/changeset.ts';
 import { facetName, Table, tableName } from '../../proto/gen/objects.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { Effect, RowChange } from './changes.ts';
 import type { Refusal } from './refusal.ts';
+
+/** Changes that one timeline record lists. */
+const maxTimelineChanges = 8;
 
 /** The outcome of applying a change set: done or refused. It is the same on every manager. */
 export type RecordedOutcome =
@@ -37,9 +39,9 @@ function lineOf(
 }
 
 function changesOf({ rows }: Effect): readonly string[] {
-  const more = rows.length - limits.timelineChanges;
+  const more = rows.length - maxTimelineChanges;
   if (more <= 0) return rows.map(describe);
-  return [...rows.slice(0, limits.timelineChanges).map(describe), `and ${more} more`];
+  return [...rows.slice(0, maxTimelineChanges).map(describe), `and ${more} more`];
 }
 
 /**

@@ -1,9 +1,11 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import { invariant } from '../../common/pure/invariant.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { contentChecksum, mix, numberSum, textSum } from './checksum.ts';
 import type { SpecRevisionRow } from './rows.ts';
 import { Table } from './table.ts';
+
+/** Newest spec revisions of a service that are kept even if no task runs them. */
+export const maxSpecRevisions = 10;
 
 interface Kept {
   readonly row: SpecRevisionRow;
@@ -16,7 +18,7 @@ interface Kept {
 }
 
 /**
- * Stores each service's spec revisions once. It retains the newest `limits.specRevisions`
+ * Stores each service's spec revisions once. It retains the newest `maxSpecRevisions`
  * (including the current and previous one) and any that tasks reference. For a deleted service it
  * retains only the latter.
  */
@@ -71,7 +73,7 @@ export class SpecRevisions {
 
   /** Drops the service's revisions that are neither recent nor referenced by a task. */
   prune(id: ServiceId): void {
-    let spared = this.#isThere(id) ? limits.specRevisions : 0;
+    let spared = this.#isThere(id) ? maxSpecRevisions : 0;
     const left: Kept[] = [];
     for (let kept = this.#newest.get(id); kept !== undefined; kept = kept.older) {
       spared -= 1;

@@ -1,5 +1,8 @@
 import { limits } from '../../common/pure/limits.ts';
 
+/** Task addresses (about 135 bytes each) after which a decider starts another change set. */
+const maxDeciderChunkAddresses = 1000;
+
 /**
  * Splits tasks into chunks that each fit one change set. Every address adds a claim to the set, so
  * tasks on many networks make smaller chunks.
@@ -13,7 +16,7 @@ export function* taskChunks<Task>(
   for (const task of tasks) {
     chunk.push(task);
     addresses += addressesOf(task).length;
-    if (chunk.length < limits.deciderChunkOps && addresses < limits.deciderChunkAddresses) continue;
+    if (chunk.length < limits.deciderChunkOps && addresses < maxDeciderChunkAddresses) continue;
     yield chunk;
     chunk = [];
     addresses = 0;

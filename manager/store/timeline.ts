@@ -1,5 +1,9 @@
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
-import { limits } from '../../common/pure/limits.ts';
+
+/** Change sets in the timeline. The timeline also deduplicates retried change sets. */
+export const maxTimelineSets = 10_000;
+/** Characters of text in the timeline, including a fixed overhead per record. */
+const maxTimelineBytes = 4_194_304;
 
 /** Fixed size charged per timeline line, in addition to its strings. */
 const lineAllowance = 64;
@@ -8,7 +12,7 @@ const lineAllowance = 64;
  * The history of recent change sets, oldest first. It serves as an audit log and holds the outcomes
  * that deduplicate retries.
  *
- * It is bounded by `limits.timelineSets` and `limits.timelineBytes`. Eviction is part of the
+ * It is bounded by `maxTimelineSets` and `maxTimelineBytes`. Eviction is part of the
  * replicated state, so sizes are counted in characters, which is deterministic.
  */
 export class Timeline {
@@ -38,7 +42,7 @@ export class Timeline {
     this.#lines.push(line);
     this.#bySet.set(line.setId, line);
     this.#weight += weightOf(line);
-    while (this.size > limits.timelineSets || this.#weight > limits.timelineBytes) this.#drop();
+    while (this.size > maxTimelineSets || this.#weight > maxTimelineBytes) this.#drop();
   }
 
   /** All lines, oldest first, as they are now. */

@@ -2,6 +2,9 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { StoreEvent } from './events.ts';
 
+/** Watchers of one store. */
+export const maxWatchers = 4096;
+
 /**
  * The result of `Watcher.take`. `events` holds the changes since the last take, in order and in
  * whole revisions. `resync` means the watcher fell too far behind and must list again; later takes
@@ -50,7 +53,7 @@ export class WatchHub {
    * @throws ShoalError `limitExceeded` when there are too many watchers
    */
   watch(fromRevision: number | undefined, wake: () => void): Watcher {
-    if (this.#watchers.size >= limits.watchers) {
+    if (this.#watchers.size >= maxWatchers) {
       throw new ShoalError('limitExceeded', 'too many watchers');
     }
     const watcher = new HubWatcher(this, this.#placeAfter(fromRevision), wake);

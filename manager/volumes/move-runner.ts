@@ -5,7 +5,6 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { MoveHandler } from '../../common/run/streams/move-channel.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { newMoveEndRequest } from '../../proto/gen/moves.ts';
@@ -17,6 +16,10 @@ import type { ProposerPort } from '../proposer/port.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from './operation.ts';
+
+/** How long a move retries while a node or a stream is down, and how many such outages it survives. */
+const moveOutageMs = 60_000;
+const maxMoveOutages = 10;
 
 const retryMs = 1000;
 const livePassesMax = 3;
@@ -48,9 +51,9 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
         if (signal.aborted || !isTransient(error)) throw error;
         if (outages === 0 || attempt.hasConnected) {
           outages += 1;
-          giveUpMs = clock.nowMs() + limits.moveOutageMs;
+          giveUpMs = clock.nowMs() + moveOutageMs;
         }
-        if (outages > limits.moveOutages || clock.nowMs() >= giveUpMs) throw error;
+        if (outages > maxMoveOutages || clock.nowMs() >= giveUpMs) throw error;
         log.at('info', 'a volume move was interrupted; retrying', { error });
       }
     }

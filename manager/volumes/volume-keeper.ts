@@ -35,6 +35,9 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import { LeaderWriter } from './leader-writer.ts';
 import type { OperationRunners } from './operation.ts';
 
+/** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
+const maxVolumeOperations = 4;
+
 /** How often copies whose marking failed are tried again. */
 const markRetryMs = 10_000;
 
@@ -102,7 +105,7 @@ export class VolumeKeeper {
     // An earlier leader has stopped the tasks for these, so they must not wait for others.
     const urgent = new Set(rows.filter(stopsTasks).map((row) => row.operation?.id));
     for (const id of active) {
-      const isFull = this.#running.size >= limits.volumeOperations;
+      const isFull = this.#running.size >= maxVolumeOperations;
       if (this.#running.has(id) || (isFull && !urgent.has(id))) continue;
       const cancel = new AbortController();
       this.#running.set(id, cancel);

@@ -4,7 +4,6 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { protectedRange, type HostNetworkLike } from '../../common/pure/host-networks.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
 import type { Identity } from '../roles/identity.ts';
 import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/ipv4.ts';
@@ -15,6 +14,9 @@ import {
   firstFreeSubnet,
   spansOf,
 } from '../../common/pure/subnet-search.ts';
+
+/** Address pools from which a cluster allocates network subnets. */
+export const maxAddressPools = 256;
 
 /** The host's network interfaces, as `os.networkInterfaces` returns them. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
@@ -351,10 +353,10 @@ export function chooseIngressSubnet(
 ): string {
   if (pools.length > 0 && prefix > subnetPrefixMax)
     throw invalid('SubnetSize', `subnet size is out of range: ${String(prefix)}`);
-  if (pools.length > limits.addressPools)
+  if (pools.length > maxAddressPools)
     throw invalid(
       'DefaultAddrPool',
-      `more than ${String(limits.addressPools)} default address pools: give fewer and larger ones`,
+      `more than ${String(maxAddressPools)} default address pools: give fewer and larger ones`,
     );
   const mine = hostNetworks.flatMap((hostNetwork) => protectedRange(hostNetwork) ?? []);
   // Validate every pool, not just the one used here: the cluster stores them all.

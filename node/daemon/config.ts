@@ -4,10 +4,10 @@ import { isAbsolute, resolve } from 'node:path';
 
 import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
 import type { NatsSettings } from '../../manager/events/nats/settings.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';
+import { maxJoinRemotes } from './limits.ts';
 
 /** Exit code of a daemon that was started with flags or variables it cannot use. */
 export const configErrorExitCode = 2;
@@ -350,11 +350,11 @@ function parseAdvertise({ text, name }: Given): string {
 function parseManagers({ text, name }: Given): readonly string[] {
   const places = text === '' ? [] : text.split(',').map((place) => place.trim());
   const wrong = places.find((place) => !isNodePlace(place));
-  if (wrong === undefined && places.length <= limits.joinRemotes) return Object.freeze(places);
+  if (wrong === undefined && places.length <= maxJoinRemotes) return Object.freeze(places);
   throw refusal(
     name,
     wrong === undefined
-      ? `${name} names too many managers; give up to ${String(limits.joinRemotes)}`
+      ? `${name} names too many managers; give up to ${String(maxJoinRemotes)}`
       : `${name} "${wrong}" is not an address with a port; give those of managers, such as 10.0.0.1:2377,10.0.0.2:2377`,
   );
 }

@@ -2,13 +2,15 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import {
   type DiskSpace,
   shortageText,
   stepDiskSpace,
   unknownSpace,
 } from '../lifecycle/disk-space.ts';
+
+/** Interval at which free disk space is checked. */
+const diskLookMs = 2000;
 
 interface DiskWatchParts {
   readonly disk: Disk;
@@ -50,7 +52,7 @@ export class DiskWatch {
   /** Polls the free space periodically. @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(limits.diskLookMs, signal);
+      await this.#parts.clock.sleep(diskLookMs, signal);
       await this.poll();
     }
   }

@@ -2,12 +2,19 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { Clock } from '../../common/ports/clock.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { HostNetwork, NodeDescription } from '../../proto/gen/objects.ts';
 import type { HostNetworks } from '../../worker/network/subnet-guard.ts';
 import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { addressOf, interfaceWithin, readHostPort, type Interfaces } from './addresses.ts';
 import { readHostNetworks } from './host-networks.ts';
+
+/**
+ * Host routes, addresses and resolvers that a node reports. It checks its own bridges against all
+ * of them.
+ */
+const maxHostNetworks = 256;
+/** Interval at which a node polls its host's routes, addresses and resolvers. */
+const hostNetworksPollMs = 10_000;
 
 /** The host's network information that a node reports to the managers. */
 export type HostDescription = Pick<NodeDescription, 'dataPathAddress' | 'hostNetworks'>;
@@ -50,7 +57,7 @@ export class HostWatch implements HostNetworks {
    */
   async run(changed: () => void, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(limits.hostNetworksPollMs, signal);
+      await this.#parts.clock.sleep(hostNetworksPollMs, signal);
       if (!isDeepStrictEqual(this.#current(), this.#described)) changed();
     }
   }
@@ -61,7 +68,7 @@ export class HostWatch implements HostNetworks {
     const address = addressOf(dataPath || readHostPort(advertiseAddress).host, interfaces) ?? '';
     return {
       dataPathAddress: parseIpv4(address) === undefined ? '' : address,
-      hostNetworks: this.read().slice(0, limits.hostNetworks),
+      hostNetworks: this.read().slice(0, maxHostNetworks),
     };
   }
 }

@@ -36,6 +36,7 @@ import {
 import type { HostPort, Interfaces } from './addresses.ts';
 import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-fault.ts';
 import type { ClusterNets } from './cluster-net.ts';
+import { maxJoinRemotes } from './limits.ts';
 
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 
@@ -70,10 +71,10 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
   checkDataPath(request.dataPathAddress, 0, interfaces);
   if (request.remoteAddresses.length === 0)
     throw invalid('RemoteAddrs', 'at least 1 RemoteAddr is required to join');
-  if (request.remoteAddresses.length > limits.joinRemotes) {
+  if (request.remoteAddresses.length > maxJoinRemotes) {
     throw invalid(
       'RemoteAddrs',
-      `too many remote addresses: give up to ${String(limits.joinRemotes)}; any one manager of the swarm is enough`,
+      `too many remote addresses: give up to ${String(maxJoinRemotes)}; any one manager of the swarm is enough`,
     );
   }
   // A pasted token may have spaces, a carriage return or a line break in it.

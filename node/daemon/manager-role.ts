@@ -5,7 +5,6 @@ import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { MemoryRpcServer } from '../../common/run/rpc/memory-channel.ts';
@@ -21,6 +20,9 @@ import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
 import { bindAddress, consensusHostPort, hostPortText, readHostPort } from './addresses.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
+
+/** How long a leader that shuts down waits for the leadership transfer. */
+export const leaderHandOverMs = 2000;
 
 export interface ManagerRoleParts extends ManagerLaunch {
   readonly net: ClusterNet;
@@ -135,7 +137,7 @@ export class ManagerRole implements LocalManager {
     if (!this.#isServing) return;
     const { signal } = this.#starting;
     const { clock } = this.#parts;
-    const durationMs = limits.leaderHandOverMs;
+    const durationMs = leaderHandOverMs;
     await withDeadline({ clock, durationMs, signal }, (inner) => this.#manager.handOver(inner));
   }
 

@@ -11,7 +11,6 @@ import type {
   SwarmState,
 } from '../../common/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
@@ -39,6 +38,9 @@ import { requireManagerPorts } from './ports-check.ts';
 import { planRestore, writeRestoredLog } from './restoring.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
+
+/** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
+const joinWaitMs = 20_000;
 
 /**
  * How long the proxy may drain open connections when the node leaves the swarm, in milliseconds.
@@ -229,9 +231,9 @@ export class Node implements NodeControl, AsyncDisposable {
     if (refusal !== undefined) throw refusal;
     await requireManagerPorts(plan.listen);
     const { clock } = this.#parts;
-    const untilMs = clock.nowMs() + limits.joinWaitMs;
+    const untilMs = clock.nowMs() + joinWaitMs;
     this.#step({ kind: 'joinRequested' });
-    const deadline = { clock, durationMs: limits.joinWaitMs, signal: context.signal };
+    const deadline = { clock, durationMs: joinWaitMs, signal: context.signal };
     await this.#enrol(() => withDeadline(deadline, (inner) => enrol(this.#parts, plan, inner)));
     this.#step({ kind: 'enrolled' });
     this.#resuming = this.#resume();

@@ -13,6 +13,14 @@ import type { AddressTracker } from '../roles/port.ts';
 import { currentPlace, hostPortText, isLost, readHostPort } from './addresses.ts';
 import type { Interfaces } from './addresses.ts';
 
+/** Interval at which a node checks whether its own address has changed. */
+export const addressLookMs = 2000;
+/**
+ * How long a node waits to learn the address that the cluster has for it before it reports its
+ * own.
+ */
+export const addressHearMs = 5000;
+
 export interface OwnAddressParts {
   readonly identity: PersistedIdentity;
   /** The daemon's `--advertise-addr`; empty if not given. */
@@ -85,7 +93,7 @@ export class OwnAddress implements AddressTracker {
     for (;;) {
       // A node with a session learns the cluster's record from it, and rarely has a change to
       // report.
-      const waitMs = this.#recorded === undefined ? limits.addressHearMs : limits.addressLookMs;
+      const waitMs = this.#recorded === undefined ? addressHearMs : addressLookMs;
       await clock.sleep(waitMs, signal);
       await this.poll();
       if (!this.#isKnown) await this.#report(signal);

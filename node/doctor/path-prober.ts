@@ -3,13 +3,17 @@ import type { Commands } from '../../common/ports/commands.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { ProbeArrival, SendProbesRequest } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { wireMtu } from '../../worker/dataplane/kernel/node-plan.ts';
 import type { UdpHost } from './port.ts';
 import { probePayloads, readArrivals, recordingLines } from './probe-format.ts';
+
+/** How long a node records the probes of one `shoal doctor` run. */
+const doctorRecordingMs = 10_000;
+/** Concurrent `shoal doctor` recordings on one node. */
+const maxDoctorRecordings = 8;
 
 /** Every probe is sent this often, so that a lost packet is not taken for a closed path. */
 const rounds = 3;
@@ -62,7 +66,7 @@ export class PathProber implements AsyncDisposable {
    * `tooBusy`
    */
   async record(token: number): Promise<void> {
-    if (this.#recordings.size >= limits.doctorRecordings || this.#recordings.has(token))
+    if (this.#recordings.size >= maxDoctorRecordings || this.#recordings.has(token))
       throw new ShoalError('tooBusy', 'too many runs of shoal doctor are in progress');
     const stop = new AbortController();
     // Creating the nftables table is not cancellable, so that it cannot finish after the cleanup.
@@ -119,7 +123,7 @@ export class PathProber implements AsyncDisposable {
   async #keep(token: number, created: Promise<void>, ended: AbortSignal): Promise<void> {
     const [{ status }] = await Promise.allSettled([created]);
     if (status === 'fulfilled') {
-      await this.#parts.clock.sleep(limits.doctorRecordingMs, ended).catch(() => undefined);
+      await this.#parts.clock.sleep(doctorRecordingMs, ended).catch(() => undefined);
       await this.#remove(token);
     }
     this.#recordings.delete(token);

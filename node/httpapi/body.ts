@@ -1,9 +1,9 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { type JsonValue, parseUntrustedJson } from '../../proto/http/json.ts';
 import type { Call } from './call.ts';
 import type { Headers } from './http.ts';
+import { maxApiBodyBytes } from './limits.ts';
 
 const jsonType = 'application/json';
 // Each decoder drops a leading byte order mark.
@@ -42,15 +42,15 @@ function textOf(bytes: Uint8Array): string {
 
 /** All bytes of a request's body. @throws ShoalError `limitExceeded {field: body}`; the context's reason when its signal aborts first. */
 export async function readBody({ request, context }: Call): Promise<Uint8Array> {
-  if (Number(request.headers.get('content-length') ?? 0) > limits.apiBodyBytes) throw tooLarge();
-  const bytes = await awaitSignal(request.body(limits.apiBodyBytes), context.signal);
+  if (Number(request.headers.get('content-length') ?? 0) > maxApiBodyBytes) throw tooLarge();
+  const bytes = await awaitSignal(request.body(maxApiBodyBytes), context.signal);
   if (bytes === undefined) throw tooLarge();
   return bytes;
 }
 
 function tooLarge(): ShoalError {
   return new ShoalError('limitExceeded', 'request body is too large', {
-    fields: { field: 'body', limit: limits.apiBodyBytes },
+    fields: { field: 'body', limit: maxApiBodyBytes },
   });
 }
 

@@ -1,5 +1,4 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 import type { Call } from './call.ts';
 import { type EngineAnswer, type EngineCalls, relayAnswer } from './engine-calls.ts';
@@ -7,6 +6,7 @@ import type { EngineResponse } from './engine-port.ts';
 import type { Response } from './http.ts';
 import type { Source } from './merge-streams.ts';
 import { wholeLines } from './whole-lines.ts';
+import { apiEngineMs } from './limits.ts';
 
 /** The time range of an `/events` request, in milliseconds since the Unix epoch. */
 export interface EventSpan {
@@ -66,7 +66,7 @@ async function askPast(
   until: string | undefined,
 ): Promise<EngineEvents> {
   const since = sinceMs === undefined ? undefined : textOf(call, 'since', sinceMs);
-  const past = await engine.ask(withSpan(call, since, until), limits.apiEngineMs);
+  const past = await engine.ask(withSpan(call, since, until), apiEngineMs);
   return past.status === 200 ? { past: linesOf(past) } : { refusal: relayAnswer(past) };
 }
 

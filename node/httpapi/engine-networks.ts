@@ -1,10 +1,10 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';
 import { isJsonObject, type JsonObject, type JsonValue } from '../../proto/http/json.ts';
 import type { Call } from './call.ts';
 import { decodeJson, type EngineCalls } from './engine-calls.ts';
+import { apiEngineMs } from './limits.ts';
 
 /** Reads the local engine's networks on behalf of one call. A "bridge" is the engine's network that implements a cluster network on this node. */
 export class EngineNetworks {
@@ -19,7 +19,7 @@ export class EngineNetworks {
   /** True when the engine has a network of exactly that name. @throws ShoalError `engineUnavailable`, `timeout` */
   async hasNamed(name: string): Promise<boolean> {
     const call = this.#get(`/networks/${encodeURIComponent(name)}`);
-    const answer = await this.#engine.ask(call, limits.apiEngineMs);
+    const answer = await this.#engine.ask(call, apiEngineMs);
     return answer.status === 200 && new JsonFields(decodeJson(answer)).text('Name') === name;
   }
 
@@ -49,7 +49,7 @@ export class EngineNetworks {
   }
 
   async #tryGet(path: string, query?: Record<string, string>): Promise<JsonValue> {
-    const answer = await this.#engine.tryJson(this.#get(path, query), limits.apiEngineMs);
+    const answer = await this.#engine.tryJson(this.#get(path, query), apiEngineMs);
     return 'value' in answer ? answer.value : null;
   }
 

@@ -1,8 +1,8 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { EngineHttp } from './engine-port.ts';
+import { apiEnginePingMs, apiEngineProbeMs } from './limits.ts';
 
 /**
  * The header by which clients choose a builder. Shoal relays the engine's value, because builds
@@ -39,7 +39,7 @@ export class EngineProbe {
     const nowMs = this.#clock.nowMs();
     const isKnown = this.#engine.apiVersion() !== undefined;
     if (isKnown && nowMs < this.#dueMs) return;
-    this.#dueMs = nowMs + limits.apiEngineProbeMs;
+    this.#dueMs = nowMs + apiEngineProbeMs;
     this.#underWay ??= this.#tryAsk();
     await this.#underWay;
   }
@@ -57,7 +57,7 @@ export class EngineProbe {
   async #ask(): Promise<void> {
     // Do not use a client's signal: other clients may be waiting for the same probe.
     const { signal } = new AbortController();
-    const deadline = { clock: this.#clock, durationMs: limits.apiEnginePingMs, signal };
+    const deadline = { clock: this.#clock, durationMs: apiEnginePingMs, signal };
     await withDeadline(deadline, async (inner) => {
       const request = { method: 'HEAD', path: '/_ping', headers: new Map(), body: undefined };
       const response = await this.#engine.request(request, inner);

@@ -1,6 +1,6 @@
 import { type ErrorCodeName, type ErrorFields, ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { NodeFacts } from '../../common/ports/node-control.ts';
+import { maxApiBodyBytes } from './limits.ts';
 
 /** An API error response: the HTTP status and Docker's error text. */
 export interface ErrorReply {
@@ -217,7 +217,7 @@ function leaveText({ managers, reachable }: ErrorFields): string {
 
 function limitReply({ message, fields: { field } }: ShoalError): ErrorReply {
   if (field !== 'body') return { status: 400, message };
-  return { status: 413, message: `request body is larger than ${limits.apiBodyBytes} bytes` };
+  return { status: 413, message: `request body is larger than ${maxApiBodyBytes} bytes` };
 }
 
 function notManagerText({ swarmState, controlAvailable, error }: Situation): string {

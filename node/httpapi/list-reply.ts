@@ -1,14 +1,17 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { RowList } from '../../common/ports/cluster-api.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { Response } from './http.ts';
 import { encodeText, streamReply, textReply } from './reply.ts';
+import { maxApiListSliceRows } from './limits.ts';
+
+/** Slices of list responses encoded in one event-loop iteration, across all clients. */
+const maxApiListRenders = 4;
 
 /**
  * Writes list responses as JSON. A short list is sent whole. A long list is encoded in chunks, each
  * after the client has read the previous one.
  *
- * At most `limits.apiListRenders` chunks are encoded per event-loop iteration, across all clients.
+ * At most `maxApiListRenders` chunks are encoded per event-loop iteration, across all clients.
  * The other requests wait without buffering text.
  */
 export class ListReplies {
@@ -30,7 +33,7 @@ export class ListReplies {
     rows: RowList<Row>,
     render: (row: Row) => string,
     signal: AbortSignal,
-    sliceRows: number = limits.apiListSliceRows,
+    sliceRows: number = maxApiListSliceRows,
   ): Response {
     if (rows.length <= sliceRows)
       return textReply(200, `[${rows.map((row) => render(row)).join(',')}]`);
@@ -54,7 +57,7 @@ export class ListReplies {
 
   /** Waits for a free render permit, yields to the event loop, then calls `render`. */
   async #inTurn<Value>(signal: AbortSignal, render: () => Value): Promise<Value> {
-    while (this.#rendering >= limits.apiListRenders) {
+    while (this.#rendering >= maxApiListRenders) {
       await new Promise<void>((resolve) => {
         this.#waiting.push(resolve);
       });

@@ -12,6 +12,20 @@ import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';
+import { apiEngineAnswerMs, apiEnginePingMs } from './limits.ts';
+
+/**
+ * Timeout of a registry lookup if the image is known to come from that registry, or the registry
+ * is known to be slow.
+ */
+export const apiDistributionSlowMs = 15_000;
+/** How long a registry is skipped after it failed to respond. */
+export const registrySilentMs = 10_000;
+/** Registries whose responsiveness the daemon tracks. */
+const registriesKnown = 64;
+/** Pending lookups for one registry, and concurrent lookups on a responsive registry. */
+export const maxRegistryLookups = 256;
+export const maxRegistryLookupsAtOnce = 4;
 
 /** Text that no image name has, and that would turn the request's path into that of another image or route. */
 const changesPath = /[%?#\\]|(^|\/)\.\.?(\/|$)/;
@@ -46,7 +60,7 @@ interface Registry {
  * after, new lookups on that registry fail at once. Concurrent identical lookups share one result.
  *
  * A client waits `limits.apiDistributionMs`, so that an image that exists only locally is not held
- * up. If a response is likely, it waits `limits.apiDistributionSlowMs`: without the digest, an
+ * up. If a response is likely, it waits `apiDistributionSlowMs`: without the digest, an
  * update to a moved tag would change nothing.
  */
 export class RegistryLookups {
@@ -75,7 +89,7 @@ export class RegistryLookups {
     const origin = await this.#originOf(call, image);
     const registry = this.#registryOf(registryOf(image));
     const isExpected = origin === 'registry' || (origin === 'unknown' && registry.isSlow);
-    const waitMs = isExpected ? limits.apiDistributionSlowMs : limits.apiDistributionMs;
+    const waitMs = isExpected ? apiDistributionSlowMs : limits.apiDistributionMs;
     const key = keyOf(call);
     if (!registry.lookups.has(key) && this.#isSilent(registry, waitMs)) throw silent();
     const lookup = registry.lookups.get(key) ?? this.#begin(registry, key, call);
@@ -93,7 +107,7 @@ export class RegistryLookups {
     const path = `/images/${image.split('/').map(encodeURIComponent).join('/')}/json`;
     const request = { ...call.request, path, query: new URLSearchParams(), headers: new Map() };
     const minor = this.#engine.offeredMinor();
-    const answer = await this.#engine.tryJson({ ...call, minor, request }, limits.apiEnginePingMs);
+    const answer = await this.#engine.tryJson({ ...call, minor, request }, apiEnginePingMs);
     if (!('value' in answer) || !isJsonObject(answer.value)) return 'unknown';
     return isFromRegistry(image, sourcesOf(new JsonFields(answer.value), minor))
       ? 'registry'
@@ -103,15 +117,15 @@ export class RegistryLookups {
   #registryOf(name: string): Registry {
     const known = this.#registries.get(name);
     if (known !== undefined) return known;
-    if (this.#registries.size >= limits.registriesKnown) this.#forgetIdle();
-    if (this.#registries.size >= limits.registriesKnown) throw busy();
+    if (this.#registries.size >= registriesKnown) this.#forgetIdle();
+    if (this.#registries.size >= registriesKnown) throw busy();
     const registry = { lookups: new Map(), isQuick: false, isSlow: false, silentUntilMs: 0 };
     this.#registries.set(name, registry);
     return registry;
   }
 
   #begin(registry: Registry, key: string, call: Call): Lookup {
-    if (registry.lookups.size >= limits.registryLookups) throw busy();
+    if (registry.lookups.size >= maxRegistryLookups) throw busy();
     const outcome = Promise.withResolvers<EngineAnswer>();
     // Avoid an unhandled rejection if the lookup fails after all clients have left.
     outcome.promise.catch(() => undefined);
@@ -131,7 +145,7 @@ export class RegistryLookups {
 
   /** Starts queued lookups up to the registry's concurrency limit. */
   #goOn(registry: Registry): void {
-    const width = registry.isQuick ? limits.registryLookupsAtOnce : 1;
+    const width = registry.isQuick ? maxRegistryLookupsAtOnce : 1;
     const lookups = [...registry.lookups.values()];
     let running = lookups.filter(({ beganMs }) => beganMs !== undefined).length;
     for (const lookup of lookups) {
@@ -148,7 +162,7 @@ export class RegistryLookups {
     const { signal } = new AbortController();
     const call = { ...lookup.call, context: { ...lookup.call.context, signal } };
     try {
-      const answer = await this.#engine.ask(call, limits.apiEngineAnswerMs);
+      const answer = await this.#engine.ask(call, apiEngineAnswerMs);
       this.#note(registry, beganMs, answer.status < 500);
       lookup.outcome.resolve(answer);
     } catch (error) {
@@ -169,7 +183,7 @@ export class RegistryLookups {
     const isSlow = nowMs - beganMs >= limits.apiDistributionMs;
     registry.isQuick = hasAnswered && !isSlow;
     registry.isSlow = hasAnswered && isSlow;
-    if (!hasAnswered && isSlow) registry.silentUntilMs = nowMs + limits.registrySilentMs;
+    if (!hasAnswered && isSlow) registry.silentUntilMs = nowMs + registrySilentMs;
   }
 
   async #inTime(lookup: Lookup, waitMs: number, signal: AbortSignal): Promise<EngineAnswer> {

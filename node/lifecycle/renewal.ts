@@ -1,6 +1,24 @@
 import { certificateBackdateMs } from '../../common/pure/certificate-policy.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { CertificatePolicy } from '../../proto/gen/dispatcher.ts';
+
+/** Longest time between two checks of the certificate against the wall clock, which may jump. */
+export const certificateCheckMs = 60_000;
+/**
+ * Shortest time between scheduled renewals. With a wrong clock a new certificate may be due at
+ * once.
+ */
+const certificateRenewalGapMs = 300_000;
+/**
+ * Window over which nodes spread their renewals after the cluster's certificate policy changed.
+ */
+export const certificateSpreadMs = 2000;
+/**
+ * Shortest time between unscheduled renewals. The session's manager may lag behind the one that
+ * signs.
+ */
+export const certificateRepeatMs = 1000;
+/** How long a node is without a session before it checks whether it missed a root CA rotation. */
+export const certificateProbeMs = 3000;
 
 /** Certificates state their times in whole seconds. */
 const precisionMs = 1000;
@@ -48,33 +66,33 @@ export type RenewalStep =
 export function planRenewal(state: RenewalState): RenewalStep {
   const { wallMs, nowMs, notBeforeMs, notAfterMs, sessionLostAtMs } = state;
   if (wallMs < notBeforeMs || wallMs > notAfterMs) return { kind: 'reissue' };
-  const probeInMs = (sessionLostAtMs ?? Infinity) + limits.certificateProbeMs - nowMs;
+  const probeInMs = (sessionLostAtMs ?? Infinity) + certificateProbeMs - nowMs;
   const renewInMs = Math.min(scheduledInMs(state), policyInMs(state));
   // Probing comes first: without a session a renewal is unlikely to succeed, and under a retired
   // root CA it cannot.
   if (probeInMs <= 0) return { kind: 'probe' };
   if (renewInMs <= 0) return { kind: 'renew' };
-  return { kind: 'wait', durationMs: Math.min(probeInMs, renewInMs, limits.certificateCheckMs) };
+  return { kind: 'wait', durationMs: Math.min(probeInMs, renewInMs, certificateCheckMs) };
 }
 
 function scheduledInMs(state: RenewalState): number {
   const { wallMs, nowMs, notBeforeMs, policy, last, jitter } = state;
   const lifetimeMs = Math.min(lifetimeOf(state), policy?.validityMs ?? Infinity);
   const dueMs = notBeforeMs + certificateBackdateMs + lifetimeMs * (0.5 + 0.3 * jitter);
-  const gapMs = (last?.atMs ?? -Infinity) + limits.certificateRenewalGapMs - nowMs;
+  const gapMs = (last?.atMs ?? -Infinity) + certificateRenewalGapMs - nowMs;
   return Math.max(dueMs - wallMs, gapMs);
 }
 
 function policyInMs(state: RenewalState): number {
   const { nowMs, rootsPem, policy, policyChangedAtMs, last, jitter } = state;
   if (policy === undefined) return Infinity;
-  const gapMs = (last?.atMs ?? -Infinity) + limits.certificateRepeatMs - nowMs;
+  const gapMs = (last?.atMs ?? -Infinity) + certificateRepeatMs - nowMs;
   if (policy.rootsPem !== rootsPem) return gapMs;
   // Renew only once per requested lifetime: a manager of the first release issues 90 days whatever
   // the policy says.
   const isAsked = last?.validityMs === policy.validityMs;
   if (isAsked || Math.abs(lifetimeOf(state) - policy.validityMs) <= precisionMs) return Infinity;
-  return Math.max(gapMs, policyChangedAtMs + limits.certificateSpreadMs * jitter - nowMs);
+  return Math.max(gapMs, policyChangedAtMs + certificateSpreadMs * jitter - nowMs);
 }
 
 function lifetimeOf({ notBeforeMs, notAfterMs }: RenewalState): number {

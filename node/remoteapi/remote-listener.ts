@@ -13,6 +13,19 @@ import { type Admission, ApiServer, type ApiServerParts } from '../httpapi/adapt
 import { DashboardFiles } from './dashboard-files.ts';
 import { ServerCertificate, type ServerCertificateParts } from './server-certificate.ts';
 
+/** Open connections to `--api-addr`. */
+const maxRemoteConnections = 2048;
+/** Open connections to `--api-addr` from one client address. */
+const maxRemoteConnectionsPerAddress = 256;
+/** Size of a remote request's headers. */
+const maxRemoteHeadBytes = 131_072;
+/** Requests of one remote connection that may wait for their responses. One more closes the connection. */
+const maxRemotePipelined = 16;
+/** How long a connection may stay open without an authenticated request. */
+const remoteAnonymousMs = 30_000;
+/** Interval at which the tokens of open connections are checked again. */
+const remoteRecheckMs = 1000;
+
 export type RemoteListenerParts = ApiServerParts & AuthenticatorParts & ServerCertificateParts;
 
 /** A resumed session would show no client certificate. */
@@ -50,8 +63,8 @@ export class RemoteListener implements AsyncDisposable {
     this.#dashboard = new DashboardFiles(parts.log);
     this.#api = new ApiServer({
       ...parts,
-      headBytesMax: limits.remoteHeadBytes,
-      pipelinedMax: limits.remotePipelined,
+      headBytesMax: maxRemoteHeadBytes,
+      pipelinedMax: maxRemotePipelined,
       admit: (request) => this.#admit(request),
     });
     this.#tls = tls.createServer({
@@ -64,7 +77,7 @@ export class RemoteListener implements AsyncDisposable {
       this.#serve(socket);
     });
     this.#tls.on('tlsClientError', (_, socket) => socket.destroy());
-    this.#tcp.maxConnections = limits.remoteConnections;
+    this.#tcp.maxConnections = maxRemoteConnections;
     this.#tcp.on('connection', (socket) => void this.#accept(socket));
   }
 
@@ -86,7 +99,7 @@ export class RemoteListener implements AsyncDisposable {
   /** Closes the connections of tokens that were removed or have expired, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#parts.clock.sleep(limits.remoteRecheckMs, signal);
+      await this.#parts.clock.sleep(remoteRecheckMs, signal);
       const connections = [...this.#connections.values()];
       const inUse = new Map(connections.flatMap(({ credentials }) => [...credentials]));
       await Promise.all([...inUse].map(([id, used]) => this.#recheck(id, used, signal)));
@@ -110,14 +123,14 @@ export class RemoteListener implements AsyncDisposable {
     const address = socket.remoteAddress ?? '';
     socket.on('error', () => socket.destroy());
     const open = [...this.#sockets.values()].filter((other) => other === address).length;
-    if (open >= limits.remoteConnectionsPerAddress) {
+    if (open >= maxRemoteConnectionsPerAddress) {
       socket.destroy();
       return;
     }
     this.#sockets.set(socket, address);
     socket.once('close', () => this.#sockets.delete(socket));
     // Streams may be silent for days, so only keep-alive probes notice a client that has vanished.
-    socket.setKeepAlive(true, limits.remoteAnonymousMs);
+    socket.setKeepAlive(true, remoteAnonymousMs);
     try {
       const options = await this.#certificate.current();
       if (options !== this.#tlsOptions) this.#tls.setSecureContext({ ...options, ...tlsRules });
@@ -133,7 +146,7 @@ export class RemoteListener implements AsyncDisposable {
     const connection: Connection = { credentials: new Map(), closed: new AbortController() };
     const timer = setTimeout(() => {
       if (connection.credentials.size === 0) socket.destroy();
-    }, limits.remoteAnonymousMs);
+    }, remoteAnonymousMs);
     this.#connections.set(socket, connection);
     socket.disableRenegotiation();
     socket.once('close', () => {

@@ -10,6 +10,9 @@ import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { readUtf8, utf8Length, writeUtf8 } from '../../common/pure/utf8.ts';
 
+/** Nesting depth that the protobuf decoder accepts. */
+export const maxDecodeDepth = 32;
+
 /** A mutable message, while a decoder fills it. */
 export type Draft<T> = {
   -readonly [Key in keyof T]: T[Key] extends ReadonlyMap<infer K, infer V>
@@ -416,7 +419,7 @@ export class Reader {
    * @returns the outer end, to pass to `leave`.
    */
   enter(field: string): number {
-    if (this.#path.length > limits.decodeDepth) this.#fail('message is nested too deeply', field);
+    if (this.#path.length > maxDecodeDepth) this.#fail('message is nested too deeply', field);
     const outerEnd = this.end;
     this.end = this.#contentEnd(field);
     this.#path.push(field);

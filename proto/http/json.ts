@@ -1,6 +1,8 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { exactDigits, jsonInteger } from '../../common/pure/wide-integer.ts';
+
+/** Nesting depth of a JSON request body. */
+export const maxApiJsonDepth = 64;
 
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | JsonObject;
 
@@ -24,7 +26,7 @@ const signOfForbiddenKey = /__proto__|constructor|prototype|\\u/;
  * beyond 2^53 stay exact, as with `parseExactJson`.
  *
  * @throws ShoalError `invalidArgument {syntax}` if `text` is not JSON, nests deeper than
- *   `limits.apiJsonDepth` or has a key that allows prototype pollution.
+ *   `maxApiJsonDepth` or has a key that allows prototype pollution.
  */
 export function parseUntrustedJson(text: string): JsonValue {
   checkDepth(text);
@@ -102,7 +104,7 @@ function checkDepth(text: string): void {
     } else if (unit === quote) isInString = true;
     else if (unit === openBrace || unit === openBracket) {
       depth += 1;
-      if (depth > limits.apiJsonDepth) refuse(`nested deeper than ${limits.apiJsonDepth} levels`);
+      if (depth > maxApiJsonDepth) refuse(`nested deeper than ${maxApiJsonDepth} levels`);
     } else if (unit === closeBrace || unit === closeBracket) depth -= 1;
   }
 }

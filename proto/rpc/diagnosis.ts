@@ -79,7 +79,7 @@ export const diagnosisMethods: {
 export interface DiagnosisServer {
   /** The state of the node's host. A part that cannot be read carries its own error. */
   inspect(request: InspectRequest, call: ServerCall): Promise<HostFacts>;
-  /** Starts to record the UDP probes of one run. The recording ends with `CollectProbes`, or after `limits.doctorRecordingMs`. */
+  /** Starts to record the UDP probes of one run. The recording ends with `CollectProbes`, or after `doctorRecordingMs`. */
   recordProbes(request: ProbeRun, call: ServerCall): Promise<RecordProbesResponse>;
   /** Sends probes of several sizes to each target. */
   sendProbes(request: SendProbesRequest, call: ServerCall): Promise<SendProbesResponse>;
@@ -94,7 +94,7 @@ export interface DiagnosisClient {
     request: InspectRequest,
     options: CallOptions,
   ): Promise<HostFacts>;
-  /** Starts to record the UDP probes of one run. The recording ends with `CollectProbes`, or after `limits.doctorRecordingMs`. */
+  /** Starts to record the UDP probes of one run. The recording ends with `CollectProbes`, or after `doctorRecordingMs`. */
   recordProbes(
     request: ProbeRun,
     options: CallOptions,

@@ -11,6 +11,7 @@ import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
 import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.ts';
 import { NonceSource } from '../../manager/consensus/wal/cipher.ts';
 import { WriteAheadLog } from '../../manager/consensus/wal/log.ts';
+import { walGroupBytes } from '../../manager/consensus/options.ts';
 
 /** Entries per second of each way to write the log, for one number of concurrent writers. */
 export interface WalFigures {
@@ -90,7 +91,7 @@ async function makeLog(directory: string, writers: number): Promise<Contender> {
       directory,
       voters: [1],
       segmentBytes: limits.walSegmentBytes,
-      groupBytes: limits.walGroupBytes,
+      groupBytes: walGroupBytes,
     },
     {
       disk,

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { limits } from '../../common/pure/limits.ts';
 import { runShoal } from '../integration/cli/lib/run.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { Registry, registryLogin } from '../integration/lib/registry.ts';
@@ -20,6 +19,7 @@ import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, runCommand, type CommandResult } from './lib/clients.ts';
 import type { DockerClient } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
+import { maxRegistryLookupsAtOnce } from '../../node/httpapi/registry-lookups.ts';
 
 const open = '127.0.0.1:5000';
 const closed = '127.0.0.1:5001';
@@ -521,7 +521,7 @@ describe('a registry that is silent', () => {
     );
     const asked = (await registry.log()).slice(before);
     expect(names.filter((name) => asked.includes(`/v2/${name}/`)).length).toBeLessThanOrEqual(
-      limits.registryLookupsAtOnce,
+      maxRegistryLookupsAtOnce,
     );
   }, 60_000);
 });

@@ -21,12 +21,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
-import { limits } from '../../common/pure/limits.ts';
 import { busyboxImage as image, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { findDockerClients, outputOf } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 import { Typed } from './lib/typed.ts';
+import { apiEngineIdleMs } from '../../node/httpapi/adapter/engine-http.ts';
 
 /**
  * Allowed memory growth of the daemon in bytes, whatever it streams. It covers uncollected garbage.
@@ -53,7 +53,7 @@ beforeAll(async () => {
   // Warm up each kind of request first, because loaded code and filled pools stay in memory.
   await fetchAll('/containers/json');
   // Wait until the daemon has closed its idle connections to the engine.
-  await sleep(2 * limits.apiEngineIdleMs);
+  await sleep(2 * apiEngineIdleMs);
   socketsBefore = await sockets();
 });
 

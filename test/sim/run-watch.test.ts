@@ -2,14 +2,14 @@
 // that are exceeded, and accepts valid runs.
 import { expect, test } from 'vitest';
 
-import { limits } from '../../common/pure/limits.ts';
 import { message } from '../../manager/raft/message.ts';
 import { RunWatch } from './checks/run-watch.ts';
+import { maxProposerEntries } from '../../manager/proposer/proposer.ts';
+import { maxRaftInflightMessages, maxRaftMessageBytes } from '../../manager/consensus/options.ts';
 
 type Step = (watch: RunWatch) => void;
 
 const data = Uint8Array.of(1);
-const { proposerEntries, raftInflightMessages, raftMessageBytes } = limits;
 
 function hands(index: number): Step {
   return (watch) => watch.told({ kind: 'committed', entries: [{ index, term: 1, data }] });
@@ -51,7 +51,7 @@ function times(count: number, steps: (at: number) => Step[]): Step[] {
   return Array.from({ length: count }, (_, at) => steps(at)).flat();
 }
 
-const beyondWindow = raftInflightMessages + 2;
+const beyondWindow = maxRaftInflightMessages + 2;
 
 test.each<[string, string[], Step[]]>([
   ['entries around a snapshot', [], [hands(1), applies(1), installs(5), hands(6), applies(6)]],
@@ -61,12 +61,20 @@ test.each<[string, string[], Step[]]>([
   ['an applied index that goes back', ['R7'], [applies(2), applies(1)]],
   ['a commit index that goes back', ['R7'], [says('MsgApp', 2), says('MsgPreVote', 1)]],
   ['more entries than credit', ['R12'], times(4, (at) => [hands(at + 1)])],
-  ['proposals with outcomes', [], times(proposerEntries + 1, (at) => [proposes(at), answers(at)])],
-  ['too many proposals', ['R12'], times(proposerEntries + 1, (at) => [proposes(at)])],
+  [
+    'proposals with outcomes',
+    [],
+    times(maxProposerEntries + 1, (at) => [proposes(at), answers(at)]),
+  ],
+  ['too many proposals', ['R12'], times(maxProposerEntries + 1, (at) => [proposes(at)])],
   ['a follower that keeps up', [], times(beyondWindow, (at) => [appends(at), acknowledges(at)])],
   ['probes that nobody answers', [], times(beyondWindow, () => [appends(0)])],
   ['a stream beyond the window', ['R12'], times(beyondWindow, (at) => [appends(at)])],
-  ['a message that is too large', ['R12'], [appends(0, [data, new Uint8Array(raftMessageBytes)])]],
+  [
+    'a message that is too large',
+    ['R12'],
+    [appends(0, [data, new Uint8Array(maxRaftMessageBytes)])],
+  ],
 ])('in %s it finds %j', (_, wanted, steps) => {
   const found: string[] = [];
   const watch = new RunWatch((invariant) => {

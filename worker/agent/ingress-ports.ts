@@ -1,7 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
@@ -12,6 +11,9 @@ import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
+
+/** Interval at which a node checks whether the proxy has bound or lost a published port. */
+export const boundPortsPollMs = 1000;
 
 export interface IngressPortsParts {
   readonly nodeId: string;
@@ -96,7 +98,7 @@ export class IngressPorts implements EndpointServer {
    * until `signal` aborts.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: limits.boundPortsPollMs, signal };
+    const deadline = { clock: this.#parts.clock, durationMs: boundPortsPollMs, signal };
     while (!signal.aborted) {
       if (this.#sets.length === 0) await this.#changed.wait(signal);
       else await withDeadline(deadline, (inner) => this.#changed.wait(inner));

@@ -15,6 +15,9 @@ import type { TaskGroup } from '../../common/run/task-group.ts';
 import { newConnectStreamResponse, type ConnectStreamRequest } from '../../proto/gen/streams.ts';
 import { nodeStreamsHandlers } from '../../proto/rpc/streams.ts';
 
+/** A node refuses the streams of workers while it serves this many, which leaves room for managers. */
+export const maxNodeWorkerStreams = 128;
+
 export interface StreamServerParts {
   readonly handlers: readonly StreamHandler[];
   readonly clock: Clock;
@@ -70,7 +73,7 @@ export class StreamServer implements StreamOpener {
       throw new ShoalError('notImplemented', 'the node does not serve this kind of stream');
     if (!handler.roles.includes(caller?.isManager === true ? 'manager' : 'worker'))
       throw new ShoalError('permissionDenied', "the caller's role may not open this stream");
-    const countMax = caller?.isManager === true ? limits.nodeStreams : limits.nodeWorkerStreams;
+    const countMax = caller?.isManager === true ? limits.nodeStreams : maxNodeWorkerStreams;
     if (this.#openCount >= countMax)
       throw new ShoalError('tooBusy', 'too many streams to the node are open');
     const connection = await connectWithHello(channel, { streamId }, signal);

@@ -1,8 +1,10 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { invariant } from '../../common/pure/invariant.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { avalanche, mixName, type Random } from '../../common/pure/random.ts';
 import type { Target } from './port-plan.ts';
+
+/** Endpoints that the load balancer examines for one pick. */
+const maxProxyPickScan = 64;
 
 /** How long the balancer avoids an endpoint after consecutive failed connects. */
 const avoidBackoff = { firstMs: 500, maxMs: 15_000 };
@@ -156,11 +158,11 @@ export class Balancer {
 
   #choose(tried: ReadonlySet<BalancedEndpoint>, nowMs: number): EndpointState | undefined {
     const count = this.#current.length;
-    const isWide = count > limits.proxyPickScan;
+    const isWide = count > maxProxyPickScan;
     // With many backends, scan a bounded number from a random position. That balances almost as
     // evenly as a full scan.
     const begin = isWide ? this.#random.below(count) : 0;
-    const enough = isWide ? limits.proxyPickScan : count;
+    const enough = isWide ? maxProxyPickScan : count;
     let best: EndpointState | undefined;
     let seen = 0;
     for (let step = 0; step < count && seen < enough; step += 1) {

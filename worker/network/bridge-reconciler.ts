@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type {
   EndpointSet,
   NetworkMember,
@@ -10,6 +9,7 @@ import { usesIngress } from '../dataplane/uses-ingress.ts';
 import type { Bridge, BridgeStyle } from './bridge-body.ts';
 import type { Bridges } from './bridges.ts';
 import { Serial } from './serial.ts';
+import { bridgeSpareMs } from './limits.ts';
 
 export interface BridgeReconcilerParts {
   readonly nodeId: string;
@@ -210,7 +210,7 @@ export class BridgeReconciler {
 
   #isRecent(networkId: string): boolean {
     const usedAtMs = this.#usedAtMs.get(networkId) ?? Number.NEGATIVE_INFINITY;
-    return this.#parts.clock.nowMs() - usedAtMs < limits.bridgeSpareMs;
+    return this.#parts.clock.nowMs() - usedAtMs < bridgeSpareMs;
   }
 
   #inTopology(networkId: string): NodeNetwork | undefined {

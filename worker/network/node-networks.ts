@@ -35,6 +35,10 @@ import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
 import { StaleState } from './stale-state.ts';
 import type { SubnetGuard } from './subnet-guard.ts';
+import { bridgeSpareMs, networkRulesCheckMs } from './limits.ts';
+
+/** Shortest pause between two network reconcile passes. */
+const networkPassGapMs = 100;
 
 export interface NodeNetworksParts {
   readonly nodeId: string;
@@ -426,7 +430,7 @@ export class NodeNetworks implements NetworkSink {
 
   async #keepCheckingRules(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#parts.clock.sleep(limits.networkRulesCheckMs, signal);
+      await this.#parts.clock.sleep(networkRulesCheckMs, signal);
       try {
         if (await this.#kernel.hasLostRules(signal)) await this.#kernel.sync(signal);
       } catch (error) {
@@ -453,11 +457,9 @@ export class NodeNetworks implements NetworkSink {
       this.#reportStatus();
       // Space out the passes in proportion to their duration, so that a busy engine is queried less
       // often.
-      const gapMs = Math.min(2 * (clock.nowMs() - startedAtMs), limits.bridgeSpareMs);
-      await clock.sleep(Math.max(gapMs, limits.networkPassGapMs), signal);
-      const durationMs = isSettled
-        ? Math.max(0, periodEndsAtMs - clock.nowMs())
-        : limits.bridgeSpareMs;
+      const gapMs = Math.min(2 * (clock.nowMs() - startedAtMs), bridgeSpareMs);
+      await clock.sleep(Math.max(gapMs, networkPassGapMs), signal);
+      const durationMs = isSettled ? Math.max(0, periodEndsAtMs - clock.nowMs()) : bridgeSpareMs;
       await withDeadline({ clock, durationMs, signal }, (inner) => this.#kicked.wait(inner));
     }
   }

@@ -2,13 +2,13 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Change } from '../dataplane/kernel/entries.ts';
 import { addressWithin, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { Flows } from './flows.ts';
 import { StaleFlows, type EntryValue } from './stale-flows.ts';
+import { networkRulesCheckMs } from './limits.ts';
 
 export interface StaleStateParts {
   readonly commands: Commands;
@@ -55,7 +55,7 @@ export class StaleState {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const retry = { clock: this.#parts.clock, durationMs: limits.networkRulesCheckMs, signal };
+    const retry = { clock: this.#parts.clock, durationMs: networkRulesCheckMs, signal };
     while (!signal.aborted) {
       if (this.#flows.isDue) await withDeadline(retry, (inner) => this.#pending.wait(inner));
       else await this.#pending.wait(signal);

@@ -6,7 +6,6 @@ import type { NetworkSink } from '../../common/ports/network-sink.ts';
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -30,6 +29,7 @@ import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
 import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts';
 import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
+import { maxProxyRequests } from './limits.ts';
 
 /** Timeout for a new proxy process to accept a connection, long enough for a slow machine. */
 const startMs = 20_000;
@@ -159,7 +159,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     http?: ProxyHttp,
   ): Promise<ProxyAcknowledge> {
     signal.throwIfAborted();
-    if (this.#waiters.size >= limits.proxyRequests) {
+    if (this.#waiters.size >= maxProxyRequests) {
       throw new ShoalError('tooBusy', 'too many pending requests to the proxy');
     }
     const plan = planProxyPorts(sets);

@@ -1,10 +1,10 @@
 import type { ByteStream, Connecting, ConnectOutcome, Net } from '../../common/ports/net.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { BalancedEndpoint } from '../dataplane/balancer.ts';
 import { proxyHeader } from '../dataplane/proxy-header.ts';
 import type { DialDeadlines, TimedDial } from './dial-deadlines.ts';
 import type { PortListener } from './port-listener.ts';
 import { Splice, type SpliceObserver } from './splice.ts';
+import { maxProxyDialAttempts } from './limits.ts';
 
 /**
  * The resources that all proxied connections share, and the callbacks through which they report.
@@ -137,7 +137,7 @@ export class Connection implements ConnectOutcome, TimedDial, SpliceObserver {
   #dialNext(): void {
     const { net, deadlines } = this.#owner;
     const tried = this.#tried ?? none;
-    const isSpent = tried.size >= limits.proxyDialAttempts;
+    const isSpent = tried.size >= maxProxyDialAttempts;
     const endpoint = isSpent
       ? undefined
       : this.#port.balancer.pick(tried, this.#owner.nowMs(), this.#affinity);

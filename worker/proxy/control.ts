@@ -1,7 +1,6 @@
 import type { Log } from '../../common/ports/log.ts';
 import type { ByteStream } from '../../common/ports/net.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
@@ -24,6 +23,7 @@ import { Channel, proxyProtocol } from './channel.ts';
 import type { NameTable } from './name-table.ts';
 import type { Proxy } from './proxy.ts';
 import type { EndpointsFile } from './endpoints-file.ts';
+import { maxProxyDrains } from './limits.ts';
 
 export interface ControlDependencies {
   readonly proxy: Proxy;
@@ -173,10 +173,10 @@ export class ProxyControl implements AsyncDisposable {
 
   /**
    * Notifies the daemon that is connected at the time once the task has no connections. Requests
-   * beyond `limits.proxyDrains` are ignored, so those tasks wait for their full grace period.
+   * beyond `maxProxyDrains` are ignored, so those tasks wait for their full grace period.
    */
   #drain(taskId: string): void {
-    if (this.#draining.has(taskId) || this.#draining.size >= limits.proxyDrains) return;
+    if (this.#draining.has(taskId) || this.#draining.size >= maxProxyDrains) return;
     this.#draining.add(taskId);
     this.#group.spawn('drain', async (signal) => {
       await this.#dependencies.proxy.drained(taskId, signal);

@@ -1,10 +1,12 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
+
+/** Timeout for connecting to one endpoint. The last attempt gets twice as long. */
+export const proxyDialMs = 1_000;
 
 /** A connection attempt to a backend that is subject to a timeout. */
 export interface TimedDial {
-  /** Called after `limits.proxyDialMs`, when the attempt is no longer tracked. */
+  /** Called after `proxyDialMs`, when the attempt is no longer tracked. */
   expired(): void;
 }
 
@@ -25,7 +27,7 @@ export class DialDeadlines {
   }
 
   add(dial: TimedDial): void {
-    this.#endMs.set(dial, this.#clock.nowMs() + limits.proxyDialMs);
+    this.#endMs.set(dial, this.#clock.nowMs() + proxyDialMs);
     if (this.#isWatched) return;
     this.#isWatched = true;
     this.#group.spawn('dial deadlines', (signal) => this.#watch(signal));

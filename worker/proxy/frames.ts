@@ -1,11 +1,13 @@
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
+
+/** Size of one frame between the daemon and the proxy process. */
+export const maxProxyFrameBytes = 16_777_216;
 
 /** A frame is the length of its payload (32 bits, little endian), then the payload. */
 const headerBytes = 4;
 
-/** @throws ShoalError `limitExceeded` when `payload` is beyond `limits.proxyFrameBytes`. */
+/** @throws ShoalError `limitExceeded` when `payload` is beyond `maxProxyFrameBytes`. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
   checkFrameLength(payload.length);
   const frame = new Uint8Array(headerBytes + payload.length);
@@ -22,7 +24,7 @@ export class FrameReader {
   /**
    * Appends received bytes and returns the payloads of all frames that are now complete.
    * @throws ShoalError `limitExceeded` as soon as a frame announces more than
-   *   `limits.proxyFrameBytes`.
+   *   `maxProxyFrameBytes`.
    */
   push(chunk: Uint8Array): Uint8Array[] {
     this.#parts.push(chunk);
@@ -61,10 +63,10 @@ export class FrameReader {
   }
 }
 
-/** @throws ShoalError `limitExceeded` when a payload of `length` bytes is beyond `limits.proxyFrameBytes`. */
+/** @throws ShoalError `limitExceeded` when a payload of `length` bytes is beyond `maxProxyFrameBytes`. */
 export function checkFrameLength(length: number): void {
-  if (length <= limits.proxyFrameBytes) return;
+  if (length <= maxProxyFrameBytes) return;
   throw new ShoalError('limitExceeded', 'frame of the proxy protocol is too long', {
-    fields: { length, limit: limits.proxyFrameBytes },
+    fields: { length, limit: maxProxyFrameBytes },
   });
 }

@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import {
   encodeEndpointSet,
   newNetworkUpdate,
@@ -8,6 +7,9 @@ import {
 } from '../../proto/gen/dispatcher.ts';
 import { newProxyNames, type ProxyNames } from '../../proto/gen/node.ts';
 import { checkFrameLength } from './frames.ts';
+
+/** Size of the endpoint sets after which an update of DNS records continues in another frame. */
+export const proxyNamesPartBytes = 1_048_576;
 
 interface SizedSet {
   readonly set: EndpointSet;
@@ -112,7 +114,7 @@ export class NamesFeed {
 function sized(whole: EndpointSet): SizedSet {
   const set = { ...whole, ports: [], endpoints: [], route: undefined };
   const bytes = encodeEndpointSet(set).length;
-  checkFrameLength(bytes + limits.proxyNamesPartBytes);
+  checkFrameLength(bytes + proxyNamesPartBytes);
   return { set, bytes };
 }
 
@@ -122,7 +124,7 @@ function batches(entries: Iterable<SizedSet>): EndpointSet[][] {
   for (const { set, bytes } of entries) {
     if (bytes >= freeBytes) {
       all.push([]);
-      freeBytes = limits.proxyNamesPartBytes;
+      freeBytes = proxyNamesPartBytes;
     }
     all.at(-1)?.push(set);
     freeBytes -= bytes;

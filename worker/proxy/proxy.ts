@@ -4,7 +4,6 @@ import type { ByteStream, Net } from '../../common/ports/net.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -31,6 +30,13 @@ import { PortTable } from './port-table.ts';
 import type { ProxyStatus, PublishedPorts } from './port.ts';
 import { UdpFlows } from './udp-flows.ts';
 
+/** Concurrent connections through the proxy. Further connections are reset. */
+const maxProxyConnections = 50_000;
+/** Concurrent UDP flows through the proxy. A further flow evicts the one idle longest. */
+const maxProxyUdpFlows = 8_192;
+/** Bytes that the proxy relays between two garbage collections of its read buffers. */
+const proxyCollectBytes = 4_194_304;
+
 export interface ProxyDependencies {
   readonly net: Net;
   readonly datagrams: Datagrams;
@@ -43,7 +49,7 @@ export interface ProxyDependencies {
   /** The process's limit of open files. Listeners take at most half of it and UDP flows a quarter. */
   readonly openFilesMax?: number;
   /**
-   * Frees the buffers of relayed data; called after every `limits.proxyCollectBytes`. The garbage
+   * Frees the buffers of relayed data; called after every `proxyCollectBytes`. The garbage
    * collector sees only their small handles and would otherwise let them accumulate.
    */
   readonly collect?: () => void;
@@ -113,7 +119,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         this.#idle.notify();
       },
     });
-    const flowsMax = Math.min(limits.proxyUdpFlows, openFilesMax / 4);
+    const flowsMax = Math.min(maxProxyUdpFlows, openFilesMax / 4);
     this.#flows = new UdpFlows({ datagrams, clock, group, flowsMax, traffic: this.#owner });
   }
 
@@ -270,7 +276,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   #accept(client: ByteStream, port: PortListener): void {
-    if (this.#counts.open >= limits.proxyConnections || this.#group.signal.aborted) {
+    if (this.#counts.open >= maxProxyConnections || this.#group.signal.aborted) {
       client.destroy();
       return;
     }
@@ -314,7 +320,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
 
   #carried(bytes: number): void {
     this.#uncollectedBytes += bytes;
-    if (this.#uncollectedBytes < limits.proxyCollectBytes) return;
+    if (this.#uncollectedBytes < proxyCollectBytes) return;
     this.#uncollectedBytes = 0;
     this.#dependencies.collect?.();
   }

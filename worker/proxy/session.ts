@@ -1,6 +1,5 @@
 import type { ByteStream } from '../../common/ports/net.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import {
   decodeFromProxy,
   encodeToProxy,
@@ -21,6 +20,7 @@ import {
 } from '../../proto/gen/node.ts';
 import { Channel, proxyProtocol } from './channel.ts';
 import { checkFrameLength } from './frames.ts';
+import { maxProxyDrains, maxProxyRequests } from './limits.ts';
 
 interface Waiter<T> {
   resolve(value: T): void;
@@ -98,10 +98,10 @@ export class ProxySession {
     this.#send({ kind: 'stop', value: newProxyStop({ graceMs }) });
   }
 
-  /** @throws ShoalError `unavailable` when the connection closes first, `tooBusy` beyond `limits.proxyRequests`. */
+  /** @throws ShoalError `unavailable` when the connection closes first, `tooBusy` beyond `maxProxyRequests`. */
   stats(): Promise<ProxyStats> {
     if (this.#isClosed) return Promise.reject(unavailable(undefined));
-    if (this.#stats.length >= limits.proxyRequests) {
+    if (this.#stats.length >= maxProxyRequests) {
       return Promise.reject(new ShoalError('tooBusy', 'too many pending requests to the proxy'));
     }
     const { promise, resolve, reject } = Promise.withResolvers<ProxyStats>();
@@ -113,13 +113,13 @@ export class ProxySession {
   /**
    * Resolves with true once the task has no open connections, or with false if the control
    * connection closes first.
-   * @throws ShoalError `tooBusy` beyond `limits.proxyDrains`.
+   * @throws ShoalError `tooBusy` beyond `maxProxyDrains`.
    */
   drained(taskId: string): Promise<boolean> {
     if (this.#isClosed) return Promise.resolve(false);
     const asked = this.#drains.get(taskId);
     if (asked !== undefined) return asked.promise;
-    if (this.#drains.size >= limits.proxyDrains) {
+    if (this.#drains.size >= maxProxyDrains) {
       return Promise.reject(
         new ShoalError('tooBusy', 'too many pending drain requests to the proxy'),
       );

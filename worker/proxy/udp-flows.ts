@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { BalancedEndpoint } from '../dataplane/balancer.ts';
 import type {
@@ -10,6 +9,10 @@ import type {
   UdpAddress,
 } from './datagrams.ts';
 import type { PortListener } from './port-listener.ts';
+import { maxProxyDialAttempts } from './limits.ts';
+
+/** Idle timeout of a UDP flow. */
+export const proxyUdpIdleMs = 60_000;
 
 /** How often expired flows are closed. */
 const sweepMs = 1_000;
@@ -38,7 +41,7 @@ export interface FlowSource {
 /**
  * Relays the datagrams of all published UDP ports. Each client address and port is one flow, with a socket of its own to one task.
  *
- * A flow ends after `limits.proxyUdpIdleMs` without a datagram. When the table is full, a new flow replaces the one idle longest.
+ * A flow ends after `proxyUdpIdleMs` without a datagram. When the table is full, a new flow replaces the one idle longest.
  */
 export class UdpFlows {
   readonly #parts: FlowParts;
@@ -115,7 +118,7 @@ export class UdpFlows {
       const nowMs = clock.nowMs();
       for (const [flow, endMs] of this.#lingering) if (endMs <= nowMs) this.end(flow);
       for (const flow of this.#flows.values()) {
-        if (nowMs - flow.activeMs < limits.proxyUdpIdleMs) break;
+        if (nowMs - flow.activeMs < proxyUdpIdleMs) break;
         this.end(flow);
       }
     } while (this.#flows.size + this.#lingering.size > 0);
@@ -149,7 +152,7 @@ class Flow implements DatagramSink {
 
   /** Connects the UDP flow to the next untried backend. @returns false when none is left */
   connectNext(): boolean {
-    if (this.#tried.size >= limits.proxyDialAttempts) return false;
+    if (this.#tried.size >= maxProxyDialAttempts) return false;
     const { port, client } = this.source;
     const affinity = port.options.clientAffinity ? client.host : undefined;
     const endpoint = port.balancer.pick(this.#tried, this.#parts.clock.nowMs(), affinity);

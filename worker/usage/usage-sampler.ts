@@ -15,6 +15,13 @@ import {
 } from '../../proto/gen/usage.ts';
 import type { UsageReportsServer } from '../../proto/rpc/usage.ts';
 
+/** Time that a node waits for one reading. Engine 20.10 takes up to a second, because it collects at that interval. */
+const usageEngineMs = 2_000;
+/** Pause between the first two readings of a container, whose difference is its CPU use. */
+const usageFirstIntervalMs = 500;
+/** Age at which a container's reading is neither reported nor compared with a new one. */
+const usageSampleAgeMs = 20_000;
+
 export interface UsageSamplerParts {
   readonly nodeId: string;
   readonly engine: Pick<EngineApi, 'listContainers' | 'containerStats'>;
@@ -63,7 +70,7 @@ export class UsageSampler implements UsageReportsServer {
       batch.map(async (id) => {
         const { stats, cpuPercent } = await this.#sample(id, signal);
         if (stats === undefined || cpuPercent !== undefined) return;
-        await clock.sleep(limits.usageFirstIntervalMs, signal);
+        await clock.sleep(usageFirstIntervalMs, signal);
         await this.#sample(id, signal);
       }),
     );
@@ -94,12 +101,12 @@ export class UsageSampler implements UsageReportsServer {
   #ask<T>(signal: AbortSignal, call: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock } = this.#parts;
     const error = (): Error => new ShoalError('engineUnavailable', 'its engine does not respond');
-    return withDeadline({ clock, durationMs: limits.usageEngineMs, signal, error }, call);
+    return withDeadline({ clock, durationMs: usageEngineMs, signal, error }, call);
   }
 
   #recent(id: string): Sample | undefined {
     const sample = this.#samples.get(id);
-    const oldestMs = this.#parts.clock.nowMs() - limits.usageSampleAgeMs;
+    const oldestMs = this.#parts.clock.nowMs() - usageSampleAgeMs;
     return sample !== undefined && sample.atMs >= oldestMs ? sample : undefined;
   }
 

@@ -3,7 +3,6 @@ import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -17,6 +16,9 @@ import {
   type VolumeInventory,
 } from '../../proto/gen/objects.ts';
 import { foreignUsers, mounts } from './users.ts';
+
+/** Encoded size of the list of volumes in a node's description. */
+export const maxVolumeInventoryBytes = 32_000;
 
 /**
  * The poll's interval doubles from `firstMs` after each event. No event tells that a container has
@@ -90,7 +92,7 @@ export class Inventory {
     const before = this.#current;
     try {
       const copies = await describeCopies(this.#parts, await this.#parts.host.list(signal), signal);
-      const { kept, truncated } = bounded(copies, limits.volumeInventoryBytes);
+      const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes);
       const devices = await this.#parts.host.deviceVolumes(signal);
       const deviceVolumes = devices.toSorted().slice(0, deviceVolumesMax);
       this.#current = newVolumeInventory({ copies: kept, truncated, deviceVolumes });

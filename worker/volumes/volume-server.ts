@@ -30,6 +30,9 @@ import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.t
 import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
 
+/** How long a node walks its volumes for one request. Sizes that take longer are left out. */
+export const volumeMeasureMs = 5_000;
+
 /** How long a measurement is reused. */
 const usageKeepMs = 2_000;
 /** Walks that one call runs at once, so that one large volume does not hide the sizes of the others. */
@@ -168,7 +171,7 @@ export class VolumeServer implements NodeVolumesServer {
         }
       }
     };
-    await withDeadline({ clock, durationMs: limits.volumeMeasureMs, signal }, (inner) =>
+    await withDeadline({ clock, durationMs: volumeMeasureMs, signal }, (inner) =>
       Promise.all(Array.from({ length: walkWidth }, () => walk(inner))),
     );
     signal.throwIfAborted();

@@ -1,6 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
+
+/** Size of one `--env-file`. */
+const maxClientEnvFileBytes = 1_048_576;
 
 /** The content of one `--env-file`. */
 export interface EnvFile {
@@ -33,7 +35,7 @@ async function readBytes(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   try {
-    return await context.readFile(path, limits.clientEnvFileBytes, signal);
+    return await context.readFile(path, maxClientEnvFileBytes, signal);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     throw usageError(`cannot read --env-file ${printable(path)}: ${error.message}`);

@@ -54,6 +54,10 @@ import {
 } from './transport.ts';
 import { EngineImageClient } from './image-client.ts';
 import { EngineVolumeClient } from './volume-client.ts';
+import { engineAnswerMs, enginePullSilenceMs } from './limits.ts';
+
+/** Idle timeout of a container log that is read without `follow`. */
+const engineLogSilenceMs = 60_000;
 
 /**
  * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
@@ -153,13 +157,13 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       pool: 'log',
       limitMs: limits.engineLogMs,
     };
-    const silenceMs = options.follow ? 0 : limits.engineLogSilenceMs;
+    const silenceMs = options.follow ? 0 : engineLogSilenceMs;
     return containerLogLines(await this.#stream(call, silenceMs, signal), options.tty);
   }
 
   async containerStats(container: string, signal: AbortSignal): Promise<ContainerStats> {
     const path = `${containerPath(container)}/stats?stream=false&one-shot=true`;
-    const call: EngineCall = { method: 'GET', path, pool: 'stats', limitMs: limits.engineAnswerMs };
+    const call: EngineCall = { method: 'GET', path, pool: 'stats', limitMs: engineAnswerMs };
     return readContainerStats(await this.#request(call, signal));
   }
 
@@ -176,7 +180,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     // came from.
     const path = `/images/${encodePath(reference)}/json`;
     const { text, headers } = await this.#transport.request(
-      { method: 'GET', path, pool: 'call', limitMs: limits.engineAnswerMs },
+      { method: 'GET', path, pool: 'call', limitMs: engineAnswerMs },
       signal,
     );
     return readImage(parseEngineJson(text), textOf(headers, 'api-version'));
@@ -192,11 +196,11 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       method: 'POST',
       path: `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(tag)}`,
       pool: 'wait',
-      limitMs: limits.enginePullSilenceMs,
+      limitMs: enginePullSilenceMs,
       relaysRegistry: true,
       ...(registryAuth === '' ? {} : { headers: { 'x-registry-auth': registryAuth } }),
     };
-    const chunks = await this.#stream(call, limits.enginePullSilenceMs, signal);
+    const chunks = await this.#stream(call, enginePullSilenceMs, signal);
     for await (const line of jsonLines(chunks)) {
       const failure = textOf(member(line, 'errorDetail'), 'message') || textOf(line, 'error');
       if (failure !== '') throw pullError(line, failure);
@@ -260,7 +264,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
 
   async #get(path: string, signal: AbortSignal): Promise<unknown> {
     return await this.#request(
-      { method: 'GET', path, pool: 'call', limitMs: limits.engineAnswerMs },
+      { method: 'GET', path, pool: 'call', limitMs: engineAnswerMs },
       signal,
     );
   }
@@ -343,7 +347,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
    */
   async #minimum(signal: AbortSignal): Promise<string> {
     const { text } = await this.#transport.request(
-      { method: 'GET', path: '/version', pool: 'call', limitMs: limits.engineAnswerMs },
+      { method: 'GET', path: '/version', pool: 'call', limitMs: engineAnswerMs },
       signal,
     );
     return readVersion(parseEngineJson(text)).MinAPIVersion;

@@ -3,6 +3,10 @@ import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
+import { enginePullSilenceMs } from './limits.ts';
+
+/** Time for the engine to save or load one image. */
+const imageTransferMs = 3_600_000;
 
 /** Saves, loads and tags images. The calls carry no API version, because they mean the same in all of them. */
 export class EngineImageClient implements EngineImages {
@@ -28,7 +32,7 @@ export class EngineImageClient implements EngineImages {
 
   async save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const call = { ...imageCall('GET', reference, '/get'), ...slow };
-    return await this.#transport.stream(call, limits.enginePullSilenceMs, signal);
+    return await this.#transport.stream(call, enginePullSilenceMs, signal);
   }
 
   async load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<readonly string[]> {
@@ -67,7 +71,7 @@ export class EngineImageClient implements EngineImages {
   }
 }
 
-const slow = { pool: 'wait', limitMs: limits.imageTransferMs } as const;
+const slow = { pool: 'wait', limitMs: imageTransferMs } as const;
 
 function imageCall(method: EngineCall['method'], reference: string, rest: string): EngineCall {
   const name = reference.split('/').map(encodeURIComponent).join('/');

@@ -6,6 +6,11 @@ import { withDeadline } from '../../run/deadline.ts';
 import { NodeClock } from '../clock.ts';
 import { member, parseEngineJson } from './parse.ts';
 
+/** Engine connections for long requests: container stops and image pulls. */
+const maxEngineWaitConnections = 256;
+/** Engine connections for event streams and pings, which must not queue behind other requests. */
+const maxEngineStreamConnections = 16;
+
 const clock = new NodeClock();
 
 /**
@@ -64,8 +69,8 @@ export class EngineTransport implements AsyncDisposable {
     this.#pools = {
       call: open(limits.engineCallConnections),
       stats: open(limits.usageBatch),
-      wait: open(limits.engineWaitConnections),
-      stream: open(limits.engineStreamConnections),
+      wait: open(maxEngineWaitConnections),
+      stream: open(maxEngineStreamConnections),
       log: open(limits.engineLogConnections),
     };
   }

@@ -1,8 +1,11 @@
 import type { StringMap } from '../../ports/engine-api.ts';
 import type { VolumeUser } from '../../ports/volume-host.ts';
-import { limits } from '../../pure/limits.ts';
 import { listOf, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
 import type { EngineCall, EngineTransport } from './transport.ts';
+import { engineAnswerMs } from './limits.ts';
+
+/** How long the engine may take to delete a volume. */
+const volumeRemovalMs = 3_600_000;
 
 export interface EngineVolume {
   readonly name: string;
@@ -57,7 +60,7 @@ export class EngineVolumeClient {
 
   /** A missing volume is not an error. */
   async remove(name: string, signal: AbortSignal): Promise<void> {
-    const slow = { pool: 'wait', limitMs: limits.volumeRemovalMs } as const;
+    const slow = { pool: 'wait', limitMs: volumeRemovalMs } as const;
     const call = { method: 'DELETE', path: volumePath(name), accept: [404], ...slow } as const;
     await this.#transport.request(call, signal);
   }
@@ -84,7 +87,7 @@ export class EngineVolumeClient {
 }
 
 function get(path: string): EngineCall {
-  return { method: 'GET', path, pool: 'call', limitMs: limits.engineAnswerMs };
+  return { method: 'GET', path, pool: 'call', limitMs: engineAnswerMs };
 }
 
 function volumePath(name: string): string {

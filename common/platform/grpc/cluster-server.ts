@@ -22,6 +22,14 @@ import { PeerReader } from './peer-reader.ts';
 import { serviceOf } from './service.ts';
 import { StreamEndpoint, streamServername } from './stream-connections.ts';
 
+/** Size of the TLS ClientHello, which selects the server that handles the connection. */
+export const maxTlsHelloBytes = 16_384;
+/** Node connections to one manager. */
+const maxRpcConnections = 20_000;
+/** Connections without a client certificate (joining nodes), in total and per address. */
+const maxRpcJoiningConnections = 256;
+export const maxRpcJoiningConnectionsPerAddress = 32;
+
 /** TLS credentials of the join endpoint, which requires no client certificate. */
 class OpenServerCredentials extends ServerCredentials {
   constructor(credentials: NodeCredentials) {
@@ -72,8 +80,8 @@ export class ClusterServer implements AsyncDisposable {
   });
   /** Limits connections to the join endpoint. */
   readonly #joining = new ConnectionQuota({
-    total: limits.rpcJoiningConnections,
-    perAddress: limits.rpcJoiningConnectionsPerAddress,
+    total: maxRpcJoiningConnections,
+    perAddress: maxRpcJoiningConnectionsPerAddress,
   });
   readonly #refused: ReturnType<typeof portMetrics>;
   #trustRootPem: string;
@@ -98,7 +106,7 @@ export class ClusterServer implements AsyncDisposable {
     this.#acceptor = createServer({ noDelay: true }, (socket) => {
       this.#accept(socket);
     });
-    this.#acceptor.maxConnections = limits.rpcConnections;
+    this.#acceptor.maxConnections = maxRpcConnections;
     this.#acceptor.on('drop', () => {
       this.#refused.total();
     });
@@ -161,7 +169,7 @@ export class ClusterServer implements AsyncDisposable {
       for (let chunk = take(socket); chunk !== undefined; chunk = take(socket)) {
         received = Buffer.concat([received, chunk]);
         const hello = readClientHello(received);
-        if (hello.kind === 'more' && received.length < limits.tlsHelloBytes) continue;
+        if (hello.kind === 'more' && received.length < maxTlsHelloBytes) continue;
         greeted();
         socket.off('readable', read);
         if (hello.kind === 'more') this.#refuse(socket, 'greeting');

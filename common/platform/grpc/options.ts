@@ -1,6 +1,25 @@
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { limits } from '../../pure/limits.ts';
 
+/** Initial and maximum backoff before an RPC client reconnects. */
+const rpcRedialMs = 100;
+const rpcRedialMsMax = 1000;
+/** Calls in flight on one connection, with and without a client certificate. */
+const maxRpcCallsPerConnection = 1024;
+const maxRpcJoiningCalls = 8;
+/**
+ * HTTP/2 memory of one connection, with and without a client certificate. Above it new calls are
+ * rejected.
+ */
+const maxRpcSessionMegabytes = 64;
+const maxRpcJoiningSessionMegabytes = 8;
+/** Idle time before an RPC client sends a keepalive ping, and the ping's timeout. */
+export const rpcKeepAliveMs = 2000;
+export const rpcKeepAliveAnswerMs = 1500;
+/** Idle time before an RPC server sends a keepalive ping, and the ping's timeout. */
+const rpcServerKeepAliveMs = 10_000;
+const rpcServerKeepAliveAnswerMs = 5000;
+
 /** gRPC options for both clients and servers. */
 const commonOptions: ChannelOptions = {
   'grpc.max_receive_message_length': limits.rpcMessageBytes,
@@ -14,10 +33,10 @@ const commonOptions: ChannelOptions = {
  */
 export const callerOptions: ChannelOptions = {
   ...commonOptions,
-  'grpc.keepalive_time_ms': limits.rpcKeepAliveMs,
-  'grpc.keepalive_timeout_ms': limits.rpcKeepAliveAnswerMs,
-  'grpc.initial_reconnect_backoff_ms': limits.rpcRedialMs,
-  'grpc.max_reconnect_backoff_ms': limits.rpcRedialMsMax,
+  'grpc.keepalive_time_ms': rpcKeepAliveMs,
+  'grpc.keepalive_timeout_ms': rpcKeepAliveAnswerMs,
+  'grpc.initial_reconnect_backoff_ms': rpcRedialMs,
+  'grpc.max_reconnect_backoff_ms': rpcRedialMsMax,
   'grpc.enable_http_proxy': 0,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
@@ -27,17 +46,17 @@ export const callerOptions: ChannelOptions = {
 /** gRPC server options for the mutual TLS endpoint. */
 export const serverOptions: ChannelOptions = {
   ...commonOptions,
-  'grpc.keepalive_time_ms': limits.rpcServerKeepAliveMs,
-  'grpc.keepalive_timeout_ms': limits.rpcServerKeepAliveAnswerMs,
-  'grpc.max_concurrent_streams': limits.rpcCallsPerConnection,
-  'grpc-node.max_session_memory': limits.rpcSessionMegabytes,
+  'grpc.keepalive_time_ms': rpcServerKeepAliveMs,
+  'grpc.keepalive_timeout_ms': rpcServerKeepAliveAnswerMs,
+  'grpc.max_concurrent_streams': maxRpcCallsPerConnection,
+  'grpc-node.max_session_memory': maxRpcSessionMegabytes,
 };
 
 /** gRPC server options for the unauthenticated join endpoint. */
 export const joiningOptions: ChannelOptions = {
   ...serverOptions,
-  'grpc.max_concurrent_streams': limits.rpcJoiningCalls,
-  'grpc-node.max_session_memory': limits.rpcJoiningSessionMegabytes,
+  'grpc.max_concurrent_streams': maxRpcJoiningCalls,
+  'grpc-node.max_session_memory': maxRpcJoiningSessionMegabytes,
 };
 
 /** Views bytes as the Buffer that gRPC requires. */

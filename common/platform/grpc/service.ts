@@ -14,10 +14,12 @@ import type { PeerIdentity } from '../../ports/identity.ts';
 import type { RpcHandler } from '../../ports/rpc.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { asId } from '../../pure/ids.ts';
-import { limits } from '../../pure/limits.ts';
 import { bufferOf, pathOf } from './options.ts';
 import type { PeerReader } from './peer-reader.ts';
 import { toStatus } from './wire-errors.ts';
+
+/** Calls in flight on one shared stream. At this limit the server stops reading the stream. */
+export const maxRpcCallsPerStream = 64;
 
 /** The members that unary and streaming gRPC server calls share. */
 type Call = EventEmitter &
@@ -108,7 +110,7 @@ function answerEach(
     call.on('error', () => undefined);
     call.on('data', (request: unknown) => {
       underWay += 1;
-      if (underWay === limits.rpcCallsPerStream) call.pause();
+      if (underWay === maxRpcCallsPerStream) call.pause();
       answered = Promise.all([work(request), answered]).then(([response]) => {
         call.write(response, () => {
           underWay -= 1;

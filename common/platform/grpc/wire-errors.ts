@@ -1,7 +1,9 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
-import { limits } from '../../pure/limits.ts';
 import type { ErrorCodeName, ErrorFields } from '../../pure/errors.ts';
+
+/** Encoded size of an RPC error. A larger error is sent without its fields. */
+const maxRpcErrorBytes = 4096;
 
 /** The gRPC metadata key that carries an error's code, message and fields. */
 const key = 'shoal-error-bin';
@@ -13,7 +15,7 @@ export function toStatus(error: unknown): Partial<StatusObject> {
   const metadata = new Metadata();
   const whole = Buffer.from(JSON.stringify({ code, message, fields }));
   const bare = Buffer.from(JSON.stringify({ code, message: message.slice(0, 1000), fields: {} }));
-  metadata.set(key, whole.length <= limits.rpcErrorBytes ? whole : bare);
+  metadata.set(key, whole.length <= maxRpcErrorBytes ? whole : bare);
   return { code: facts.grpc, details: message.slice(0, 1000), metadata };
 }
 

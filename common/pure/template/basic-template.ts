@@ -2,15 +2,15 @@
  * The templates that a node without the capability `templates` expands: a field, `index .Service.Labels "key"`, a quoted string or a
  * comment in each action. They include forms that Go rejects, such as `{{.Service.Labels.com.example.tier}}`, and services may use those.
  */
-import { limits } from '../limits.ts';
 import { fromText, toText } from './byte-string.ts';
 import { isFields, type Value } from './value.ts';
+import { maxTemplateSpecBytes } from './limits.ts';
 
 /** @returns undefined if `text` is not a basic template, or names a field that `context` lacks. */
 export function expandBasic(text: string, context: Value): string | undefined {
   let result = '';
   let rest = text;
-  while (result.length <= limits.templateSpecBytes) {
+  while (result.length <= maxTemplateSpecBytes) {
     const open = rest.indexOf('{{');
     if (open < 0) return toText(result) + rest;
     const close = rest.indexOf('}}', open + 2);

@@ -1,5 +1,7 @@
-import { limits } from '../limits.ts';
 import { TemplateError } from './template-error.ts';
+
+/** Size of a string built by a template function. */
+const maxTemplateStringBytes = 2_097_152;
 
 /** Handling this many bytes of a string costs as much as one step. */
 const bytesPerStep = 16;
@@ -47,6 +49,6 @@ export class TemplateBudget {
  * it builds a string that may be much longer than its arguments.
  */
 export function checkLength(bytes: number): void {
-  if (bytes > limits.templateStringBytes)
-    throw new TemplateError(`the result is longer than ${limits.templateStringBytes} bytes`);
+  if (bytes > maxTemplateStringBytes)
+    throw new TemplateError(`the result is longer than ${maxTemplateStringBytes} bytes`);
 }

@@ -1,8 +1,12 @@
-import { limits } from '../limits.ts';
 import type { Token } from './lexer.ts';
 import { readNumber, readQuoted } from './literal.ts';
 import type { Command, Control, Operand, Pipeline, Statement, Term } from './syntax.ts';
 import { TemplateError } from './template-error.ts';
+
+/**
+ * Nesting of `if`, `with`, `range` and parentheses in a template. Each `else if` adds a level.
+ */
+const maxTemplateDepth = 200;
 
 const constants: ReadonlyMap<string, boolean | null> = new Map([
   ['true', true],
@@ -188,8 +192,8 @@ class Parser {
 
   #nested<Result>(read: () => Result): Result {
     this.#depth += 1;
-    if (this.#depth > limits.templateDepth)
-      this.#fail(`more than ${limits.templateDepth} levels of nesting`);
+    if (this.#depth > maxTemplateDepth)
+      this.#fail(`more than ${maxTemplateDepth} levels of nesting`);
     const result = read();
     this.#depth -= 1;
     return result;

@@ -1,5 +1,4 @@
 import { isShoalError, ShoalError } from '../errors.ts';
-import { limits } from '../limits.ts';
 import { expandBasic } from './basic-template.ts';
 import { TemplateBudget } from './budget.ts';
 import { fromText, toText } from './byte-string.ts';
@@ -11,6 +10,10 @@ import {
 } from './task-context.ts';
 import { Template } from './template.ts';
 import type { Value } from './value.ts';
+import { maxTemplateSpecBytes } from './limits.ts';
+
+/** Evaluation steps of all templates in one task's container spec. */
+const maxTemplateSpecSteps = 100_000;
 
 /** The parts of a container spec that may hold templates. */
 export type TemplatePlace = 'env' | 'hostname' | 'mounts';
@@ -30,8 +33,8 @@ interface TemplatedSpec {
 export class SpecTemplates {
   readonly #context: Value;
   readonly #budget = new TemplateBudget({
-    steps: limits.templateSpecSteps,
-    outputBytes: limits.templateSpecBytes,
+    steps: maxTemplateSpecSteps,
+    outputBytes: maxTemplateSpecBytes,
   });
 
   constructor(task: TemplateTask, node: TemplateNode) {

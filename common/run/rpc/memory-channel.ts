@@ -16,6 +16,9 @@ import { TaskGroup } from '../task-group.ts';
 import { MemoryCall } from './memory-call.ts';
 import { StreamQueue } from './stream-queue.ts';
 
+/** Bytes buffered for one RPC stream. */
+export const maxRpcStreamBytes = 2_097_152;
+
 /**
  * The link between an in-memory RPC client and server, where the simulator injects delay, loss and
  * partitions.
@@ -134,7 +137,7 @@ export class MemoryRpcChannel implements RpcChannel {
   ): AsyncGenerator<Response, void, undefined> {
     const bytes = bounded(method.encodeRequest(request), method.name);
     using open = this.#begin(method.name, options, undefined);
-    const messages = new StreamQueue(limits.rpcStreamBytes);
+    const messages = new StreamQueue(maxRpcStreamBytes);
     const inbound: Inbound = { call: open.call, name: method.name, request: bytes };
     this.#serve(inbound, messages, async () => {
       await this.#stream(inbound, messages);

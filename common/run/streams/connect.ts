@@ -3,9 +3,9 @@ import type { Clock } from '../../ports/clock.ts';
 import type { RpcChannel } from '../../ports/rpc.ts';
 import type { ByteStream, NodeConnection } from '../../ports/streams.ts';
 import { ShoalError } from '../../pure/errors.ts';
-import { limits } from '../../pure/limits.ts';
 import { FramedStream } from './framed-stream.ts';
 import { frameOf, FrameType } from './frames.ts';
+import { maxStreamRequestBytes } from './limits.ts';
 
 /** Opens a new connection to the manager behind `channel`, and sends `hello`. */
 export async function connectWithHello(
@@ -15,7 +15,7 @@ export async function connectWithHello(
 ): Promise<NodeConnection> {
   if (channel.connect === undefined)
     throw new ShoalError('notImplemented', 'the channel carries no streams');
-  if ((hello.request?.length ?? 0) > limits.streamRequestBytes)
+  if ((hello.request?.length ?? 0) > maxStreamRequestBytes)
     throw new ShoalError('limitExceeded', 'the request to the node is too large');
   const connection = await channel.connect(signal);
   void connection.write(frameOf(FrameType.hello, encodeStreamHello(newStreamHello(hello))));

@@ -5,6 +5,9 @@ import { limits } from '../../pure/limits.ts';
 import { Wakeup } from '../wakeup.ts';
 import { closeFrame, closeReason, frameHeader, frameOf, FrameReader, FrameType } from './frames.ts';
 
+/** Unread bytes in one direction of a byte stream. */
+export const streamWindowBytes = 2_097_152;
+
 /** Each data frame uses this much of the window besides its bytes, which bounds the number of tiny frames. */
 const frameCost = 256;
 const frameBytesMax = 262_144;
@@ -22,8 +25,8 @@ export class FramedStream implements ByteStream {
   readonly #disconnected = new AbortController();
   readonly #changed = new Wakeup();
   readonly #received: { readonly bytes: Uint8Array; readonly cost: number }[] = [];
-  #sendCredit: number = limits.streamWindowBytes;
-  #receiveCredit: number = limits.streamWindowBytes;
+  #sendCredit: number = streamWindowBytes;
+  #receiveCredit: number = streamWindowBytes;
   /** Credit for bytes that were read, not yet granted. */
   #owedCredit = 0;
   /** Bytes that the connection has not taken yet. The other end can grant credit without reading them. */
@@ -65,7 +68,7 @@ export class FramedStream implements ByteStream {
       const next = this.#received.shift();
       if (next !== undefined) {
         this.#owedCredit += next.cost;
-        if (this.#owedCredit >= limits.streamWindowBytes / 4) this.#grantCredit();
+        if (this.#owedCredit >= streamWindowBytes / 4) this.#grantCredit();
         return next.bytes;
       }
       if (this.#hasReceivedEnd && !this.#hasDropped) return undefined;
@@ -108,7 +111,7 @@ export class FramedStream implements ByteStream {
   }
 
   #isBackedUp(): boolean {
-    return this.#queuedBytes > limits.streamWindowBytes;
+    return this.#queuedBytes > streamWindowBytes;
   }
 
   /** Does not wait for the connection: `write` bounds what is queued there. */

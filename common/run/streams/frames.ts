@@ -7,7 +7,7 @@ import {
 import type { NodeConnection } from '../../ports/streams.ts';
 import { concatBytes } from '../../pure/bytes.ts';
 import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
-import { limits } from '../../pure/limits.ts';
+import { maxStreamRequestBytes } from './limits.ts';
 
 export const FrameType = {
   /** Followed by a `StreamHello`. */
@@ -64,7 +64,7 @@ export class FrameReader {
 
   /** Reads exactly `length` bytes of a control frame. */
   async payload(length: number): Promise<Uint8Array> {
-    if (length > 2 * limits.streamRequestBytes)
+    if (length > 2 * maxStreamRequestBytes)
       throw new ShoalError('limitExceeded', 'a frame of the stream is too large');
     const parts: Uint8Array[] = [];
     for (let missing = length; missing > 0;) {

@@ -5,8 +5,14 @@ import {
   type QuotaRefusal,
 } from '../../../common/platform/grpc/connection-quota.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { nodeAddress } from '../../../common/pure/node-address.ts';
+
+/**
+ * Incoming peer connections, in total and per address. A peer uses one for Raft messages and one
+ * per snapshot.
+ */
+export const maxPeerConnections = 256;
+export const maxPeerConnectionsPerAddress = 64;
 
 export interface PeerAcceptorEvents {
   readonly accepted: (socket: Socket) => void;
@@ -73,7 +79,7 @@ export class PeerAcceptor implements AsyncDisposable {
 
 function newQuota(): ConnectionQuota {
   return new ConnectionQuota({
-    total: limits.peerConnections,
-    perAddress: limits.peerConnectionsPerAddress,
+    total: maxPeerConnections,
+    perAddress: maxPeerConnectionsPerAddress,
   });
 }

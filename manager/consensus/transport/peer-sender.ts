@@ -1,7 +1,6 @@
 import type { Client, ChannelCredentials, ClientWritableStream, StatusObject } from '@grpc/grpc-js';
 import { openClient } from '../../../common/platform/grpc/open-client.ts';
 import { backoffMs, jitterAround } from '../../../common/pure/backoff.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import {
   newPeerFrame,
@@ -17,7 +16,20 @@ import type { RefusalNotice } from '../peer-admission.ts';
 import { messagesMethod, raftChannelOptions } from './raft-service.ts';
 import { readRefusal } from './refusal.ts';
 
-const redialBackoff = { firstMs: limits.peerRedialMs, maxMs: limits.peerRedialMsMax };
+/** Messages queued for one peer, and the size of their entries. Further messages are dropped. */
+export const maxPeerQueueMessages = 4096;
+export const maxPeerQueueBytes = 33_554_432;
+/** Frame size at which the transport stops batching Raft messages and starts another frame. */
+const peerFrameBytes = 262_144;
+/** How long a redundant Raft acknowledgement may wait to be sent along with another message. */
+const peerEchoMs = 10;
+/** Initial and maximum backoff before reconnecting to a peer. */
+const peerRedialMs = 20;
+const peerRedialMsMax = 1000;
+/** Timeout for connecting to a peer. */
+const peerDialMs = 2000;
+
+const redialBackoff = { firstMs: peerRedialMs, maxMs: peerRedialMsMax };
 
 export interface PeerSenderParts {
   readonly raftId: number;
@@ -84,8 +96,7 @@ export class PeerSender {
     if (wire === undefined || this.#isClosed) return;
     const bytes = wire.entries.reduce((sum, entry) => sum + entry.data.length, 0);
     const isTooMuch =
-      this.#queue.length >= limits.peerQueueMessages ||
-      this.#queueBytes + bytes > limits.peerQueueBytes;
+      this.#queue.length >= maxPeerQueueMessages || this.#queueBytes + bytes > maxPeerQueueBytes;
     if (isTooMuch || (!this.#isOpen && this.#failures > 0)) {
       this.#parts.unreachable();
       return;
@@ -122,7 +133,7 @@ export class PeerSender {
   #planLater(): void {
     this.#echoTimer ??= setTimeout(() => {
       this.#flush();
-    }, limits.peerEchoMs);
+    }, peerEchoMs);
   }
 
   #plan(): void {
@@ -155,12 +166,11 @@ export class PeerSender {
       this.#writingBytes -= bytes;
       if (this.#isFull) this.#resume();
     });
-    this.#isFull = hasRoom === false || this.#writingBytes >= limits.peerFrameBytes;
+    this.#isFull = hasRoom === false || this.#writingBytes >= peerFrameBytes;
   }
 
   #resume(): void {
-    this.#isFull =
-      this.#stream?.writableNeedDrain === true || this.#writingBytes >= limits.peerFrameBytes;
+    this.#isFull = this.#stream?.writableNeedDrain === true || this.#writingBytes >= peerFrameBytes;
     if (!this.#isFull) this.#flush();
   }
 
@@ -169,7 +179,7 @@ export class PeerSender {
     let count = 0;
     for (const { entries } of this.#queue) {
       const more = entries.reduce((sum, entry) => sum + entry.data.length, 0);
-      if (count > 0 && bytes + more > limits.peerFrameBytes) break;
+      if (count > 0 && bytes + more > peerFrameBytes) break;
       bytes += more;
       count += 1;
     }
@@ -197,7 +207,7 @@ export class PeerSender {
     this.#acknowledged = { term: 0, index: 0 };
     const deadline = setTimeout(() => {
       stream.cancel();
-    }, limits.peerDialMs);
+    }, peerDialMs);
     stream.on('metadata', () => {
       clearTimeout(deadline);
       this.#opened();
@@ -225,7 +235,7 @@ export class PeerSender {
     const { unreachable, lost, refused, random, redialMs } = this.#parts;
     const wasOpen = this.#isOpen;
     // Back off after a short-lived stream: the peer probably rejected it, and would do so again.
-    const hasLasted = wasOpen && performance.now() - this.#openedMs > limits.peerRedialMsMax;
+    const hasLasted = wasOpen && performance.now() - this.#openedMs > peerRedialMsMax;
     const waitMs = hasLasted
       ? 0
       : jitterAround(redialMs ?? backoffMs(redialBackoff, this.#failures), random);

@@ -7,7 +7,6 @@ import {
   type ServerReadableStream,
 } from '@grpc/grpc-js';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import {
   isManagerOf,
   ReloadableServerCredentials,
@@ -26,6 +25,10 @@ import type { TransportConfig, TransportHandler } from './config.ts';
 import { PeerAcceptor } from './peer-acceptor.ts';
 import { protocol, raftChannelOptions, raftService } from './raft-service.ts';
 import { refusalStatus, type StreamRefusal } from './refusal.ts';
+import { peerPieceMs } from './limits.ts';
+
+/** How long a connecting peer has to send its first message. */
+const peerHelloMs = 5000;
 
 export interface RaftServerEvents extends Pick<TransportHandler, 'receive' | 'receiveSnapshot'> {
   /** A peer's connection or stream was refused. */
@@ -69,7 +72,7 @@ export class RaftServer implements AsyncDisposable {
     this.#credentials = new ReloadableServerCredentials(config);
     this.#server = new Server({
       ...raftChannelOptions,
-      'grpc.max_connection_idle_ms': limits.peerHelloMs,
+      'grpc.max_connection_idle_ms': peerHelloMs,
     });
     this.#server.addService(raftService, {
       Messages: (
@@ -159,7 +162,7 @@ export class RaftServer implements AsyncDisposable {
       call.resume();
       answer(this.#refusal(reason));
     };
-    timer = setTimeout(end, limits.peerHelloMs, 'silent');
+    timer = setTimeout(end, peerHelloMs, 'silent');
     call.on('data', ({ hello, messages }: PeerFrame) => {
       if (from === undefined) {
         const accepted = this.#greet(call, hello);
@@ -257,7 +260,7 @@ async function* contentOf(frames: AsyncIterator<SnapshotFrame>): AsyncIterable<U
 async function nextFrame(frames: AsyncIterator<SnapshotFrame>): Promise<SnapshotFrame | undefined> {
   const error = (): Error =>
     new ShoalError('timeout', 'timed out waiting for the next snapshot chunk');
-  const deadline = { clock: new NodeClock(), durationMs: limits.peerPieceMs, error };
+  const deadline = { clock: new NodeClock(), durationMs: peerPieceMs, error };
   const next = await awaitWithin(deadline, frames.next());
   return next.done === true ? undefined : next.value;
 }

@@ -1,6 +1,5 @@
 import type { ChannelOptions, MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { bufferOf } from '../../../common/platform/grpc/options.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import {
   decodePeerAnswer,
   decodePeerFrame,
@@ -13,6 +12,11 @@ import {
   type SnapshotFrame,
 } from '../../../proto/gen/raft.ts';
 import type { ProtocolRange } from './config.ts';
+
+/** Size of one transport frame: the largest entry plus overhead. */
+export const peerFrameBytesMax = 4_194_304;
+/** Interval and timeout of keepalive pings on a peer connection. */
+const peerKeepaliveMs = 1000;
 
 /** Versions of the Raft peer protocol that this build supports. */
 export const protocol: ProtocolRange = { min: 1, max: 1 };
@@ -48,10 +52,10 @@ export const raftService: ServiceDefinition = {
 
 /** gRPC options for both ends: size limits, and keepalives that detect a dead host. */
 export const raftChannelOptions: ChannelOptions = {
-  'grpc.max_receive_message_length': limits.peerFrameBytesMax,
-  'grpc.max_send_message_length': limits.peerFrameBytesMax,
-  'grpc.keepalive_time_ms': limits.peerKeepaliveMs,
-  'grpc.keepalive_timeout_ms': limits.peerKeepaliveMs,
+  'grpc.max_receive_message_length': peerFrameBytesMax,
+  'grpc.max_send_message_length': peerFrameBytesMax,
+  'grpc.keepalive_time_ms': peerKeepaliveMs,
+  'grpc.keepalive_timeout_ms': peerKeepaliveMs,
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.enable_http_proxy': 0,
   'grpc.enable_retries': 0,

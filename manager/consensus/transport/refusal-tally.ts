@@ -1,5 +1,7 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { PeerRefusal } from '../peer-admission.ts';
+
+/** How long rejections of peers are aggregated before they are counted and logged. */
+const peerRefusalsMs = 10_000;
 
 /** How many times this member refused peers (`self`) or was refused (`other`) for one reason. */
 export interface RefusalCount {
@@ -39,7 +41,7 @@ export class RefusalTally implements Disposable {
     this.#counts.clear();
     this.#timer = setTimeout(() => {
       this.#flush();
-    }, limits.peerRefusalsMs);
+    }, peerRefusalsMs);
     for (const refused of counts) this.#report(refused);
   }
 }

@@ -2,7 +2,6 @@ import type { ChannelCredentials, ClientWritableStream } from '@grpc/grpc-js';
 import { openClient } from '../../../common/platform/grpc/open-client.ts';
 import { freeBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { newSnapshotFrame } from '../../../proto/gen/raft.ts';
@@ -10,6 +9,10 @@ import type { PeerAnswer, PeerHello, SnapshotFrame } from '../../../proto/gen/ra
 import type { Message } from '../../raft/message.ts';
 import { toWire } from '../peer-codec.ts';
 import { raftChannelOptions, snapshotMethod } from './raft-service.ts';
+import { peerPieceBytes, peerPieceMs } from './limits.ts';
+
+/** How long the receiver may take to persist a completely transferred snapshot. */
+const peerStoreMs = 60_000;
 
 export interface SnapshotRoute {
   readonly address: string;
@@ -74,7 +77,7 @@ export async function sendSnapshot(
       freeBytes(data);
     }
     stream.end();
-    await inTime(stored.promise, limits.peerStoreMs);
+    await inTime(stored.promise, peerStoreMs);
   } finally {
     signal.removeEventListener('abort', cancel);
     stream.cancel();
@@ -83,8 +86,8 @@ export async function sendSnapshot(
 }
 
 function* pieces(data: Uint8Array): Iterable<Uint8Array> {
-  for (let at = 0; at < data.length; at += limits.peerPieceBytes) {
-    yield data.subarray(at, at + limits.peerPieceBytes);
+  for (let at = 0; at < data.length; at += peerPieceBytes) {
+    yield data.subarray(at, at + peerPieceBytes);
   }
 }
 
@@ -99,7 +102,7 @@ async function put(
       resolve();
     });
   });
-  await inTime(Promise.race([written, ended]), limits.peerPieceMs);
+  await inTime(Promise.race([written, ended]), peerPieceMs);
 }
 
 function inTime(work: Promise<void>, durationMs: number): Promise<void> {

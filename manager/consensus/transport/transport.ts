@@ -6,7 +6,6 @@ import {
   type NodeCredentials,
 } from '../../../common/platform/tls/credentials.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { addressOfPlace, isNodePlace } from '../../../common/pure/node-address.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { newPeerHello, type PeerHello } from '../../../proto/gen/raft.ts';
@@ -20,6 +19,13 @@ import { protocol } from './raft-service.ts';
 import { RaftServer } from './raft-server.ts';
 import { RefusalTally } from './refusal-tally.ts';
 import { sendSnapshot } from './send-snapshot.ts';
+
+/** A peer counts as crashed if all its connections close and none is back within this time. */
+const peerPartedMs = 20;
+/** How long `peerPartedMs` is suspended after a certificate renewal, when peers reconnect. */
+const peerRenewalMs = 1000;
+/** Interval at which managers removed by a forced recovery are dialled, to notify them. */
+export const peerFormerMs = 5000;
 
 /**
  * The Raft transport: gRPC over mutual TLS 1.3. Each member dials every peer and sends on its own
@@ -186,11 +192,11 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     if (!this.#isParted(id)) return;
     setTimeout(() => {
       if (!this.#isClosed && this.#isParted(id)) this.#handler?.gone(id);
-    }, limits.peerPartedMs);
+    }, peerPartedMs);
   }
 
   #isParted(id: number): boolean {
-    if (performance.now() - this.#renewedAtMs < limits.peerRenewalMs) return false;
+    if (performance.now() - this.#renewedAtMs < peerRenewalMs) return false;
     return !this.#server.hasStream(id) && this.#senders.get(id)?.isOpen !== true;
   }
 
@@ -255,7 +261,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     if (this.#admission.isLeftBehind) return;
     const sender = new PeerSender({
       ...this.#senderParts(id, address),
-      redialMs: limits.peerFormerMs,
+      redialMs: peerFormerMs,
       unreachable: () => undefined,
       lost: () => undefined,
       refused: (refusal) => {

@@ -1,6 +1,8 @@
 import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { EventQueue } from './event-queue.ts';
+
+/** Past events of one type that `GET /events` can replay. The engine keeps the same number. */
+export const maxEventMemory = 256;
 
 interface NotedEvent {
   /** Sequence number across all event types, used to restore their order. */
@@ -12,7 +14,7 @@ interface NotedEvent {
  * Buffer of recent cluster events, with live subscribers.
  *
  * It lives as long as the daemon, so a subscriber misses nothing when the node joins or leaves a
- * cluster. It keeps the last `limits.eventMemory` events of each type, so frequent task events do
+ * cluster. It keeps the last `maxEventMemory` events of each type, so frequent task events do
  * not evict user actions.
  */
 export class EventHistory {
@@ -25,7 +27,7 @@ export class EventHistory {
     this.#ofType.set(event.type, kept);
     kept.push({ number: this.#noted, event });
     this.#noted += 1;
-    if (kept.length > limits.eventMemory) kept.shift();
+    if (kept.length > maxEventMemory) kept.shift();
     for (const reader of this.#readers) reader.push(event);
   }
 

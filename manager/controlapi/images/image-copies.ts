@@ -12,6 +12,9 @@ import { normaliseArchitecture } from '../../specs/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { holderOf } from './pushed-image.ts';
 
+/** Nodes that one push copies to at the same time. */
+const maxPushFanOut = 4;
+
 export interface CopyPlan {
   /** `name:tag@id` */
   readonly image: string;
@@ -76,7 +79,7 @@ export async function* copyImage(
   const state = { isRunning: true };
   await using group = new TaskGroup(signal);
   group.spawn('image copies', async (inner) => {
-    await Promise.all(Array.from({ length: limits.pushFanOut }, () => work(inner)));
+    await Promise.all(Array.from({ length: maxPushFanOut }, () => work(inner)));
     state.isRunning = false;
     wakeup.notify();
   });

@@ -19,6 +19,9 @@ import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
+/** Registry logins of a cluster. */
+const maxRegistryLogins = 100;
+
 const claimSpace = 'registry';
 
 /** The use cases of registry logins on one manager. */
@@ -103,10 +106,10 @@ function loginChange(view: StoreView, id: string, spec: RegistryLoginSpec): Chan
     const ops = [putOp(facet, { kind: 'registryLoginSpec', value: spec })];
     return { ...change, reads: [readOf(facet, row.specVersion)], ops };
   }
-  if (view.claimCount(claimSpace) >= limits.registryLogins) {
+  if (view.claimCount(claimSpace) >= maxRegistryLogins) {
     throw new ShoalError(
       'limitExceeded',
-      `the cluster has ${limits.registryLogins} registry logins, which is the limit: log out of one first`,
+      `the cluster has ${maxRegistryLogins} registry logins, which is the limit: log out of one first`,
     );
   }
   const ops = [createOp({ kind: 'registryLogin', value: newRegistryLogin({ id, spec }) })];

@@ -1,6 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { newImageHolder, type ImageHolder } from '../../../proto/gen/images.ts';
 import {
   Facet,
@@ -16,6 +15,11 @@ import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/push
 import type { StoreView } from '../../store/view.ts';
 import { imageUsers, versionsWithId } from '../services/image.ts';
 import type { Change } from '../submit.ts';
+
+/** Pushed tags of a cluster. */
+const maxPushedTags = 1000;
+/** Versions of a pushed tag that are kept besides those that a service uses. */
+const maxPushedVersions = 3;
 
 const claimSpace = 'image-tag';
 
@@ -36,10 +40,10 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
   const change = { reason: `image push ${tag}`, reads: [], claims: [], needsFreshView: true };
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
   if (row === undefined) {
-    if (view.claimCount(claimSpace) >= limits.pushedTags) {
+    if (view.claimCount(claimSpace) >= maxPushedTags) {
       throw new ShoalError(
         'limitExceeded',
-        `the cluster has ${limits.pushedTags} pushed tags, which is the limit: remove one first`,
+        `the cluster has ${maxPushedTags} pushed tags, which is the limit: remove one first`,
       );
     }
     const spec = newPushedImageSpec({ tag, versions: [version] });
@@ -49,7 +53,7 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
   const users = imageUsers(view);
   const all = [version, ...row.spec.versions.filter((old) => old.imageId !== imageId)];
   const kept = all.filter(
-    (each, index) => index < limits.pushedVersions || users.has(`${tag}@${each.imageId}`),
+    (each, index) => index < maxPushedVersions || users.has(`${tag}@${each.imageId}`),
   );
   const result = all.filter((each) => !kept.includes(each)).map((each) => each.imageId);
   return { ...change, ...rewrite(row, kept), result };

@@ -17,6 +17,9 @@ import type { AttachmentRow } from '../../store/tables/attachments.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
 
+/** Encoded size of an attachment's spec. A node's attachments must fit one RPC message. */
+const maxAttachmentSpecBytes = 2048;
+
 /**
  * One manager's search positions for free addresses and attachment slots. They make concurrent
  * requests pick different keys, and delay the reuse of a released address.
@@ -212,10 +215,10 @@ function freeSlot(view: StoreView, nodeId: NodeId, cursors: AttachCursors): stri
 }
 
 function checked(spec: AttachmentSpec): AttachmentSpec {
-  if (encodeAttachmentSpec(spec).length <= limits.attachmentSpecBytes) return spec;
+  if (encodeAttachmentSpec(spec).length <= maxAttachmentSpecBytes) return spec;
   throw new ShoalError(
     'limitExceeded',
-    `the name, aliases and DNS servers of the container exceed ${limits.attachmentSpecBytes} bytes`,
+    `the name, aliases and DNS servers of the container exceed ${maxAttachmentSpecBytes} bytes`,
   );
 }
 

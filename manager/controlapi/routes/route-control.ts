@@ -3,7 +3,6 @@ import type { RouteApi, RouteSettingsChange } from '../../../common/ports/route-
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { newReportRouteRequest, type NodeRouteReport } from '../../../proto/gen/routes.ts';
 import { newRouteSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
@@ -22,6 +21,9 @@ import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../submit.ts';
 import { checkRouteSettings } from '../validate/route-settings.ts';
+
+/** Time that `shoal route inspect` waits for each node's report. */
+const routeReportMs = 2_000;
 
 /** A node's report, if it gave one, and the problems to show for the node. */
 interface NodeAnswer {
@@ -100,7 +102,7 @@ export class RouteControl implements RouteApi {
     try {
       const report = await routeReportsClient(this.#channelTo(id)).reportRoute(
         newReportRouteRequest({ serviceId }),
-        { signal, deadlineMs: limits.routeReportMs },
+        { signal, deadlineMs: routeReportMs },
       );
       return { report, problems: report.problems.map((problem) => `${node}: ${problem}`) };
     } catch (error) {

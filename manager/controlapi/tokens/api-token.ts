@@ -1,6 +1,5 @@
 import { isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { TokenView } from '../../../common/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
 import type { ApiTokenSpec } from '../../../proto/gen/specs.ts';
@@ -9,6 +8,9 @@ import type { ApiTokenRow } from '../../store/tables/api-tokens.ts';
 import type { StoreView } from '../../store/view.ts';
 import { lookUp } from '../lookup.ts';
 import type { Change } from '../submit.ts';
+
+/** API tokens in a cluster. */
+const maxApiTokens = 1000;
 
 /** The timeline shows callers on the unix socket under this name, so no token may have it. */
 const reservedName = 'local';
@@ -24,10 +26,10 @@ export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpe
   }
   if (view.named(Table.apiTokens, spec.name).length > 0)
     throw new ShoalError('conflict', `token ${spec.name} already exists`);
-  if (view.claimCount('token-name') >= limits.apiTokens) {
+  if (view.claimCount('token-name') >= maxApiTokens) {
     throw new ShoalError(
       'limitExceeded',
-      `the cluster has ${limits.apiTokens} tokens, which is the limit: remove one first`,
+      `the cluster has ${maxApiTokens} tokens, which is the limit: remove one first`,
     );
   }
   return {

@@ -17,6 +17,9 @@ import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../submit.ts';
 
+/** Time that `shoal top` waits for each node's report. */
+export const usageReportMs = 5_000;
+
 /** A node's figures, or the reason why it has none. */
 type NodeAnswer = readonly ServiceUsageReport[] | string;
 
@@ -78,12 +81,12 @@ export class UsageControl implements UsageApi {
       return 'it runs an older release of Shoal';
     try {
       const client = usageReportsClient(this.#channelTo(id));
-      const options = { signal, deadlineMs: limits.usageReportMs };
+      const options = { signal, deadlineMs: usageReportMs };
       return (await client.reportUsage(newReportUsageRequest(), options)).services;
     } catch (error) {
       if (!isShoalError(error) || signal.aborted) throw error;
       if (error.code !== 'timeout') return error.message;
-      return `it did not respond within ${String(limits.usageReportMs / 1000)} s`;
+      return `it did not respond within ${String(usageReportMs / 1000)} s`;
     }
   }
 }

@@ -1,9 +1,11 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { parseIpv6 } from '../../../common/pure/ipv6.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { RouteSettings } from '../../../proto/gen/specs.ts';
 import { dynamicPorts } from '../../allocator/ports.ts';
+
+/** Addresses and ranges in the list of trusted proxies. */
+const maxTrustedProxies = 256;
 
 /**
  * Validates route settings whose default ports are filled in.
@@ -14,8 +16,8 @@ export function checkRouteSettings({ httpPort, httpsPort, trustedProxies }: Rout
   checkPort('HTTP', httpPort);
   checkPort('HTTPS', httpsPort);
   if (httpPort === httpsPort) refuse(`HTTP and HTTPS cannot both use port ${httpPort}`);
-  if (trustedProxies.length > limits.trustedProxies)
-    refuse(`at most ${limits.trustedProxies} trusted proxies are allowed: use CIDR ranges`);
+  if (trustedProxies.length > maxTrustedProxies)
+    refuse(`at most ${maxTrustedProxies} trusted proxies are allowed: use CIDR ranges`);
   const bad = trustedProxies.find((range) => !isAddressRange(range));
   if (bad !== undefined) {
     refuse(

@@ -24,6 +24,11 @@ import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';
 import { checkSpecSize } from './spec-size.ts';
 
+/**
+ * Published ports of one service. An update that replaces all of them must fit one change set.
+ */
+export const maxServicePorts = 1000;
+
 /** The Docker API's minimums for resource limits and reservations. */
 const nanoCpusMin = 1e6;
 const memoryBytesMin = 4 * 1024 * 1024;
@@ -229,8 +234,8 @@ function checkUpdate(update: UpdateConfig | undefined, word: 'update' | 'rollbac
 function checkEndpoint(endpoint: EndpointSpec | undefined): void {
   const published = new Set<string>();
   const ports = endpoint?.ports ?? [];
-  if (ports.length > limits.servicePorts)
-    refuse('EndpointSpec.Ports', `EndpointSpec: more than ${limits.servicePorts} published ports`);
+  if (ports.length > maxServicePorts)
+    refuse('EndpointSpec.Ports', `EndpointSpec: more than ${maxServicePorts} published ports`);
   for (const port of ports) {
     checkPort(port, endpoint?.mode ?? EndpointMode.vip);
     if (port.publishedPort === 0) continue;

@@ -13,7 +13,7 @@ import { checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers } from './remove-copies.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 
-/** Volumes that are pruned at once. It stays below `limits.nodeCalls`. */
+/** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
 
 /** Implements `VolumeApi.prune`. */

@@ -1,5 +1,4 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { newCopyRecord, type VolumeHome } from '../../../proto/gen/objects.ts';
 import { newRemoveVolumeRequest, type RemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
 import type {
@@ -11,6 +10,9 @@ import type {
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
+
+/** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */
+const volumeRemoveMs = 45_000;
 
 export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
   return Copies.map((copy) => ({ ...copy, Volume: Name }));
@@ -79,7 +81,7 @@ async function removeOn(
   try {
     await nodeVolumesClient(channelTo(NodeID)).removeVolume(
       newRemoveVolumeRequest({ name, ...condition }),
-      { signal, deadlineMs: limits.volumeRemoveMs },
+      { signal, deadlineMs: volumeRemoveMs },
     );
     return undefined;
   } catch (error) {

@@ -2,7 +2,6 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { VolumeQuery } from '../../../common/ports/volume-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
@@ -16,6 +15,9 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { SubmitParts } from '../submit.ts';
 import { volumeViews, type NodeAnswer } from './volume-views.ts';
+
+/** How long a manager waits for a node to list and measure its volumes. */
+const volumeInspectMs = 8000;
 
 export interface VolumeParts extends SubmitParts {
   readonly channelTo: (nodeId: string) => RpcChannel;
@@ -122,11 +124,11 @@ async function askNode(
     return 'it runs an older release of Shoal';
   try {
     const request = newInspectVolumesRequest({ names: [...names], measure });
-    const options = { signal, deadlineMs: limits.volumeInspectMs };
+    const options = { signal, deadlineMs: volumeInspectMs };
     return (await nodeVolumesClient(channelTo(id)).inspectVolumes(request, options)).copies;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;
     if (error.code !== 'timeout') return error.message;
-    return `it did not respond within ${String(limits.volumeInspectMs / 1000)} s`;
+    return `it did not respond within ${String(volumeInspectMs / 1000)} s`;
   }
 }

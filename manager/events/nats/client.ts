@@ -2,12 +2,14 @@ import { connect, ErrorCode, headers, NatsError, type MsgHdrs, type NatsConnecti
 
 import type { Clock } from '../../../common/ports/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
 import type { Credentials } from './credentials.ts';
 import { awaitGreeting } from './greeting.ts';
 import type { NatsServer } from './settings.ts';
+
+/** How long a NATS server may take to answer. */
+const natsTimeoutMs = 5000;
 
 export interface NatsMessage {
   readonly subject: string;
@@ -15,7 +17,7 @@ export interface NatsMessage {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-const durationMs = limits.natsTimeoutMs;
+const durationMs = natsTimeoutMs;
 
 function noAnswer(): Error {
   return new ShoalError('timeout', `no answer within ${durationMs / 1000} s`);

@@ -1,7 +1,9 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { EventMessage, StreamConnection, StreamHead } from '../port.ts';
 import type { NatsClient, NatsMessage } from './client.ts';
+
+/** Events that a stream created by Shoal retains. */
+const maxNatsStreamEvents = 1_000_000;
 
 /** The fields that Shoal reads from the replies of JetStream's JSON API. */
 interface Reply {
@@ -48,7 +50,7 @@ export class JetStream implements StreamConnection {
     const subject = `${this.#prefix}.v1.>`;
     const { streams } = await this.#api('STREAM.NAMES', { subject }, signal);
     if (streams?.[0] === undefined) {
-      const config = { name: this.#name, subjects: [subject], max_msgs: limits.natsStreamEvents };
+      const config = { name: this.#name, subjects: [subject], max_msgs: maxNatsStreamEvents };
       await this.#api(`STREAM.CREATE.${this.#name}`, { ...config, storage: 'file' }, signal);
       return;
     }

@@ -1,4 +1,3 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   JobRunState,
@@ -9,6 +8,9 @@ import {
 import { isActiveRun } from '../../store/job.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+
+/** Newest runs of a job that are kept with their tasks, and so with their logs. */
+const jobRunsKept = 5;
 
 /** Returns the job with a new active run. */
 export function withNewRun(
@@ -29,7 +31,7 @@ export function withRunsReplaced(job: ServiceJob): ServiceJob {
 
 /** Keeps the newest runs, and older ones while they are active. The job decider removes the tasks of the others. */
 export function withoutOldRuns(job: ServiceJob): ServiceJob {
-  const firstKept = job.runs.length - limits.jobRunsKept;
+  const firstKept = job.runs.length - jobRunsKept;
   return { ...job, runs: job.runs.filter((run, index) => index >= firstKept || isActiveRun(run)) };
 }
 

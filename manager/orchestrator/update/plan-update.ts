@@ -1,4 +1,3 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
@@ -26,6 +25,9 @@ import {
   pausedStatus,
   startedStatus,
 } from './update-status.ts';
+
+/** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
+const maxUpdateFailedSlots = 5000;
 
 /**
  * How long an update waits for a node that is paused or whose engine is unavailable before moving
@@ -178,11 +180,10 @@ function noteFailures(
     }
   }
   const count = known.size + added.length;
-  const failedSlots = [...known, ...added].slice(0, limits.updateFailedSlots);
+  const failedSlots = [...known, ...added].slice(0, maxUpdateFailedSlots);
   const isSame = failedSlots.length === status.failedSlots.length;
   const isTooMany =
-    count > limits.updateFailedSlots ||
-    count / Math.max(1, status.slots) > settings.maxFailureRatio;
+    count > maxUpdateFailedSlots || count / Math.max(1, status.slots) > settings.maxFailureRatio;
   const isGivenUp = isTooMany && settings.failureAction !== UpdateFailureAction.updateContinue;
   return {
     status: isSame ? status : { ...status, failedSlots },

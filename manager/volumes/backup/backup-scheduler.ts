@@ -1,6 +1,5 @@
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -28,6 +27,11 @@ import type { VolumeKeeperParts } from '../volume-keeper.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
+
+/** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
+const maxVolumeBackups = 3;
+/** How long one backup may take. */
+const backupRunMs = 86_400_000;
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
 const sleepMaxMs = 60_000;
@@ -133,7 +137,7 @@ export class BackupScheduler {
     for (const { target, atMs } of waiting) {
       if (atMs > this.#writer.nowMs) return atMs;
       const isBegun = activeOperation(target.volume) !== undefined;
-      if (!isBegun && this.#running.size >= limits.volumeBackups) continue;
+      if (!isBegun && this.#running.size >= maxVolumeBackups) continue;
       this.#running.add(target.name);
       group.spawn('backup', async (signal) => {
         await this.#attempt(target, signal);
@@ -189,7 +193,7 @@ export class BackupScheduler {
     const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
-      return await withDeadline({ clock, durationMs: limits.backupRunMs, signal, error }, (inner) =>
+      return await withDeadline({ clock, durationMs: backupRunMs, signal, error }, (inner) =>
         volume === undefined
           ? backUpCluster(this.#parts, inner)
           : this.#volumes.take(volume, inner),

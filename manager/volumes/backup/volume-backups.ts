@@ -1,5 +1,4 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
 import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
@@ -23,6 +22,9 @@ import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+
+/** How long the tasks may be stopped for a backup. */
+const backupStoppedMs = 3_600_000;
 
 const retryForMs = 10_000;
 
@@ -63,7 +65,7 @@ export class VolumeBackups {
     const { id, state } = run.operation;
     const error = (): Error =>
       new ShoalError('timeout', 'the tasks were stopped for too long, so the backup was given up');
-    const limit = { clock: this.#parts.clock, durationMs: limits.backupStoppedMs, signal, error };
+    const limit = { clock: this.#parts.clock, durationMs: backupStoppedMs, signal, error };
     for (const volume of run.volumes) {
       const { warmSnapshotId = '' } =
         state === VolumeOperationState.operationPreparing

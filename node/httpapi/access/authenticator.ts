@@ -1,5 +1,4 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { NodeControl } from '../../../common/ports/node-control.ts';
@@ -8,6 +7,14 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import { errorReply } from '../errors.ts';
 import type { Headers, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
+
+/** How long a manager may take to confirm a token with the quorum. */
+const remoteVerifyMs = 10_000;
+/** Failed logins of one client address within `remoteFailureWindowMs`. Further ones get status 429. */
+const maxRemoteFailures = 10;
+const remoteFailureWindowMs = 60_000;
+/** Client addresses whose failed logins are counted in one window. Failures of further addresses get status 429. */
+const maxRemoteFailureAddresses = 1000;
 
 export interface AuthenticatorParts {
   readonly control: NodeControl;
@@ -73,7 +80,7 @@ export class Authenticator {
 
   #verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined> {
     const { control, clock } = this.#parts;
-    return withDeadline({ clock, durationMs: limits.remoteVerifyMs, signal }, (inner) =>
+    return withDeadline({ clock, durationMs: remoteVerifyMs, signal }, (inner) =>
       control.cluster().tokens.verify(credential, inner),
     );
   }
@@ -83,11 +90,11 @@ export class Authenticator {
     const nowMs = this.#parts.clock.nowMs();
     if (nowMs >= this.#windowEndsAtMs) {
       this.#failures.clear();
-      this.#windowEndsAtMs = nowMs + limits.remoteFailureWindowMs;
+      this.#windowEndsAtMs = nowMs + remoteFailureWindowMs;
     }
     const count = this.#failures.get(address) ?? 0;
-    if (count >= limits.remoteFailures) return false;
-    if (count === 0 && this.#failures.size >= limits.remoteFailureAddresses) return false;
+    if (count >= maxRemoteFailures) return false;
+    if (count === 0 && this.#failures.size >= maxRemoteFailureAddresses) return false;
     this.#failures.set(address, count + 1);
     return true;
   }

@@ -1,7 +1,7 @@
 import type * as net from 'node:net';
 
-import { limits } from '../../../common/pure/limits.ts';
 import { dropWhenGone } from './splice.ts';
+import { apiGoneClientMs } from './limits.ts';
 
 /**
  * A field that Node's HTTP server sets on its sockets. It is not public API, so it may be absent.
@@ -33,7 +33,7 @@ function endWhenSilent(client: net.Socket): void {
     if (client.writableLength === 0 && client.bytesWritten === written) client.end();
     written = client.bytesWritten;
   };
-  const timer = setInterval(look, 2 * limits.apiGoneClientMs);
+  const timer = setInterval(look, 2 * apiGoneClientMs);
   client.once('close', () => {
     clearInterval(timer);
   });

@@ -1,10 +1,15 @@
 import * as http from 'node:http';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { EngineConnection } from './engine-connection.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../engine-port.ts';
 import type { Headers } from '../http.ts';
+
+/** Size of a request's headers. Registry credentials in headers reach 20 KB. */
+const maxApiHeadBytes = 1_048_576;
+/** Idle keep-alive connections to the engine for read-only requests, and their idle timeout. */
+const maxApiEngineIdleConnections = 32;
+export const apiEngineIdleMs = 500;
 
 /**
  * An HTTP agent that asks the engine for keep-alive, but uses each connection for one request only.
@@ -47,9 +52,9 @@ export class EngineSocket implements EngineHttp {
    */
   readonly #pool: http.Agent = new http.Agent({
     keepAlive: true,
-    maxFreeSockets: limits.apiEngineIdleConnections,
+    maxFreeSockets: maxApiEngineIdleConnections,
     scheduling: 'lifo',
-    timeout: limits.apiEngineIdleMs,
+    timeout: apiEngineIdleMs,
   });
   #apiVersion: string | undefined;
 
@@ -115,7 +120,7 @@ export class EngineSocket implements EngineHttp {
  * Limit for the headers of a request or response. Registry credentials can exceed Node's default of
  * 16 KB.
  */
-export const maxHeaderSize: number = limits.apiHeadBytes;
+export const maxHeaderSize: number = maxApiHeadBytes;
 
 /**
  * True if a request that failed before its response used a pooled connection, which the engine may

@@ -1,12 +1,12 @@
 import type * as http from 'node:http';
 import type { Duplex } from 'node:stream';
 
-import { limits } from '../../../common/pure/limits.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { relayResponse } from './pass-through.ts';
 import { openUpgrade } from './pass-upgrade.ts';
 import { respondRaw, unreachable } from './error-responses.ts';
 import { splice } from './splice.ts';
+import { maxApiBodyBytes } from '../limits.ts';
 
 const hijackPath = /^(?:\/v[0-9.]+)?\/(?:containers\/[^/?]+\/attach|exec\/[^/?]+\/start)(?:\?|$)/;
 
@@ -74,7 +74,7 @@ function sendSmallBody(
   request.on('data', (chunk: Buffer) => {
     chunks.push(chunk);
     length += chunk.length;
-    if (length <= limits.apiBodyBytes) return;
+    if (length <= maxApiBodyBytes) return;
     outgoing.destroy();
     response.destroy();
   });

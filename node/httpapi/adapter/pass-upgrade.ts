@@ -1,12 +1,12 @@
 import type * as http from 'node:http';
 import type { Duplex } from 'node:stream';
 
-import { limits } from '../../../common/pure/limits.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { respondRaw, unreachable } from './error-responses.ts';
 import { rawHead } from './raw-headers.ts';
 import { requestHeaders } from './request-headers.ts';
 import { splice } from './splice.ts';
+import { maxApiBodyBytes } from '../limits.ts';
 
 /** BuildKit's endpoints, which upgrade the connection to HTTP/2. */
 const http2Path = /^(?:\/v[0-9.]+)?\/(?:session|grpc)(?:\?|$)/;
@@ -70,8 +70,8 @@ export function upgradeProblem(
   if (request.headers['transfer-encoding'] !== undefined) {
     return { status: 400, message: 'a request that upgrades cannot have a chunked body' };
   }
-  if (bodyLength <= limits.apiBodyBytes) return undefined;
-  return { status: 413, message: `request body is larger than ${limits.apiBodyBytes} bytes` };
+  if (bodyLength <= maxApiBodyBytes) return undefined;
+  return { status: 413, message: `request body is larger than ${maxApiBodyBytes} bytes` };
 }
 
 /** Starts an upgrade request to the engine. The caller sends the body. */

@@ -34,7 +34,7 @@ export interface ApiServerParts {
   readonly traceId: () => string;
   /** Identifies the caller of a request. Without it every caller is the local admin. */
   readonly admit?: (request: http.IncomingMessage) => Promise<Admission>;
-  /** Size limit of a request's headers, if it is not `limits.apiHeadBytes`. */
+  /** Size limit of a request's headers, if it is not `maxApiHeadBytes`. */
   readonly headBytesMax?: number;
   /** How many requests of one connection may wait for their responses. Unlimited without it. */
   readonly pipelinedMax?: number;

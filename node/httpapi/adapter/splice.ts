@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 
-import { limits } from '../../../common/pure/limits.ts';
+import { apiGoneClientMs } from './limits.ts';
 
 const nothing: Uint8Array = new Uint8Array(0);
 
@@ -30,14 +30,14 @@ export function splice(client: Duplex, upstream: Duplex): void {
 
 /**
  * Closes the engine's connection after flushing the client's last input, for at most
- * `limits.apiGoneClientMs`.
+ * `apiGoneClientMs`.
  */
 function endOrDestroy(upstream: Duplex): void {
   if (upstream.writableLength === 0) {
     upstream.destroy();
     return;
   }
-  const timer = setTimeout(() => upstream.destroy(), limits.apiGoneClientMs);
+  const timer = setTimeout(() => upstream.destroy(), apiGoneClientMs);
   upstream.once('close', () => {
     clearTimeout(timer);
   });
@@ -57,7 +57,7 @@ export function dropWhenGone(client: Duplex): void {
     if (client.writable && client.writableLength === 0) client.write(nothing);
   };
   ask();
-  const timer = setInterval(ask, limits.apiGoneClientMs);
+  const timer = setInterval(ask, apiGoneClientMs);
   client.once('close', () => {
     clearInterval(timer);
   });

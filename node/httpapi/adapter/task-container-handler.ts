@@ -25,6 +25,10 @@ import { unreachable } from './error-responses.ts';
 import { endToEnd } from './raw-headers.ts';
 import { splice } from './splice.ts';
 import { streamDuplex } from './stream-duplex.ts';
+import { apiGoneClientMs } from './limits.ts';
+
+/** Log and statistics streams that one node serves. A read-only token can open them, so they must leave room for exec and images. */
+export const maxNodeReaderStreams = 112;
 
 export interface TaskContainerHandlerParts {
   readonly engine: EngineSocket;
@@ -52,7 +56,7 @@ export function taskContainerHandler(parts: TaskContainerHandlerParts): StreamHa
       await withDeadline(deadline, (signal) => requireOwnTask(engine, asked, signal));
       const { role, isStreamed = false } = containerOperations[operation];
       const isReader = isStreamed && role !== 'admin';
-      if (isReader && readerCount >= limits.nodeReaderStreams)
+      if (isReader && readerCount >= maxNodeReaderStreams)
         throw new ShoalError('tooBusy', 'too many log and statistics streams to the node are open');
       if (isReader) readerCount += 1;
       try {
@@ -139,7 +143,7 @@ async function spliceExec(stream: ByteStream, upstream: Duplex): Promise<void> {
   splice(client, upstream);
   if (!stream.signal.aborted) await once(stream.signal, 'abort');
   // The last input may still be on its way to the process.
-  setTimeout(() => client.destroy(), limits.apiGoneClientMs).unref();
+  setTimeout(() => client.destroy(), apiGoneClientMs).unref();
 }
 
 async function* piecesOf(stream: ByteStream): AsyncGenerator<Uint8Array> {

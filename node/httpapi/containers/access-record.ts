@@ -1,10 +1,12 @@
 import type { TaskContainer } from '../../../common/ports/task-container-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import type { OperationName } from './operations.ts';
 import { optionOf } from './options.ts';
+
+/** How long an exec or a copy waits for its timeline entry to be committed. */
+const taskAccessRecordMs = 1000;
 
 export interface Access {
   readonly operation: OperationName;
@@ -27,7 +29,7 @@ export async function recordAccess(parts: ApiParts, call: Call, access: Access):
       const fields = { actor: context.actor, access: text, error };
       parts.log.at('warn', 'an access to a task could not be added to the timeline', fields);
     });
-  const limit = { clock: parts.clock, durationMs: limits.taskAccessRecordMs };
+  const limit = { clock: parts.clock, durationMs: taskAccessRecordMs };
   await awaitWithin(limit, recorded).catch(() => undefined);
 }
 

@@ -1,5 +1,4 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { isJsonObject, type JsonObject } from '../../../proto/http/json.ts';
 import type { BridgedNetwork, ContainerAttachments } from '../../../worker/attachments/port.ts';
@@ -20,6 +19,7 @@ import {
   readEndpoints,
   readNameservers,
 } from '../shapes/container-networks.ts';
+import { apiEngineAnswerMs, maxApiBodyBytes } from '../limits.ts';
 
 interface Scope {
   readonly attachments: ContainerAttachments;
@@ -58,7 +58,7 @@ export function attachmentRoutes(parts: ApiParts, engine: EngineCalls): readonly
 
 async function createContainer(scope: Scope): Promise<Response | undefined> {
   const { attachments, engine, call } = scope;
-  if (Number(call.request.headers.get('content-length')) > limits.apiBodyBytes) return undefined;
+  if (Number(call.request.headers.get('content-length')) > maxApiBodyBytes) return undefined;
   const bytes = await readBody(call);
   const body = parseObject(decoder.decode(bytes));
   const networks = new Map<string, BridgedNetwork>();
@@ -181,7 +181,7 @@ async function engineGet({ engine, call }: Scope, path: string): Promise<EngineA
     query: new URLSearchParams(),
     headers: new Map(),
   };
-  return await engine.ask({ ...call, request }, limits.apiEngineAnswerMs);
+  return await engine.ask({ ...call, request }, apiEngineAnswerMs);
 }
 
 /** Tools that recreate a container from `docker inspect` send our own DNS server back. It must not forward to itself. */

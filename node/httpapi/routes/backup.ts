@@ -11,6 +11,9 @@ import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
 
+/** How long a manager may take to make a backup; less than `clientAnswerMs`. */
+const backupMs = 50_000;
+
 /** `/shoal/backup` and `/shoal/restore`. Both carry the backup unencrypted: only the `shoal` command has the passphrase or the keys. */
 export function backupRoutes(parts: ApiParts): readonly Route[] {
   return [
@@ -19,7 +22,7 @@ export function backupRoutes(parts: ApiParts): readonly Route[] {
       method: 'POST',
       role: 'admin',
       path: '/shoal/backup',
-      deadlineMs: limits.backupMs,
+      deadlineMs: backupMs,
       handle: async ({ context }) => ({
         status: 200,
         headers: new Map([['content-type', 'application/octet-stream']]),

@@ -1,7 +1,7 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/doctor`. The status is 200 whatever the report says. */
 export function doctorRoutes({ doctor }: ApiParts): readonly Route[] {
@@ -13,7 +13,7 @@ export function doctorRoutes({ doctor }: ApiParts): readonly Route[] {
       path: '/shoal/doctor',
       role: 'operator',
       handle,
-      deadlineMs: limits.apiRequestMs,
+      deadlineMs: apiRequestMs,
     },
   ];
 }

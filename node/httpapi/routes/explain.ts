@@ -1,9 +1,9 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { timeParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/services/:id/explain` and `/shoal/timeline`. */
 export function explainRoutes({ control }: ApiParts): readonly Route[] {
@@ -12,7 +12,7 @@ export function explainRoutes({ control }: ApiParts): readonly Route[] {
     path,
     role: 'read-only',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('/shoal/services/:id/explain', async ({ params, context }) =>

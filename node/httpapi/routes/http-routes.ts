@@ -1,11 +1,11 @@
 import type { RouteApi } from '../../../common/ports/route-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { readRouteSettings, writeRouteSettings } from '../shapes/route-settings.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** The API of `shoal route`: the HTTP routes of services, and the cluster's settings for them. */
 export function httpRouteRoutes({ control }: ApiParts): readonly Route[] {
@@ -17,7 +17,7 @@ export function httpRouteRoutes({ control }: ApiParts): readonly Route[] {
     method,
     path,
     role: method === 'GET' ? 'read-only' : 'admin',
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
     handle: async (call) => jsonReply(200, await ask(control.cluster().routes, call)),
   });
   return [

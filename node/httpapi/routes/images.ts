@@ -1,15 +1,15 @@
 import type { Push, PushedImageView } from '../../../common/ports/image-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { emptyReply, encodeText, jsonReply, streamReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/images`: the images that nodes fetch from each other. */
 export function imageRoutes({ control }: ApiParts): readonly Route[] {
-  const deadlineMs = limits.apiRequestMs;
+  const deadlineMs = apiRequestMs;
   return [
     {
       method: 'GET',

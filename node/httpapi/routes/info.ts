@@ -1,5 +1,4 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import type { NodeControl, NodeFacts } from '../../../common/ports/node-control.ts';
@@ -12,6 +11,7 @@ import { swarmLocked } from '../errors.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
+import { apiEngineMs } from '../limits.ts';
 
 /**
  * `/info`: the engine's response with Shoal's `Swarm` section. If the engine is down, Shoal's own
@@ -25,7 +25,7 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
       path: '/info',
       deadlineMs: undefined,
       handle: async (call) => {
-        const answer = await engine.tryJson(call, limits.apiEngineMs);
+        const answer = await engine.tryJson(call, apiEngineMs);
         const facts = parts.control.facts();
         const swarm = await swarmBlock(parts, facts, call.context);
         if ('value' in answer && isJsonObject(answer.value)) {
@@ -72,7 +72,7 @@ async function swarmBlock(
   };
   if (!facts.controlAvailable) return block;
   try {
-    const deadline = { clock, durationMs: limits.apiEngineMs, signal: context.signal };
+    const deadline = { clock, durationMs: apiEngineMs, signal: context.signal };
     const work = async (signal: AbortSignal): Promise<JsonRecord> =>
       await clusterFacts(control, { ...context, signal });
     return { ...block, ...(await withDeadline(deadline, work)) };

@@ -1,5 +1,4 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { authorizeRun } from '../access/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
@@ -7,12 +6,13 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
 import { writeJob } from '../shapes/job.ts';
+import { apiRequestMs } from '../limits.ts';
 
 const jobsOnly = new Map([['mode', ['replicated-job', 'global-job']]]);
 
 /** `/shoal/jobs`: the runs of jobs, which the Docker API does not show. */
 export function jobRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
-  const deadlineMs = limits.apiRequestMs;
+  const deadlineMs = apiRequestMs;
   return [
     {
       method: 'GET',

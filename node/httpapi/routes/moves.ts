@@ -1,8 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { MoveApi } from '../../../common/ports/move-api.ts';
 import type { Call, Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** The routes of `shoal rebalance` and `shoal node drain --wait`. */
 export function moveRoutes({ control }: ApiParts): readonly Route[] {
@@ -14,7 +14,7 @@ export function moveRoutes({ control }: ApiParts): readonly Route[] {
     method,
     path,
     role: method === 'GET' ? 'read-only' : 'operator',
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
     handle: async (call) => jsonReply(200, await ask(control.cluster().moves, call)),
   });
   return [

@@ -1,7 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/network-kinds.ts';
 import type { ClusterApi, Filters, NetworkView } from '../../../common/ports/cluster-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { Call } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
@@ -11,6 +10,7 @@ import { pruneFilter } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
+import { apiEngineAnswerMs } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['label', 'label!', 'until']);
 
@@ -24,7 +24,7 @@ export async function pruneNetworks(
   const filters = filtersParameter(call.request.query, filterKeys);
   const isPruned = pruneFilter(filters, clock.wallMs());
   const bridges = await new EngineNetworks(engine, call).bridges();
-  const answer = await engine.ask(sparingBridges(call, filters), limits.apiEngineAnswerMs);
+  const answer = await engine.ask(sparingBridges(call, filters), apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const hidden = new Set([...bridges.values()].map((bridge) => bridge.text('Name')));
   const local = new JsonFields(decodeJson(answer)).texts('NetworksDeleted');

@@ -1,5 +1,4 @@
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
@@ -16,6 +15,7 @@ import { emptyReply, jsonReply } from '../reply.ts';
 import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
 import { shownOnWorker, type ShownNetwork, writeNetworkResource } from '../shapes/network.ts';
 import { pruneNetworks } from './network-prune.ts';
+import { apiEngineAnswerMs } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'dangling',
@@ -49,7 +49,7 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
     role: method === 'GET' ? 'read-only' : 'operator',
     handle: async (call) =>
       await handle({ parts, engine, local: new EngineNetworks(engine, call), call }),
-    deadlineMs: limits.apiEngineAnswerMs,
+    deadlineMs: apiEngineAnswerMs,
   });
   return [
     route('GET', '/networks', listNetworks),
@@ -90,7 +90,7 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
   const scopes = filters.get('scope') ?? [];
   const isSwarmOnly = scopes.length > 0 && scopes.every((word) => word === 'swarm');
   if (isSwarmOnly || call.caller.role !== 'admin') return jsonReply(200, shown);
-  const answer = await engine.ask(call, limits.apiEngineAnswerMs);
+  const answer = await engine.ask(call, apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const local = objectsOf(decodeJson(answer)).filter((network) => !isBridge(network));
   return jsonReply(200, [...local, ...shown]);
@@ -132,7 +132,7 @@ async function createNetwork(scope: Scope): Promise<Response> {
   requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
   const bytes = encodeUtf8(JSON.stringify(body));
-  return relayAnswer(await engine.ask(call, limits.apiEngineAnswerMs, bytes));
+  return relayAnswer(await engine.ask(call, apiEngineAnswerMs, bytes));
 }
 
 function nameTaken(name: string): ShoalError {

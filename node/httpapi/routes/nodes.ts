@@ -1,5 +1,4 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
@@ -12,6 +11,7 @@ import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, flagParameter, versionParameter, withFilterValues } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'id',
@@ -34,7 +34,7 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
     path,
     role: roles[method] ?? 'admin',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('GET', '/nodes', async ({ request, context }) => {

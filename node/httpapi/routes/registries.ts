@@ -1,10 +1,10 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/registries`: the cluster's registry logins. No route returns a password. */
 export function registryRoutes({ control }: ApiParts): readonly Route[] {
@@ -13,7 +13,7 @@ export function registryRoutes({ control }: ApiParts): readonly Route[] {
     path,
     role: 'admin',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('GET', '/shoal/registries', async ({ context }) => {

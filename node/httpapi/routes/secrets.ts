@@ -1,6 +1,5 @@
 import type { SecretApi, SecretView } from '../../../common/ports/secret-api.ts';
 import { fileKinds, type FileKind } from '../../../common/pure/file-references.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
@@ -9,13 +8,14 @@ import type { ApiParts } from '../parts.ts';
 import { filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { readSecretInput, writeSecret } from '../shapes/secret.ts';
+import { apiRequestMs, maxApiListSliceRows } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
 
 /**
  * Rows encoded per event-loop iteration. A config is listed with its data, which may be a megabyte.
  */
-const sliceRows = { secret: limits.apiListSliceRows, config: 4 } as const;
+const sliceRows = { secret: maxApiListSliceRows, config: 4 } as const;
 
 /** The `/secrets` and `/configs` routes. */
 export function secretRoutes(parts: ApiParts, lists: ListReplies): readonly Route[] {
@@ -28,7 +28,7 @@ function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): re
     path: `/${kind}s${path}`,
     role: method === 'GET' ? 'read-only' : 'operator',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   const api = (): SecretApi => control.cluster().files[kind];
   return [

@@ -1,5 +1,4 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -19,6 +18,7 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { randomServiceName } from '../service-names.ts';
+import { apiRequestMs } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'mode', 'name', 'runtime']);
 const authHeader = 'x-registry-auth';
@@ -37,7 +37,7 @@ export function serviceRoutes(
     path,
     role: method === 'GET' ? 'read-only' : 'operator',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('GET', '/services', async (call) => await listServices(parts, lists, call)),

@@ -1,8 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { summarize } from '../shapes/cluster-summary.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/summary`: what the dashboard's lists show, at a small fraction of the size of `/tasks`. */
 export function summaryRoutes({ control }: ApiParts): readonly Route[] {
@@ -11,7 +11,7 @@ export function summaryRoutes({ control }: ApiParts): readonly Route[] {
       method: 'GET',
       path: '/shoal/summary',
       role: 'read-only',
-      deadlineMs: limits.apiRequestMs,
+      deadlineMs: apiRequestMs,
       handle: async ({ context }) => {
         const api = control.cluster();
         const [nodes, services, tasks] = await Promise.all([

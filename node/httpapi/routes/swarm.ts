@@ -1,5 +1,4 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import type { InitRequest, JoinRequest } from '../../../common/ports/node-control.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
@@ -14,6 +13,7 @@ import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, flagParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/swarm`: the cluster itself, and this node's membership. */
 export function swarmRoutes(parts: ApiParts): readonly Route[] {
@@ -23,7 +23,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
     path,
     role: 'admin',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('POST', '/swarm/init', async (call) => await initSwarm(parts, call)),

@@ -1,4 +1,3 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type {
   ClusterApi,
   NetworkView,
@@ -17,6 +16,14 @@ import { RateLimiter } from '../rate-limiter.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, withFilterValues } from '../query.ts';
 import { textReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
+
+/**
+ * Polls per second by clients that wait for a service to converge, and the longest delay of a
+ * poll above that rate.
+ */
+const maxWaitingLooks = 100;
+const waitingLookMsMax = 2_000;
 
 const filterKeys: ReadonlySet<string> = new Set([
   '_up-to-date',
@@ -37,8 +44,8 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
     writer: new TaskWriter(),
     waiting: new RateLimiter({
       clock: parts.clock,
-      perSecond: limits.waitingLooks,
-      waitMsMax: limits.waitingLookMsMax,
+      perSecond: maxWaitingLooks,
+      waitMsMax: waitingLookMsMax,
     }),
   };
   const route = (path: string, handle: RouteHandler): Route => ({
@@ -46,7 +53,7 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
     path,
     role: 'read-only',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   return [
     route('/tasks', async (call) => await listTasks(parts, lists, call)),

@@ -1,6 +1,5 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TokenRequest, TokenView } from '../../../common/ports/token-api.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
@@ -8,6 +7,7 @@ import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/tokens`, and `/shoal/whoami`, which shows a caller its own name and role. */
 export function tokenRoutes({ control }: ApiParts): readonly Route[] {
@@ -16,7 +16,7 @@ export function tokenRoutes({ control }: ApiParts): readonly Route[] {
     path,
     role: 'admin',
     handle,
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
   });
   const whoami = route('GET', '/shoal/whoami', async ({ caller: { actor, role } }) =>
     jsonReply(200, { Name: actor.kind === 'user' ? actor.name : '', Role: role }),

@@ -1,8 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { filtersParameter } from '../query.ts';
+import { apiRequestMs } from '../limits.ts';
 
 const usageFilters: ReadonlySet<string> = new Set(['service', 'node']);
 
@@ -13,7 +13,7 @@ export function usageRoutes({ control }: ApiParts): readonly Route[] {
       method: 'GET',
       path: '/shoal/usage',
       role: 'read-only',
-      deadlineMs: limits.apiRequestMs,
+      deadlineMs: apiRequestMs,
       handle: async ({ context, request }) => {
         const filters = filtersParameter(request.query, usageFilters);
         const scope = { services: filters.get('service') ?? [], nodes: filters.get('node') ?? [] };

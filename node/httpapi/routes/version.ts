@@ -1,10 +1,10 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../proto/http/json.ts';
 import type { Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { apiMinorMin, apiVersionText, oldestMinor } from '../versions.ts';
+import { apiEngineMs } from '../limits.ts';
 
 /**
  * `/version`: the engine's response with Shoal as the first component. If the engine is down,
@@ -18,7 +18,7 @@ export function versionRoutes({ product }: ApiParts, engine: EngineCalls): reado
       path: '/version',
       deadlineMs: undefined,
       handle: async (call) => {
-        const answer = await engine.tryJson(call, limits.apiEngineMs);
+        const answer = await engine.tryJson(call, apiEngineMs);
         const offered = apiVersionText(engine.offeredMinor());
         const known = 'value' in answer && isJsonObject(answer.value) ? answer.value : undefined;
         return jsonReply(200, mergeVersion(product, known, offered));

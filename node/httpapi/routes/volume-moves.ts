@@ -1,11 +1,11 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `POST /shoal/volumes/move` begins or cancels a move. `GET /shoal/volumes/inspect` shows its progress. */
 export function volumeMoveRoutes({ control }: ApiParts): readonly Route[] {
@@ -25,6 +25,6 @@ export function volumeMoveRoutes({ control }: ApiParts): readonly Route[] {
     const order = { name, nodeRef, overwrite, isDryRun };
     return jsonReply(200, await volumeMoves.begin(call.context, order));
   };
-  const deadlineMs = limits.apiRequestMs;
+  const deadlineMs = apiRequestMs;
   return [{ method: 'POST', path: '/shoal/volumes/move', role: 'operator', deadlineMs, handle }];
 }

@@ -8,6 +8,7 @@ import type { Call, Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { flagParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
+import { apiRequestMs } from '../limits.ts';
 
 /** `/shoal/volumes`: the local volumes of all nodes. `/volumes` stays with the node's engine. */
 export function volumeRoutes({ control }: ApiParts): readonly Route[] {
@@ -15,7 +16,7 @@ export function volumeRoutes({ control }: ApiParts): readonly Route[] {
     method: 'GET',
     path: `/shoal${path}`,
     role: 'read-only',
-    deadlineMs: limits.apiRequestMs,
+    deadlineMs: apiRequestMs,
     handle: async (call) => jsonReply(200, await ask(control.cluster().volumes, call)),
   });
   const change = (

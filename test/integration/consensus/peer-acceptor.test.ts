@@ -2,8 +2,11 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import { limits } from '../../../common/pure/limits.ts';
 import { PeerAcceptor } from '../../../manager/consensus/transport/peer-acceptor.ts';
+import {
+  maxPeerConnections,
+  maxPeerConnectionsPerAddress,
+} from '../../../manager/consensus/transport/peer-acceptor.ts';
 
 const port = 24_779;
 const member = '127.77.0.1';
@@ -23,10 +26,8 @@ test('strangers who take all the room keep no member out', async () => {
     await once(socket, 'connect');
     return socket;
   };
-  for (let count = 0; count < limits.peerConnections; count += 1)
-    await connectFrom(
-      `127.77.1.${String(1 + Math.floor(count / limits.peerConnectionsPerAddress))}`,
-    );
+  for (let count = 0; count < maxPeerConnections; count += 1)
+    await connectFrom(`127.77.1.${String(1 + Math.floor(count / maxPeerConnectionsPerAddress))}`);
   await once(await connectFrom('127.77.1.200'), 'close');
   expect(refusals).toEqual(['total']);
   await connectFrom(member);

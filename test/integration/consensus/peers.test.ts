@@ -36,6 +36,12 @@ import {
   type PeerHello,
 } from '../../../proto/gen/raft.ts';
 import { paddedId, TestAuthority } from '../../lib/certificates.ts';
+import {
+  maxPeerQueueBytes,
+  maxPeerQueueMessages,
+} from '../../../manager/consensus/transport/peer-sender.ts';
+import { peerFrameBytesMax } from '../../../manager/consensus/transport/raft-service.ts';
+import { maxPeerConnectionsPerAddress } from '../../../manager/consensus/transport/peer-acceptor.ts';
 
 const incarnation = 4;
 
@@ -346,7 +352,7 @@ describe('nothing is heard of one', () => {
 
   it('that has too many connections', async () => {
     const { host, port } = places.of(1);
-    const sockets = Array.from({ length: limits.peerConnectionsPerAddress + 1 }, () =>
+    const sockets = Array.from({ length: maxPeerConnectionsPerAddress + 1 }, () =>
       connectTcp(port, host).on('error', () => undefined),
     );
     await hearer.until(() => hearer.refusals.includes('self address'));
@@ -356,7 +362,7 @@ describe('nothing is heard of one', () => {
   it('that says what is no frame, or too much at once', async () => {
     const context = await contextOf(issued(2));
     await expectRefused({ context, raw: new Uint8Array(9).fill(0xff) }, status.INTERNAL, /./);
-    const raw = new Uint8Array(limits.peerFrameBytesMax + 1);
+    const raw = new Uint8Array(peerFrameBytesMax + 1);
     await expectRefused({ context, raw }, status.RESOURCE_EXHAUSTED, /./);
     // The target member still accepts a valid stream afterwards.
     const good = { context, hello: helloOf(2), messages: [heartbeat(2)] };
@@ -629,11 +635,11 @@ describe('members', () => {
     await using two = await newTransport(2, heardByTwo);
     two.update([peerOf(1)], []);
     const more = 100;
-    for (let term = 1; term <= limits.peerQueueMessages + more; term += 1)
+    for (let term = 1; term <= maxPeerQueueMessages + more; term += 1)
       two.send(heartbeat(2, 1, term));
     expect(heardByTwo.unreachables).toHaveLength(more);
-    await hearer.until(() => hearer.messages.length === limits.peerQueueMessages);
-    expect(hearer.messages.at(-1)?.term).toBe(limits.peerQueueMessages);
+    await hearer.until(() => hearer.messages.length === maxPeerQueueMessages);
+    expect(hearer.messages.at(-1)?.term).toBe(maxPeerQueueMessages);
     two.send(heartbeat(2, 1, 9_999));
     await hearer.until(() => hearer.messages.at(-1)?.term === 9_999);
   });
@@ -644,7 +650,7 @@ describe('members', () => {
     two.update([peerOf(1)], []);
     const data = new Uint8Array(limits.entryBytes).fill(7);
     const entries = [{ type: 'EntryNormal', term: 1, index: 1, data }] as const;
-    const count = Math.floor(limits.peerQueueBytes / limits.entryBytes);
+    const count = Math.floor(maxPeerQueueBytes / limits.entryBytes);
     for (let sent = 0; sent < count + 1; sent += 1)
       two.send(message({ type: 'MsgApp', from: 2, to: 1, term: 1, entries }));
     expect(heardByTwo.unreachables).toHaveLength(1);

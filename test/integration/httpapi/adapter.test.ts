@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { NodeClock } from '../../../common/platform/clock.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
@@ -14,6 +13,7 @@ import { createApi } from '../../../node/httpapi/api.ts';
 import { productInfo, silentLog } from '../../lib/api-fixture.ts';
 import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
 import { connectRaw, RawEngine, type RawPeer } from '../../lib/peers/raw-engine.ts';
+import { maxApiBodyBytes } from '../../../node/httpapi/limits.ts';
 
 let engine: RawEngine;
 let server: ApiServer;
@@ -326,7 +326,7 @@ describe('an upgrade', () => {
     ['POST /v1.41/swarm/init HTTP/1.1\r\n', 400],
     ['POST http://docker/swarm/init HTTP/1.1\r\n', 400],
     ['POST /exec/x/start HTTP/1.1\r\nTransfer-Encoding: chunked\r\n', 400],
-    [`POST /exec/x/start HTTP/1.1\r\nContent-Length: ${limits.apiBodyBytes + 1}\r\n`, 413],
+    [`POST /exec/x/start HTTP/1.1\r\nContent-Length: ${maxApiBodyBytes + 1}\r\n`, 413],
   ])('of %j is refused and reaches no engine', async (head, status) => {
     const client = await say(`${head}Host: x\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n`);
     await client.untilEnded();
@@ -452,12 +452,12 @@ describe('what is not HTTP as one reads it', () => {
 
 describe('the listener', () => {
   test('gives the refusal of a body that is too large to a client that still sends it', async () => {
-    const body = Buffer.alloc(limits.apiBodyBytes + 1, 32);
+    const body = Buffer.alloc(maxApiBodyBytes + 1, 32);
     const headers = { 'content-type': 'application/json' };
     const answer = await send({ method: 'POST', path: '/services/create', headers }, body);
     expect(answer.status).toBe(413);
     expect(JSON.parse(answer.body)).toEqual({
-      message: `request body is larger than ${limits.apiBodyBytes} bytes`,
+      message: `request body is larger than ${maxApiBodyBytes} bytes`,
     });
     expect(engine.peers).toHaveLength(0);
   });
@@ -469,7 +469,7 @@ describe('the listener', () => {
     'answers a body without a length, %i bytes beyond the limit, with %i',
     async (more, status) => {
       const spec = { Name: 'chunked', TaskTemplate: { ContainerSpec: { Image: 'web:1' } } };
-      const body = JSON.stringify(spec).padStart(limits.apiBodyBytes + more);
+      const body = JSON.stringify(spec).padStart(maxApiBodyBytes + more);
       const headers = { 'content-type': 'application/json', 'transfer-encoding': 'chunked' };
       const answer = await send({ method: 'POST', path: '/services/create', headers }, body);
       expect(answer.status).toBe(status);

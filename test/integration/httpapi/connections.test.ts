@@ -4,9 +4,9 @@ import * as http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { limits } from '../../../common/pure/limits.ts';
 import type { RawPeer } from '../../lib/peers/raw-engine.ts';
 import { RawRig } from './raw-rig.ts';
+import { apiGoneClientMs } from '../../../node/httpapi/adapter/limits.ts';
 
 let rig: RawRig;
 
@@ -140,7 +140,7 @@ describe.each(Object.entries(kinds))('%s', (_, head) => {
     const { client, peer } = await joined();
     client.socket.end();
     await peer.untilEnded();
-    await sleep(limits.apiGoneClientMs + 100);
+    await sleep(apiGoneClientMs + 100);
     peer.write('late');
     await client.untilReceived('late');
     peer.socket.end();

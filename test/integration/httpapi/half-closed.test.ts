@@ -3,9 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { limits } from '../../../common/pure/limits.ts';
 import type { RawPeer } from '../../lib/peers/raw-engine.ts';
 import { RawRig } from './raw-rig.ts';
+import { apiGoneClientMs } from '../../../node/httpapi/adapter/limits.ts';
 
 let rig: RawRig;
 
@@ -55,7 +55,7 @@ describe('a client that has ended its half', () => {
     const peer = await rig.engine.nextPeer();
     await peer.untilReceived('\r\n\r\n');
     peer.write(streamHead);
-    await sleep(limits.apiGoneClientMs + 100);
+    await sleep(apiGoneClientMs + 100);
     peer.write('4\r\nlate\r\n');
     await client.untilReceived('late');
     client.socket.destroy();
@@ -81,7 +81,7 @@ describe('a client that has ended its half', () => {
     await client.untilReceived('hi');
     client.socket.end();
     for (let piece = 0; piece < 5; piece += 1) {
-      await sleep(limits.apiGoneClientMs / 2);
+      await sleep(apiGoneClientMs / 2);
       rig.engine.peers[0]?.write(`1\r\n${String(piece)}\r\n`);
     }
     await client.untilEnded();
@@ -97,5 +97,5 @@ test('a client that is killed while it waits for its answer is given up at the e
   client.socket.destroy();
   const since = performance.now();
   await peer.untilEnded();
-  expect(performance.now() - since).toBeLessThan(limits.apiGoneClientMs);
+  expect(performance.now() - since).toBeLessThan(apiGoneClientMs);
 });

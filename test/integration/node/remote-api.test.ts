@@ -13,6 +13,7 @@ import { runCommand } from '../../e2e/lib/clients.ts';
 import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
+import { maxNodeReaderStreams } from '../../../node/httpapi/adapter/task-container-handler.ts';
 
 const [host, port] = ['127.0.0.71', 24_876];
 const remote = `tcp://${host}:${port}`;
@@ -450,7 +451,7 @@ test("a reader's open logs leave room for an admin's requests to the node", asyn
       if (responses.at(-1).statusCode !== 200) break;
     }
     expect(await admin('GET', '/containers/talker.1/json')).toMatchObject({ status: 200 });
-    expect(responses).toHaveLength(limits.nodeReaderStreams + 1);
+    expect(responses).toHaveLength(maxNodeReaderStreams + 1);
   } finally {
     for (const response of responses) response.destroy();
   }

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/pure/limits.ts';
 import { AccessLogFile } from '../../../worker/proxy/process/http/access-log-file.ts';
+import { maxHttpAccessLogBytes } from '../../../worker/proxy/process/http/access-log-file.ts';
 
 /** Opens an access log that is just beyond its size limit. */
 function fullLog() {
@@ -11,7 +11,7 @@ function fullLog() {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'access.log');
   writeFileSync(path, '');
-  truncateSync(path, limits.httpAccessLogBytes + 1);
+  truncateSync(path, maxHttpAccessLogBytes + 1);
   return { path, log: new AccessLogFile(path) };
 }
 
@@ -20,7 +20,7 @@ it('rotates a full access log, and only its owner can read the new one', () => {
   writeFileSync(`${path}.1`, 'older');
   log.append('one\n');
   log.flush();
-  expect(statSync(`${path}.1`).size).toBe(limits.httpAccessLogBytes + 1);
+  expect(statSync(`${path}.1`).size).toBe(maxHttpAccessLogBytes + 1);
   expect([readFileSync(path, 'utf8'), statSync(path).mode & 0o777]).toEqual(['one\n', 0o600]);
 });
 

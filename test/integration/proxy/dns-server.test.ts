@@ -9,7 +9,6 @@ import dnsPacket, { type DecodedPacket, type Packet } from 'dns-packet';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NameTable } from '../../../worker/proxy/name-table.ts';
 import { Forwarder } from '../../../worker/proxy/process/dns/forwarder.ts';
@@ -28,6 +27,8 @@ import {
   serviceOf,
 } from '../../lib/worker/network-state.ts';
 import { freePort } from '../../lib/sockets.ts';
+import { maxDnsMessageBytes } from '../../../worker/proxy/process/dns/limits.ts';
+import { maxDnsForwardsPerClient } from '../../../worker/proxy/process/dns/forwarder.ts';
 
 const [first, second, third] = ['127.53.0.1', '127.53.0.2', '127.53.0.3'] as const;
 const plain = '127.50.0.9';
@@ -243,7 +244,7 @@ describe('other names', () => {
     await startUpstream(first, upstreamPort, 'silent');
     const ask = async (source: string) =>
       dnsPacket.decode((await responder.respond(query, source, 'udp')) ?? Buffer.of());
-    const pending = Array.from({ length: limits.dnsForwardsPerClient }, () => ask(plain));
+    const pending = Array.from({ length: maxDnsForwardsPerClient }, () => ask(plain));
     expect(codeOf(await ask(plain))).toBe(2);
     expect(responder.stats().failed).toBe(2);
     expect(new Set((await Promise.all(pending)).map((response) => codeOf(response)))).toEqual(
@@ -291,7 +292,7 @@ describe('bad input', () => {
       queryOf('web', 'A', { questions: [] }),
       queryOf('web', 'A', withEdns(512)).subarray(0, -3),
       Buffer.concat([good.subarray(0, 12), Buffer.of(0xc0, 12, 0, 1, 0, 1)]),
-      Buffer.concat([good, Buffer.alloc(limits.dnsMessageBytes)]),
+      Buffer.concat([good, Buffer.alloc(maxDnsMessageBytes)]),
     ];
     expect((await askUdp(route, [...bad, queryOf('web', 'A', { id: 1 })])).id).toBe(1);
     expect(responder.stats()).toMatchObject({ answered: 1, dropped: bad.length });
@@ -322,7 +323,7 @@ describe('bad input', () => {
         if (response === undefined) return;
         const { id, questions } = dnsPacket.decode(message);
         expect(dnsPacket.decode(response)).toMatchObject({ type: 'response', id, questions });
-        expect(response.length).toBeLessThanOrEqual(limits.dnsMessageBytes);
+        expect(response.length).toBeLessThanOrEqual(maxDnsMessageBytes);
       }),
       { numRuns: 3_000, seed: 1 },
     );

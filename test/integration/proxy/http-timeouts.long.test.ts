@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { afterAll, beforeAll, it } from 'vitest';
-import { limits } from '../../../common/pure/limits.ts';
 import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { connectTo, type BackendGroup } from '../../lib/sockets.ts';
 import { askHttp2, frame, HttpStage, never, startH2cTasks } from './http-stage.ts';
+import { httpKeepAliveMs } from '../../../worker/proxy/limits.ts';
 
-const testMs = 2 * limits.httpKeepAliveMs;
+const testMs = 2 * httpKeepAliveMs;
 let stage: HttpStage;
 let tasks: BackendGroup;
 

@@ -17,7 +17,6 @@ import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/pure/limits.ts';
 import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { connectTo, startBackends } from '../../lib/sockets.ts';
 import {
@@ -29,6 +28,7 @@ import {
   startH2cTasks,
   startHttpTasks,
 } from './http-stage.ts';
+import { http2ResetBurst } from '../../../worker/proxy/process/http/http2-client-connection.ts';
 
 const web = { ':authority': 'web.test' };
 const post = { ...web, ':method': 'POST' };
@@ -284,7 +284,7 @@ describe('a client that breaks the rules of HTTP/2 (N47)', () => {
     Array.from({ length: count }, (_, index) => make(2 * index + 1)).flat();
   const floods = {
     'rapid resets': () =>
-      repeated(limits.http2ResetBurst * 3, (id) => [
+      repeated(http2ResetBurst * 3, (id) => [
         frame(headers, 5, id, get),
         frame(reset, 0, id, [0, 0, 0, 8]),
       ]),

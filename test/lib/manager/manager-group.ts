@@ -4,7 +4,6 @@ import type { Entropy } from '../../../common/ports/entropy.ts';
 import type { DialedChannel, RpcDialer } from '../../../common/ports/rpc.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, newId } from '../../../common/pure/ids.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
 import { MemoryRpcServer, type MemoryRpcChannel } from '../../../common/run/rpc/memory-channel.ts';
 import { LocalConsensusPort } from '../../../manager/consensus/local-port.ts';
@@ -32,6 +31,7 @@ import { KeptLog } from '../fakes/kept-log.ts';
 import { MemoryDisk } from '../fakes/memory-disk.ts';
 import { noSigner } from '../fakes/no-signer.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
+import { peerFormerMs } from '../../../manager/consensus/transport/transport.ts';
 
 /**
  * The time limit for each step of a manager group, such as a start or a join, in virtual
@@ -448,7 +448,7 @@ export class ManagerGroup {
 
   /** Repeatedly sends a hello to a member from before a recovery, while this process runs. */
   #tell(from: Member, raftId: number, life: Life | undefined): void {
-    this.clock.schedule(limits.peerFormerMs, () => {
+    this.clock.schedule(peerFormerMs, () => {
       if (life === undefined || from.life !== life) return;
       const to = this.members.find((member) => member.raftId === raftId);
       if (to !== undefined) this.#isHeard(from, to);

@@ -6,6 +6,11 @@ import type {
 } from '../../../manager/consensus/port.ts';
 import type { Message } from '../../../manager/raft/message.ts';
 import type { Complain } from './task-rules.ts';
+import { maxProposerEntries } from '../../../manager/proposer/proposer.ts';
+import {
+  maxRaftInflightMessages,
+  maxRaftMessageBytes,
+} from '../../../manager/consensus/options.ts';
 
 /** A sequence of contiguous append messages to one follower. */
 interface Stream {
@@ -102,7 +107,7 @@ export class RunWatch {
   }
 
   #proposes(requestId: number): void {
-    if (this.#proposals.add(requestId).size > limits.proposerEntries)
+    if (this.#proposals.add(requestId).size > maxProposerEntries)
       this.#complain('R12', `${this.#proposals.size} proposals wait for their outcome`);
   }
 
@@ -118,10 +123,10 @@ export class RunWatch {
     stream.end = index + entries.length;
     if (entries.length > 0) stream.open.push(stream.end);
     stream.open = stream.open.filter((end) => end > (this.#acknowledged.get(to) ?? 0));
-    if (stream.open.length > limits.raftInflightMessages + 1)
+    if (stream.open.length > maxRaftInflightMessages + 1)
       this.#complain('R12', `${stream.open.length} messages are under way to ${to}`);
     const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
-    if (entries.length > 1 && bytes > limits.raftMessageBytes)
+    if (entries.length > 1 && bytes > maxRaftMessageBytes)
       this.#complain('R12', `one message has ${bytes} bytes of entries`);
   }
 }

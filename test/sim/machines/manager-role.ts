@@ -3,7 +3,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Disk } from '../../../common/ports/disk.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel, RpcDialer } from '../../../common/ports/rpc.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
@@ -21,6 +20,7 @@ import type { PeerMember, PeerNetwork } from '../network/peer-network.ts';
 import type { PlantedParts } from '../planted/planted-parts.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
 import { minuteCalendar } from './calendar.ts';
+import { leaderHandOverMs } from '../../../node/daemon/manager-role.ts';
 
 export interface SimManagerParts extends ManagerLaunch {
   readonly node: Machine;
@@ -123,7 +123,7 @@ export class SimManagerRole implements LocalManager {
     if (this.isServing) {
       const deadline = {
         clock,
-        durationMs: limits.leaderHandOverMs,
+        durationMs: leaderHandOverMs,
         signal: this.#starting.signal,
       };
       await withDeadline(deadline, (inner) => this.manager.handOver(inner));

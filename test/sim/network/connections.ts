@@ -12,6 +12,7 @@ import type { SimClock } from '../runner/sim-clock.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import { overLink } from './stream-link.ts';
 import type { Ways } from './ways.ts';
+import { rpcKeepAliveAnswerMs, rpcKeepAliveMs } from '../../../common/platform/grpc/options.ts';
 
 /** One end of a simulated connection: a daemon and the machine that it runs on. */
 export interface End {
@@ -43,7 +44,7 @@ export interface ConnectionsParts {
 /**
  * How long an unresponsive connection lasts before the keepalive ping times out, in milliseconds.
  */
-const silentMsMax = limits.rpcKeepAliveMs + limits.rpcKeepAliveAnswerMs;
+const silentMsMax = rpcKeepAliveMs + rpcKeepAliveAnswerMs;
 
 /** The connections between daemons and the cluster services of managers. */
 export class Connections {
@@ -187,7 +188,7 @@ export class Connections {
     const { clock } = this.#parts;
     let silentMs = 0;
     while (!connection.lost.signal.aborted && silentMs < silentMsMax) {
-      const periodMs = silentMs === 0 ? limits.rpcKeepAliveMs : limits.rpcKeepAliveAnswerMs;
+      const periodMs = silentMs === 0 ? rpcKeepAliveMs : rpcKeepAliveAnswerMs;
       await clock.sleep(periodMs, new AbortController().signal);
       silentMs = this.#answers(connection) ? 0 : silentMs + periodMs;
     }

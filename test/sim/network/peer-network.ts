@@ -1,5 +1,4 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Peers } from '../../../manager/consensus/peers.ts';
@@ -11,6 +10,7 @@ import type { Incarnation } from '../machines/incarnation.ts';
 import type { Machine } from '../machines/machine.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
 import type { Ways } from './ways.ts';
+import { peerFormerMs } from '../../../manager/consensus/transport/transport.ts';
 
 /** How long a Raft snapshot transfer may stall before it fails, in milliseconds. */
 const stillMsMax = 3000;
@@ -239,7 +239,7 @@ export class PeerNetwork {
 
   /** Repeatedly sends a hello to the members from before a recovery, while any remain. */
   #planHellos(from: Place): void {
-    this.#clock.schedule(limits.peerFormerMs, () => {
+    this.#clock.schedule(peerFormerMs, () => {
       if (!this.#isThere(from) || from.former.length === 0) return;
       for (const id of from.former) {
         const to = this.#places.get(id);

@@ -2,9 +2,9 @@
 // majority of the old cluster, and must learn of the recovery.
 import { describe, expect, test } from 'vitest';
 import type { RequestContext } from '../../../common/ports/cluster-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { spec } from '../../lib/manager/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';
+import { peerFormerMs } from '../../../manager/consensus/transport/transport.ts';
 
 /**
  * Creates a service through one manager, and returns whether it was acknowledged within `limitMs`.
@@ -49,7 +49,7 @@ describe('managers of before a forced recovery', () => {
   test('come back as a majority, and serve no more once they hear of it', async () => {
     const group = await recovered();
     for (const number of [1, 2]) await group.restart(number);
-    await group.clock.advance(2 * limits.peerFormerMs);
+    await group.clock.advance(2 * peerFormerMs);
     const { incarnation } = group.manager(3);
     expect([1, 2, 3].map((number) => group.leftBehindBy(number))).toEqual([
       incarnation,
@@ -74,7 +74,7 @@ describe('managers of before a forced recovery', () => {
     for (const number of [3, 4]) await group.kill(number);
     await group.restart(4);
     await group.restart(1);
-    await group.clock.advance(2 * limits.peerFormerMs);
+    await group.clock.advance(2 * peerFormerMs);
     const { incarnation } = group.manager(4);
     expect([1, 4].map((number) => group.leftBehindBy(number))).toEqual([incarnation, undefined]);
     await group.restart(3);
@@ -85,7 +85,7 @@ describe('managers of before a forced recovery', () => {
   test('are the cluster of before again when the one that went on alone has left', async () => {
     const group = await recovered();
     for (const number of [1, 2]) await group.restart(number);
-    await group.clock.advance(2 * limits.peerFormerMs);
+    await group.clock.advance(2 * peerFormerMs);
     for (const number of [3, 1, 2]) await group.kill(number);
     for (const number of [1, 2]) await group.restart(number);
     for (const number of [1, 2]) expect(await creates(group, number, `after-${number}`)).toBe(true);
@@ -102,7 +102,7 @@ describe('managers of before a forced recovery', () => {
       await group.restart(number);
     }
     group.heal();
-    await group.clock.advance(2 * limits.peerFormerMs);
+    await group.clock.advance(2 * peerFormerMs);
     const { incarnation } = group.manager(3);
     expect([1, 2, 3].map((number) => group.leftBehindBy(number))).toEqual([
       incarnation,
@@ -121,7 +121,7 @@ describe('managers of before a forced recovery', () => {
     expect(await creates(group, 1, 'later')).toBe(true);
     await group.move(1, { host: '10.0.0.11', isRestarted: true });
     await group.restart(3);
-    await group.clock.advance(2 * limits.peerFormerMs);
+    await group.clock.advance(2 * peerFormerMs);
     const { incarnation } = group.manager(1);
     expect([1, 3].map((number) => group.leftBehindBy(number))).toEqual([undefined, incarnation]);
     expect(await creates(group, 3, 'lost')).toBe(false);

@@ -6,7 +6,6 @@ import type { PeerIdentity } from '../../../common/ports/identity.ts';
 import type { RpcChannel, RpcMethod } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { encodeChangeSet, newChangeSet } from '../../../proto/gen/changeset.ts';
@@ -32,6 +31,7 @@ import { deleteOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 import { joinTokens } from '../../sim/machines/bootstrap.ts';
+import { maxNodeDescriptionBytes } from '../../../manager/dispatcher/status-writer.ts';
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 
@@ -250,7 +250,7 @@ describe('what a node says of itself', () => {
   test('is refused where it is too long to be kept for ever', async () => {
     const sessionId = await session(thief);
     const before = stateHash(group.manager(1).store);
-    const hostname = 'h'.repeat(limits.nodeDescriptionBytes);
+    const hostname = 'h'.repeat(maxNodeDescriptionBytes);
     const description = newNodeDescription({ hostname });
     const request = newDescribeRequest({ sessionId, description });
     expect(await codeOf(dispatcherClient(as(thief)).describe(request, jobs))).toBe('limitExceeded');

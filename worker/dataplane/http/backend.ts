@@ -1,9 +1,15 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { mixName, type Random } from '../../../common/pure/random.ts';
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
 
-const ejectionBackoff = { firstMs: limits.httpEjectFirstMs, maxMs: limits.httpEjectMaxMs };
+/** Consecutive failed requests that eject a task. */
+export const httpEjectFailures = 5;
+/** Duration of a task's first ejection. It doubles with each further one. */
+export const httpEjectFirstMs = 500;
+/** Duration of a task's longest ejection. */
+const httpEjectMaxMs = 15_000;
+
+const ejectionBackoff = { firstMs: httpEjectFirstMs, maxMs: httpEjectMaxMs };
 
 /** One task of an HTTP route, with its load and its recent failures. */
 export class Backend {
@@ -30,10 +36,10 @@ export class Backend {
     this.#ejections = 0;
   }
 
-  /** Records a failed request. `limits.httpEjectFailures` of them in a row eject the backend. */
+  /** Records a failed request. `httpEjectFailures` of them in a row eject the backend. */
   failed(nowMs: number): void {
     this.#failures += 1;
-    if (this.#failures >= limits.httpEjectFailures) this.eject(nowMs);
+    if (this.#failures >= httpEjectFailures) this.eject(nowMs);
   }
 
   /** Takes the backend out of the rotation for a time that grows with each ejection since its last success. */

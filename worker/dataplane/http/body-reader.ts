@@ -1,8 +1,10 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { HeadReader } from './head-reader.ts';
 import { unknownLength } from './header-fields.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import { parseTrailers } from './trailers.ts';
+
+/** Size of the line that begins a chunk of a chunked body. */
+const maxHttpChunkLineBytes = 256;
 
 /** Receives the content of a body, without chunk framing. */
 export interface BodySink {
@@ -97,7 +99,7 @@ export class ChunkedBodyReader implements BodyReader {
       if (line === '\r\n') this.#state = 'size';
       return line === '\r' || line === '\r\n';
     }
-    if (byte !== 0x0a) return line.length < limits.httpChunkLineBytes;
+    if (byte !== 0x0a) return line.length < maxHttpChunkLineBytes;
     if (!this.#sizeLine.test(line)) return false;
     this.#left = Number.parseInt(line, 16);
     this.#state = this.#left === 0 ? 'trailers' : 'content';

@@ -1,9 +1,13 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineEvent } from '../../../common/ports/engine-api.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { ContainerTable } from './container-table.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
+
+/**
+ * How long the executor waits for a container to exit after it left a network, the usual cause.
+ */
+export const engineSettleMs = 1000;
 
 export interface DisconnectWatchParts {
   readonly clock: Clock;
@@ -45,7 +49,7 @@ export class DisconnectWatch {
     const { clock, table, queue } = this.#parts;
     while (!signal.aborted) {
       await this.#someLeft.wait(signal);
-      await clock.sleep(limits.engineSettleMs, signal).catch(() => undefined);
+      await clock.sleep(engineSettleMs, signal).catch(() => undefined);
       if (signal.aborted) return;
       for (const [containerId, changes] of this.#left) {
         const taskId = table.taskOf(containerId);

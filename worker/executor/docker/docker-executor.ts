@@ -7,7 +7,6 @@ import type {
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -35,6 +34,9 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
+
+/** Containers inspected concurrently while listing. */
+const maxEngineInspectFanOut = 16;
 
 /** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
@@ -204,7 +206,7 @@ export class DockerExecutor implements Executor {
         if (details !== undefined) views.push(containerView(details));
       }
     };
-    await Promise.all(Array.from({ length: limits.engineInspectFanOut }, look));
+    await Promise.all(Array.from({ length: maxEngineInspectFanOut }, look));
     return views;
   }
 

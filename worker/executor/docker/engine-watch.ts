@@ -12,7 +12,11 @@ import { DisconnectWatch } from './disconnect-watch.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 
-const reconnectBackoff = { firstMs: limits.engineBackoffMs, maxMs: limits.engineBackoffMsMax };
+/** Initial and maximum backoff before reconnecting to the engine. */
+const engineBackoffMs = 100;
+export const engineBackoffMsMax = 10_000;
+
+const reconnectBackoff = { firstMs: engineBackoffMs, maxMs: engineBackoffMsMax };
 
 /**
  * The container events that trigger an inspection. Exec events are excluded, because every health

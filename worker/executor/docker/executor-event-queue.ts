@@ -1,6 +1,8 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { ExecutorEvent } from '../contract.ts';
+
+/** Executor events queued for the agent. On overflow they are replaced by one `resync` event. */
+const maxExecutorQueueEvents = 4096;
 
 /**
  * Queues executor events for the agent. Events of the same task are coalesced, since each only
@@ -12,7 +14,7 @@ export class ExecutorEventQueue {
   readonly #pushed = new Wakeup();
 
   pushContainer(taskId: string): void {
-    if (this.#tasks.size >= limits.executorQueueEvents) {
+    if (this.#tasks.size >= maxExecutorQueueEvents) {
       this.#tasks.clear();
       this.push({ kind: 'resync' });
       return;

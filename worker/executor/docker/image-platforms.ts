@@ -1,6 +1,6 @@
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
+import { maxEngineImagesSeen } from './limits.ts';
 
 /** Maps the kernel's architecture names to those used in images. */
 const imageNames: ReadonlyMap<string, string> = new Map([
@@ -41,7 +41,7 @@ export class ImagePlatforms {
     if (known !== undefined) return known;
     try {
       const { Architecture: architecture } = await this.#engine.inspectImage(imageId, signal);
-      if (this.#architectures.size >= limits.engineImagesSeen) this.#architectures.clear();
+      if (this.#architectures.size >= maxEngineImagesSeen) this.#architectures.clear();
       this.#architectures.set(imageId, architecture);
       return architecture;
     } catch (error) {

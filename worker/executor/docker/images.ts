@@ -2,11 +2,11 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi, ImageDetails, PullProgress } from '../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isFromRegistry } from '../../../common/pure/image-reference.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { pullFailure } from './pull-failure.ts';
 import { PullProgressText } from './pull-progress.ts';
 import { TagRefresh, type TagRefreshParts } from './tag-refresh.ts';
+import { engineImageSeenMs, maxEngineImagesSeen } from './limits.ts';
 
 type Progress = (message: string) => void;
 
@@ -61,8 +61,7 @@ export class Images {
   async ensure(request: ImageRequest, progress: Progress, signal: AbortSignal): Promise<void> {
     const { image, registryAuth, refresh } = request;
     const seen = this.#seen.get(image);
-    const isRecent =
-      seen !== undefined && this.#clock.nowMs() - seen.atMs < limits.engineImageSeenMs;
+    const isRecent = seen !== undefined && this.#clock.nowMs() - seen.atMs < engineImageSeenMs;
     if (isRecent && !(refresh && seen.mayMove)) return;
     const key = JSON.stringify([image, registryAuth, refresh]);
     const audience = this.#audiences.get(key) ?? { listeners: new Set(), text: '' };
@@ -106,7 +105,7 @@ export class Images {
     }
     this.#seen.delete(image);
     this.#seen.set(image, { atMs: this.#clock.nowMs(), mayMove });
-    if (this.#seen.size <= limits.engineImagesSeen) return;
+    if (this.#seen.size <= maxEngineImagesSeen) return;
     const [oldest] = this.#seen.keys();
     if (oldest !== undefined) this.#seen.delete(oldest);
   }

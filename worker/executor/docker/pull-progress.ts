@@ -1,8 +1,15 @@
 import type { PullProgress } from '../../../common/ports/engine-api.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { limits } from '../../../common/pure/limits.ts';
 
-const reportBackoff = { firstMs: limits.pullProgressMs, maxMs: limits.pullProgressMsMax };
+/**
+ * Initial and maximum interval of pull progress reports. Each report is a write per waiting task.
+ */
+const pullProgressMs = 1000;
+const pullProgressMsMax = 30_000;
+/** Image layers whose bytes are counted in a pull's progress. */
+export const maxPullProgressLayers = 256;
+
+const reportBackoff = { firstMs: pullProgressMs, maxMs: pullProgressMsMax };
 
 interface Layer {
   readonly current: number;
@@ -13,7 +20,7 @@ interface Layer {
  * Condenses the engine's pull output into a few progress messages.
  *
  * Each message causes a status write for every waiting task, so the interval between messages
- * doubles from `limits.pullProgressMs` up to `limits.pullProgressMsMax`. A pull of `s` seconds
+ * doubles from `pullProgressMs` up to `pullProgressMsMax`. A pull of `s` seconds
  * produces at most `6 + s / 30` messages.
  */
 export class PullProgressText {
@@ -55,7 +62,7 @@ export class PullProgressText {
   #note({ id, status, current, total }: PullProgress): void {
     const known = this.#layers.get(id);
     if (status === 'Downloading' && total > 0) {
-      if (known !== undefined || this.#layers.size < limits.pullProgressLayers)
+      if (known !== undefined || this.#layers.size < maxPullProgressLayers)
         this.#layers.set(id, { current, total });
     } else if (known !== undefined && /^(?:Download|Pull) complete$/.test(status)) {
       this.#layers.set(id, { current: known.total, total: known.total });

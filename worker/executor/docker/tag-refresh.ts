@@ -6,6 +6,13 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 
+/**
+ * How long a registry may take to start the pull of a tag that the node already has, and how long
+ * it is skipped after a timeout.
+ */
+export const tagRefreshMs = 30_000;
+const tagRefreshPauseMs = 60_000;
+
 export interface TagRefreshParts {
   readonly engine: EngineApi;
   readonly clock: Clock;
@@ -40,7 +47,7 @@ export class TagRefresh {
     let hasAnswered = false;
     try {
       // Only the first line has a deadline: a download may take long.
-      let next = await withDeadline({ clock, durationMs: limits.tagRefreshMs, signal }, (inner) => {
+      let next = await withDeadline({ clock, durationMs: tagRefreshMs, signal }, (inner) => {
         inner.addEventListener('abort', () => ending.abort(inner.reason), { once: true });
         return lines.next();
       });
@@ -51,7 +58,7 @@ export class TagRefresh {
       if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
       log.at('warn', 'cannot pull the image; using the local copy', { image, error });
       if (!hasAnswered && clock.nowMs() - beganMs >= limits.apiDistributionMs)
-        this.#silentUntilMs.set(registry, clock.nowMs() + limits.tagRefreshPauseMs);
+        this.#silentUntilMs.set(registry, clock.nowMs() + tagRefreshPauseMs);
     }
   }
 }

@@ -6,7 +6,6 @@ import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
@@ -15,6 +14,11 @@ import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.t
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
 import { TarReader } from './tar.ts';
 import { untaggedArchive } from './untagged-archive.ts';
+
+/** Holders that a node tries for one image. */
+const maxImageSources = 8;
+/** Shortest time between two progress messages of an image transfer. */
+const imageProgressMs = 1000;
 
 type Progress = (message: string) => void;
 
@@ -87,7 +91,7 @@ export class PushedImages {
     const sources = holders
       .map((holder) => ({ holder, rank: holder.down ? 2 ** 32 : this.#parts.random.u32() }))
       .toSorted((left, right) => left.rank - right.rank)
-      .slice(0, limits.imageSources);
+      .slice(0, maxImageSources);
     for (const { holder } of sources) {
       try {
         if (holder.down) throw new ShoalError('unavailable', 'the node is down');
@@ -141,7 +145,7 @@ export class PushedImages {
     const reader = new TarReader(async () => {
       const bytes = await stream.read();
       received += bytes?.length ?? 0;
-      if (clock.nowMs() - shownAtMs >= limits.imageProgressMs) show();
+      if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
       return bytes;
     });
     const loaded = await engine.load(untaggedArchive(reader), signal);

@@ -1,10 +1,12 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { parseUntrustedJson } from '../../../proto/http/json.ts';
 import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
 import type { TarEntry, TarReader } from './tar.ts';
+
+/** Size of the manifest or the index in an image archive. */
+const maxImageManifestBytes = 1_048_576;
 
 const contentFile =
   /^(?:[0-9a-f]{64}(?:\.json|\/VERSION|\/json|\/layer\.tar)|blobs\/sha256\/[0-9a-f]{64}|oci-layout)$/;
@@ -68,7 +70,7 @@ function isContent({ name, type, size, link }: TarEntry): boolean {
 }
 
 async function readText(reader: TarReader, { size }: TarEntry): Promise<string> {
-  if (size > limits.imageManifestBytes) throw damaged('has a manifest that is too large');
+  if (size > maxImageManifestBytes) throw damaged('has a manifest that is too large');
   return decodeUtf8((await reader.whole(padded(size))).subarray(0, size));
 }
 

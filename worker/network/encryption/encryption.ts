@@ -1,7 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { NodePlan } from '../../dataplane/kernel/node-plan.ts';
@@ -10,6 +9,9 @@ import type { CountRepairs } from '../metrics.ts';
 import { Serial } from '../serial.ts';
 import { WireGuardKeyFile, type WireGuardKeyFileParts } from './key-file.ts';
 import { WireGuardDevices } from './wireguard-devices.ts';
+
+/** Interval at which a node with encrypted networks checks that its WireGuard device exists. */
+export const wireGuardPollMs = 2000;
 
 export interface EncryptionParts extends WireGuardKeyFileParts {
   readonly nodeId: string;
@@ -113,7 +115,7 @@ export class Encryption {
     for (;;) {
       if (this.#running === undefined && this.#failure === '') await this.#requested.wait(signal);
       else {
-        const deadline = { clock, durationMs: limits.wireGuardPollMs, signal };
+        const deadline = { clock, durationMs: wireGuardPollMs, signal };
         await withDeadline(deadline, (inner) => this.#requested.wait(inner));
       }
       signal.throwIfAborted();

@@ -2,7 +2,10 @@ import { execFile, type ExecFileException } from 'node:child_process';
 
 import type { Command, CommandResult, Commands } from '../../../common/ports/commands.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
+
+/** Timeout and output size of an external command such as `ip` or `nft`. */
+const commandMs = 20_000;
+const maxCommandOutputBytes = 268_435_456;
 
 /** Runs each command as a child process. */
 export class ProcessCommands implements Commands {
@@ -24,9 +27,9 @@ export class ProcessCommands implements Commands {
     const options = {
       env: this.#env,
       signal,
-      timeout: limits.commandMs,
+      timeout: commandMs,
       killSignal: 'SIGKILL',
-      maxBuffer: limits.commandOutputBytes,
+      maxBuffer: maxCommandOutputBytes,
     } as const;
     try {
       return await new Promise<CommandResult>((resolve, reject) => {

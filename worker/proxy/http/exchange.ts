@@ -1,5 +1,4 @@
 import type { Connecting } from '../../../common/ports/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { pickBackend, type Backend } from '../../dataplane/http/backend.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
 import { refusal, type LocalResponse } from '../../dataplane/http/local-response.ts';
@@ -12,6 +11,20 @@ import { answerLocally, queueLocalResponse } from './local-answer.ts';
 import { RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
+import { httpStallMs, maxProxyDialAttempts } from '../limits.ts';
+
+/** Requests in flight to tasks. Further requests get 503. */
+const maxHttpRequests = 50_000;
+/** Interim (1xx) responses to one request. */
+export const maxHttpInterimResponses = 8;
+/** Times that the proxy repeats a request that it has already sent. */
+export const maxHttpResends = 2;
+/** Timeout for a task's response headers, counted from the last byte of the request. */
+export const httpResponseMs = 120_000;
+/** Idle timeout of a response body, a WebSocket or a gRPC call. */
+export const httpStreamIdleMs = 3_600_000;
+/** Idle timeout of a request whose client has closed its sending side. */
+export const httpHalfClosedMs = 10_000;
 
 /** The idempotent methods (RFC 9110, section 9.2.2), which may be sent again after a task has received them. */
 const repeatable: ReadonlySet<string> = new Set([
@@ -37,7 +50,7 @@ export function openExchange(
   request: RequestHead,
 ): Exchange | undefined {
   const decision = context.router.decide(request, client.peer);
-  if (decision.kind === 'forward' && context.backends.inFlight < limits.httpRequests)
+  if (decision.kind === 'forward' && context.backends.inFlight < maxHttpRequests)
     return new Exchange(context, client, decision);
   const response =
     decision.kind === 'answer' ? decision.response : refusal(503, 'too many requests in flight');
@@ -140,18 +153,18 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
 
   sweep(nowMs: number): void {
     const idleMs = this.#idle.at(nowMs);
-    if (this.#isClientHalfClosed && !this.#isClientBlocked && idleMs >= limits.httpHalfClosedMs) {
+    if (this.#isClientHalfClosed && !this.#isClientBlocked && idleMs >= httpHalfClosedMs) {
       this.clientLeft();
       this.#client.abort();
     }
-    if (idleMs < limits.httpStallMs) return;
+    if (idleMs < httpStallMs) return;
     // A gRPC stream may be silent in both directions before its response headers.
     const { route, request } = this.#forward;
     const isGrpc = route.config.h2c && grpcContentType.test(request.fields.passed);
     const isStream = this.#status !== 0 || isGrpc;
     const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
     if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
-    else if (idleMs >= (isStream ? limits.httpStreamIdleMs : limits.httpResponseMs)) {
+    else if (idleMs >= (isStream ? httpStreamIdleMs : httpResponseMs)) {
       if (!isStream) this.#backend?.failed(nowMs);
       this.fail(refusal(504, 'the task did not respond in time'));
     }
@@ -188,7 +201,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const { status } = head;
     if (status < 200 && status !== 101) {
       this.#interimResponses += 1;
-      if (this.#interimResponses <= limits.httpInterimResponses) this.#client.respond(head);
+      if (this.#interimResponses <= maxHttpInterimResponses) this.#client.respond(head);
       else this.#giveUpOnBackend('the task sent too many interim responses');
       return;
     }
@@ -238,7 +251,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
       isSafe &&
       failure !== 'invalid' &&
       this.#status === 0 &&
-      this.#resends < limits.httpResends &&
+      this.#resends < maxHttpResends &&
       this.#body?.canRepeat !== false;
     const isTaskAtFault = failure === 'broken' || failure === 'invalid';
     if (isTaskAtFault) this.#backend?.failed(this.#context.clock.nowMs());
@@ -282,7 +295,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
       if (avoidsBackend) this.#tried = [...this.#tried, backend];
       backends.release(backend);
     }
-    const isSpent = this.#tried.length >= limits.proxyDialAttempts;
+    const isSpent = this.#tried.length >= maxProxyDialAttempts;
     const left = isSpent ? noBackends : router.currentBackends(this.#forward);
     if (this.#tryOneOf(left, clock.nowMs(), false)) {
       this.#forward.route.counts.retries += 1;

@@ -1,5 +1,4 @@
 import type { ByteStream, Net } from '../../../common/ports/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import {
   newProxyHttp,
   type PortFailure,
@@ -20,6 +19,7 @@ import { Http1Pool } from './http1-pool.ts';
 import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
 import { PrefaceSniffer } from './preface-sniffer.ts';
 import { Sweeper } from './sweeper.ts';
+import { maxHttpConnections } from '../limits.ts';
 
 interface HttpProxyParts extends Omit<HttpListenersParts, 'listen'> {
   readonly net: Net;
@@ -110,7 +110,7 @@ export class HttpProxy implements ConnectionHost {
   opened(connection: ClientConnection): void {
     this.#connections.add(connection);
     this.#sweeper.add(connection);
-    if (this.#connections.size > limits.httpConnections) connection.destroy();
+    if (this.#connections.size > maxHttpConnections) connection.destroy();
     else if (!this.#isServed(connection.peer.port)) connection.drain();
   }
 

@@ -1,5 +1,4 @@
 import type { ByteSink, ByteStream } from '../../../common/ports/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import {
   ChunkedBodyReader,
   PlainBodyReader,
@@ -16,6 +15,9 @@ import { MessageWriter } from './message-writer.ts';
 import type { Latin1 } from './latin1.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from './sides.ts';
 import { IdleTime, type Swept } from './sweeper.ts';
+
+/** Idle timeout of such a connection. With the sweep's delay it stays below the 5 s after which many servers close it. */
+export const httpPoolIdleMs = 2_000;
 
 /** What a connection needs from its pool. */
 export interface ConnectionPool {
@@ -65,7 +67,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   sweep(nowMs: number): void {
-    if (this.#owner !== undefined || this.#idle.at(nowMs) < limits.httpPoolIdleMs) return;
+    if (this.#owner !== undefined || this.#idle.at(nowMs) < httpPoolIdleMs) return;
     if (this.#isClosing) this.abort();
     else this.close();
   }

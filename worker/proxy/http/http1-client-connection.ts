@@ -1,6 +1,5 @@
 import type { ByteSink, ByteStream } from '../../../common/ports/net.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import {
   ChunkedBodyReader,
   PlainBodyReader,
@@ -19,6 +18,7 @@ import { MessageWriter } from './message-writer.ts';
 import type { ClientConnection, ConnectionHost } from './platform.ts';
 import type { ClientSide } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
+import { httpHeadMs, httpKeepAliveMs, httpStallMs } from '../limits.ts';
 
 /** Serves HTTP/1.1 on one client's connection. Pipelined requests are read one at a time, each after the response to the previous one. */
 export class Http1ClientConnection implements ClientConnection, ClientSide, ByteSink, BodySink {
@@ -72,11 +72,10 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
     }
     const idleMs = this.#idle.at(nowMs);
     if (this.#isClosing || this.#writer.isBlocked) {
-      if (idleMs >= limits.httpStallMs) this.abort();
+      if (idleMs >= httpStallMs) this.abort();
     } else if (this.#heads.hasBegun) {
-      if (idleMs >= limits.httpHeadMs) this.#refuse(refusal(408, 'the headers took too long'));
-    } else if (idleMs >= (this.#hasServed ? limits.httpKeepAliveMs : limits.httpHeadMs))
-      this.#close();
+      if (idleMs >= httpHeadMs) this.#refuse(refusal(408, 'the headers took too long'));
+    } else if (idleMs >= (this.#hasServed ? httpKeepAliveMs : httpHeadMs)) this.#close();
   }
 
   // ---- Calls from the stream ----

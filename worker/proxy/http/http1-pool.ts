@@ -1,10 +1,12 @@
 import type { Connecting, Net } from '../../../common/ports/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
 import { Http1BackendConnection, type ConnectionPool } from './http1-backend-connection.ts';
 import type { Latin1 } from './latin1.ts';
 import type { Attempt, BackendPool, PoolOutcome } from './sides.ts';
 import type { Sweeper } from './sweeper.ts';
+
+/** Idle HTTP/1.1 connections that the proxy keeps to one task. */
+const maxHttpPoolConnections = 256;
 
 interface PoolParts {
   readonly net: Net;
@@ -51,7 +53,7 @@ export class Http1Pool implements BackendPool, ConnectionPool {
   }
 
   offer(connection: Http1BackendConnection): boolean {
-    if (this.#isClosed || this.#idle.length >= limits.httpPoolConnections) return false;
+    if (this.#isClosed || this.#idle.length >= maxHttpPoolConnections) return false;
     this.#idle.push(connection);
     return true;
   }

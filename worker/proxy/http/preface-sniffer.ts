@@ -1,9 +1,9 @@
 import type { Address, ByteSink, ByteStream } from '../../../common/ports/net.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
 import { IdleTime } from './sweeper.ts';
+import { httpHeadMs } from '../limits.ts';
 
 /** "PRI", the start of the HTTP/2 connection preface. No HTTP/1.1 method that the proxy accepts begins like it. */
 const prefaceStart = [0x50, 0x52, 0x49];
@@ -62,7 +62,7 @@ export class PrefaceSniffer implements ClientConnection, ByteStream {
   }
 
   sweep(nowMs: number): void {
-    if (this.#idle.at(nowMs) >= limits.httpHeadMs) this.destroy();
+    if (this.#idle.at(nowMs) >= httpHeadMs) this.destroy();
   }
 
   drain(): void {

@@ -1,5 +1,7 @@
-import { limits } from '../../../common/pure/limits.ts';
 import type { Attempt } from './sides.ts';
+
+/** Size of a request body that the proxy keeps so that it can repeat the request. */
+export const maxHttpRetryBodyBytes = 65_536;
 
 /** What keeping one piece costs besides its bytes. It bounds the memory of a body that arrives in tiny pieces. */
 const pieceOverheadBytes = 128;
@@ -24,7 +26,7 @@ export class RequestBody {
     this.#pieces?.push(bytes);
     this.#keptBytes += bytes.length + pieceOverheadBytes;
     if (attempt === undefined) return;
-    if (this.#keptBytes > limits.httpRetryBodyBytes) this.forget();
+    if (this.#keptBytes > maxHttpRetryBodyBytes) this.forget();
     attempt.write(bytes);
   }
 
@@ -37,7 +39,7 @@ export class RequestBody {
   sendTo(attempt: Attempt): void {
     for (const piece of this.#pieces ?? []) attempt.write(piece);
     if (this.#trailers !== undefined) attempt.finish(this.#trailers);
-    if (this.#keptBytes > limits.httpRetryBodyBytes) this.forget();
+    if (this.#keptBytes > maxHttpRetryBodyBytes) this.forget();
   }
 
   forget(): void {

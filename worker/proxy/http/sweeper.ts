@@ -1,13 +1,15 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
+
+/** Interval at which the proxy checks the timeouts above. Each may expire up to two intervals late. */
+export const httpSweepMs = 1_000;
 
 /** A connection that checks its own timeouts. */
 export interface Swept {
   sweep(nowMs: number): void;
 }
 
-/** Lets each connection check its timeouts every `limits.httpSweepMs`. That costs far less than a timer for each request. */
+/** Lets each connection check its timeouts every `httpSweepMs`. That costs far less than a timer for each request. */
 export class Sweeper {
   readonly #clock: Clock;
   readonly #group: TaskGroup;
@@ -32,7 +34,7 @@ export class Sweeper {
 
   async #run(signal: AbortSignal): Promise<void> {
     while (this.#members.size > 0) {
-      await this.#clock.sleep(limits.httpSweepMs, signal);
+      await this.#clock.sleep(httpSweepMs, signal);
       const nowMs = this.#clock.nowMs();
       for (const member of this.#members) member.sweep(nowMs);
     }

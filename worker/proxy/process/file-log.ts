@@ -1,6 +1,8 @@
 import { appendFileSync, existsSync, renameSync, statSync } from 'node:fs';
 import type { Log, LogFields, LogLevel } from '../../../common/ports/log.ts';
-import { limits } from '../../../common/pure/limits.ts';
+
+/** Size at which the proxy process rotates its log file. One old file is kept. */
+const maxProxyLogBytes = 262_144;
 
 /** A log file that is renamed to `<path>.1` when it exceeds `bytesMax`. */
 export class LogFile {
@@ -8,7 +10,7 @@ export class LogFile {
   readonly #bytesMax: number;
   #bytes: number;
 
-  constructor(path: string, bytesMax: number = limits.proxyLogBytes) {
+  constructor(path: string, bytesMax: number = maxProxyLogBytes) {
     this.#bytesMax = bytesMax;
     this.#path = path;
     this.#bytes = sizeOf(path);

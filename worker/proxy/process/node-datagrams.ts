@@ -2,7 +2,6 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { netError } from '../../../common/platform/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type {
   DatagramConnection,
   DatagramListener,
@@ -11,6 +10,9 @@ import type {
   DatagramSink,
   UdpAddress,
 } from '../datagrams.ts';
+
+/** Datagrams queued on one UDP socket of the proxy. Further datagrams are dropped. */
+const maxProxyUdpQueue = 64;
 
 /** UDP sockets over `node:dgram`. */
 export class NodeDatagrams implements Datagrams {
@@ -141,7 +143,7 @@ function familyOf(host: string): number {
  * bound.
  */
 function hasRoom(socket: Socket): boolean {
-  return socket.getSendQueueCount() < limits.proxyUdpQueue;
+  return socket.getSendQueueCount() < maxProxyUdpQueue;
 }
 
 function codeOf(error: unknown): unknown {

@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
@@ -25,6 +24,9 @@ import {
   validOnly,
 } from './snapshots.ts';
 
+/** How long a backup may keep containers paused. */
+const backupPauseMs = 120_000;
+
 /** The file in which a snapshot holds a command's output. */
 const dumpFileName = 'dump';
 /** A file's timestamps come from a coarser clock than the daemon's. */
@@ -34,7 +36,7 @@ export interface VolumeBackupParts extends BackupPorts {
   readonly copies: LocalCopies;
   readonly engine: Pick<EngineApi, 'inspectContainer'>;
   readonly clock: Clock;
-  /** Replaces `limits.backupPauseMs`. */
+  /** Replaces `backupPauseMs`. */
   readonly pauseLimitMs?: number;
 }
 
@@ -61,7 +63,7 @@ export class VolumeBackup {
 
   constructor(parts: VolumeBackupParts) {
     this.#parts = parts;
-    this.#pauseMs = parts.pauseLimitMs ?? limits.backupPauseMs;
+    this.#pauseMs = parts.pauseLimitMs ?? backupPauseMs;
     this.#pauses = new Semaphore({ clock: parts.clock, width: 1, permitMs: 2 * this.#pauseMs });
   }
 

@@ -1,5 +1,7 @@
 import { hash } from 'node:crypto';
-import { limits } from '../../../common/pure/limits.ts';
+
+/** Directories that a move's source remembers in order to notice renames. Beyond that it compares more files by content. */
+const maxMoveDirectories = 200_000;
 
 /** The kernel stamps files with a clock that lags by up to one tick. */
 const clockLagMs = 20;
@@ -38,7 +40,7 @@ export class ChangedFiles {
         else {
           const digest = hash('sha256', `${inode} ${path}`, 'buffer').toString('latin1', 0, 12);
           if (isChanged && !this.#directories.has(digest)) renamed ??= `${path}/`;
-          if (directories.size < limits.moveDirectories) directories.add(digest);
+          if (directories.size < maxMoveDirectories) directories.add(digest);
         }
       }
       if (paths !== '') yield Buffer.from(paths, 'latin1');

@@ -8,7 +8,6 @@ import { ClusterServer } from '../../../../common/platform/grpc/cluster-server.t
 import { GrpcDialer } from '../../../../common/platform/grpc/dialer.ts';
 import type { ByteStream, StreamHandler, StreamOpener } from '../../../../common/ports/streams.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { FramedStream } from '../../../../common/run/streams/framed-stream.ts';
 import { frameHeader, frameOf, FrameType } from '../../../../common/run/streams/frames.ts';
 import { memoryConnection } from '../../../../common/run/streams/memory-connection.ts';
@@ -21,6 +20,8 @@ import { StreamServer } from '../../../../worker/agent/stream-server.ts';
 import { paddedId, TestAuthority } from '../../../lib/certificates.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { freePort } from '../../../lib/sockets.ts';
+import { maxNodeWorkerStreams } from '../../../../worker/agent/stream-server.ts';
+import { streamWindowBytes } from '../../../../common/run/streams/framed-stream.ts';
 
 const clock = new NodeClock();
 const log = new KeptLog();
@@ -122,7 +123,7 @@ test.for(['near', 'far', 'v'] as const)(
       ['manager', 'worker'],
     );
     using stream = await open(nodes[from]);
-    const sent = randomBytes(3 * limits.streamWindowBytes);
+    const sent = randomBytes(3 * streamWindowBytes);
     await stream.write(sent);
     stream.end();
     expect((await readAll(stream)).equals(Buffer.concat([Buffer.from('hi'), sent]))).toBe(true);
@@ -140,9 +141,9 @@ test('a stalled reader stops the writer at the window, and closing stops the han
     }
   });
   const stream = await open(far);
-  await expect.poll(() => written).toBeGreaterThan(limits.streamWindowBytes / 2);
+  await expect.poll(() => written).toBeGreaterThan(streamWindowBytes / 2);
   await sleep(100);
-  expect(written).toBeLessThanOrEqual(limits.streamWindowBytes);
+  expect(written).toBeLessThanOrEqual(streamWindowBytes);
   stream.close(new ShoalError('diskFull', 'no room'));
   expect(await ended.promise).toMatchObject({ code: 'diskFull', message: 'no room' });
 });
@@ -197,7 +198,7 @@ test('a writer stops for a peer that grants credit but does not read', async () 
     for (; written < 2 ** 26; written += 65_536) await stream.write(new Uint8Array(65_536));
   })();
   await sleep(100);
-  expect(written).toBeLessThanOrEqual(2 * limits.streamWindowBytes);
+  expect(written).toBeLessThanOrEqual(2 * streamWindowBytes);
   peer.close();
   await expect(writing).rejects.toThrow('the connection was lost');
 });
@@ -215,7 +216,7 @@ test('closing a stream with unread bytes does not look like their end', async ()
 
 test("workers' streams leave room for those of managers", async () => {
   const { far, v } = await rig(async (stream) => void (await stream.read()), ['manager', 'worker']);
-  for (let count = 0; count < limits.nodeWorkerStreams; count += 1) stack.use(await open(v));
+  for (let count = 0; count < maxNodeWorkerStreams; count += 1) stack.use(await open(v));
   await expect(open(v)).rejects.toMatchObject({ code: 'tooBusy' });
   stack.use(await open(far));
 }, 60_000);

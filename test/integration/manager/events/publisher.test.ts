@@ -5,7 +5,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { invariant } from '../../../../common/pure/invariant.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { NatsBroker } from '../../../../manager/events/nats/broker.ts';
@@ -22,6 +21,7 @@ import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { freePort } from '../../../lib/sockets.ts';
 import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 import { NatsServer, type PublishedEvent } from '../../lib/nats-server.ts';
+import { maxNatsBacklogEvents } from '../../../../manager/events/backlog.ts';
 
 const real = new NodeClock();
 const fast = {
@@ -193,14 +193,14 @@ describe('with JetStream', () => {
   test('a gap replaces the events beyond the bound of the backlog', async () => {
     const convert: typeof clusterEvents = (event, timeMs) => {
       const [shown] = clusterEvents(event, timeMs);
-      const length = event.key === 'many' ? limits.natsBacklogEvents + 2 : 1;
+      const length = event.key === 'many' ? maxNatsBacklogEvents + 2 : 1;
       return Array.from({ length }, (_, at) => ({ ...shown, id: `${event.key}${at}` }));
     };
     const leader = new TestManager({ convert }).run('leader');
     await expectStream(['c10']);
     await nats.kill();
     create('many');
-    await leader.warns(`(events waiting: ${limits.natsBacklogEvents})`);
+    await leader.warns(`(events waiting: ${maxNatsBacklogEvents})`);
     await nats.restart();
     await expect
       .poll(async () => (await nats.stored(undefined, 4)).map(word), patiently)

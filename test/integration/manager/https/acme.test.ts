@@ -4,12 +4,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { nodeHttpsPlatform } from '../../../../manager/https/platform/node-https-platform.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { HttpsRig, until } from '../../../lib/manager/https-rig.ts';
 import { Pebble } from '../../../lib/peers/pebble.ts';
+import { certificateRetryFirstMs } from '../../../../manager/https/limits.ts';
+import { acmeChallengeMs } from '../../../../manager/https/challenge-barrier.ts';
 
 const platform = nodeHttpsPlatform(new X509Signer());
 const dayMs = 86_400_000;
@@ -109,12 +110,12 @@ test('keeps the reason of a failed validation, names a silent node, and recovers
   [isAnswering, rig.node('n1').isListening] = [false, false];
   await rig.lead();
   await until(() => rig.proposer.requests.some(({ reason }) => reason.includes('challenge')));
-  rig.skip(limits.acmeChallengeMs);
+  rig.skip(acmeChallengeMs);
   expect(await failure()).toMatch(
     /^the CA rejected the order: unauthorized: .*404.*challenge: n1\)$/,
   );
   [isAnswering, rig.node('n1').isListening] = [true, true];
-  await rig.lead(limits.certificateRetryFirstMs);
+  await rig.lead(certificateRetryFirstMs);
   await rig.served('shop.test');
   expect(rig.status('shop.test')).not.toHaveProperty('Error');
   expect(count('/order-plz')).toBe(2);
@@ -128,7 +129,7 @@ test('keeps the order while the CA is unreachable', async () => {
   await rig.lead();
   expect(await failure()).toMatch(/^cannot reach .*: reset$/);
   rig.request = record;
-  await rig.lead(limits.certificateRetryFirstMs);
+  await rig.lead(certificateRetryFirstMs);
   await rig.served('shop.test');
   expect(count('/order-plz')).toBe(1);
 });

@@ -33,6 +33,7 @@ import { engineFailure } from './failure.ts';
 import { Gate, type FakeFaults } from './gate.ts';
 import { FakeNetworks, type FakeNetwork } from './networks.ts';
 import { familiarReference, type FakeImage, type FakeProgram } from './program.ts';
+import { engineAnswerMs, enginePullSilenceMs } from '../../../../common/platform/engine/limits.ts';
 
 export interface FakeEngineOptions {
   readonly clock: Clock;
@@ -375,7 +376,7 @@ export class FakeEngine implements EngineApi {
     yield { status: `Pulling from ${familiar}`, id: '', current: 0, total: 0 };
     const pullMs = held.image.pullMs ?? 0;
     if (pullMs > 0) await this.#clock.sleep(pullMs, signal);
-    await this.#gate.pass('pull', limits.enginePullSilenceMs, signal, () => {
+    await this.#gate.pass('pull', enginePullSilenceMs, signal, () => {
       held.isLocal = true;
       this.#events.publish('image', 'pull', familiar, { name: familiar });
     });
@@ -457,7 +458,7 @@ export class FakeEngine implements EngineApi {
   }
 
   async #answer<T>(name: string, signal: AbortSignal, action: () => T): Promise<T> {
-    return await this.#gate.pass(name, limits.engineAnswerMs, signal, action);
+    return await this.#gate.pass(name, engineAnswerMs, signal, action);
   }
 
   async #work<T>(name: string, signal: AbortSignal, action: () => T): Promise<T> {

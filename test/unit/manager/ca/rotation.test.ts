@@ -1,7 +1,6 @@
 // Rotation of the join tokens and of the root: the control API starts it, nodes follow, the decider completes it. Real keys.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import { parseJoinToken, rootDigestText } from '../../../../manager/ca/join-token.ts';
 import { toPem } from '../../../../manager/ca/pem.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
@@ -17,6 +16,7 @@ import { NodeState } from '../../../../proto/gen/objects.ts';
 import { CaRig, type Member } from '../../../lib/manager/ca-rig.ts';
 import { TestAuthority } from '../../../lib/certificates.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
+import { rootRotationGraceMs } from '../../../../manager/ca/rotation-decider.ts';
 
 const refused = { code: 'unauthenticated' };
 let rig: CaRig;
@@ -102,9 +102,9 @@ describe('a root rotation', () => {
     rig.report(await rig.renew(manager));
     expect(rig.decide(1000)).toMatchObject({
       sets: [],
-      wakeAtMs: limits.rootRotationGraceMs - 1000,
+      wakeAtMs: rootRotationGraceMs - 1000,
     });
-    expect(rig.decide(limits.rootRotationGraceMs).sets).toHaveLength(1);
+    expect(rig.decide(rootRotationGraceMs).sets).toHaveLength(1);
   });
 
   test('is started by a new ForceRotate only', async () => {

@@ -13,6 +13,7 @@ import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { nodeCallsHandlers } from '../../../../proto/rpc/calls.ts';
 import { CallServer } from '../../../../worker/agent/call-server.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { maxNodeCalls } from '../../../../manager/calls/call-broker.ts';
 
 const clock = new NodeClock();
 const signal = new AbortController().signal;
@@ -105,7 +106,7 @@ test('requests, responses and pending calls are limited', async () => {
   );
   await expect(call(near, large)).rejects.toThrow('request to the node is too large');
   await expect(call(near)).rejects.toThrow('response of the node is too large');
-  for (let count = 0; count < limits.nodeCalls; count += 1)
+  for (let count = 0; count < maxNodeCalls; count += 1)
     call(near, new Uint8Array()).catch(() => undefined);
   await expect(call(near)).rejects.toMatchObject({ code: 'tooBusy' });
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { EventHistory } from '../../../../manager/controlapi/events/event-history.ts';
+import { maxEventMemory } from '../../../../manager/controlapi/events/event-history.ts';
 
 function event(id: string, type: ClusterEvent['type'] = 'service'): ClusterEvent {
   return { type, action: 'update', id, attributes: new Map(), timeMs: 1 };
@@ -29,13 +30,13 @@ describe('the memory of events', () => {
   test('holds the last of each type, so that tasks do not push out services', async () => {
     const memory = new EventHistory();
     memory.note(event('service'));
-    for (let count = 0; count <= limits.eventMemory; count += 1) {
+    for (let count = 0; count <= maxEventMemory; count += 1) {
       memory.note(event(`task ${count}`, 'task'));
     }
     const reading = memory.read(new AbortController().signal);
     const ids = idsOf(await reading.next());
     expect(ids.slice(0, 2)).toEqual(['service', 'task 1']);
-    expect(ids.length).toBe(1 + limits.eventMemory);
+    expect(ids.length).toBe(1 + maxEventMemory);
     await reading.return(undefined);
   });
 

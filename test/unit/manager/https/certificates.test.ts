@@ -2,12 +2,12 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import { directoryOf } from '../../../../manager/https/acme-settings.ts';
 import { newSecretSpec } from '../../../../proto/gen/specs.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { HttpsRig, tlsService, until } from '../../../lib/manager/https-rig.ts';
 import { selfSignedPem } from '../../../lib/worker/route-certificates.ts';
+import { certificateUnusedMs } from '../../../../manager/https/schedule.ts';
 
 const dayMs = 86_400_000;
 const directory = 'https://ca.test/dir';
@@ -232,7 +232,7 @@ describe('shoal.http.tls=auto', () => {
     expect(rig.requests).toBe(1);
     await rig.api.removeService(context, 'shop');
     await until(() => marks().length === 2);
-    await rig.lead(limits.certificateUnusedMs);
+    await rig.lead(certificateUnusedMs);
     await until(() => !rig.rowIds.includes('host/shop.test'));
   });
 

@@ -15,6 +15,10 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
 import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
+import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
+import { maxLogReaders } from '../../../../manager/logbroker/log-broker.ts';
+import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
+import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
 
 let rig: LogRig;
 
@@ -91,7 +95,7 @@ describe('logs that are read once', () => {
   });
 
   test('of many tasks are read a few at a time, and all of them', async () => {
-    const count = limits.logReads + 20;
+    const count = maxLogReads + 20;
     for (let index = 0; index < count; index += 1) {
       await rig.task(`t${index}`, 'one');
       rig.at('one').engine.write(containerOf(`t${index}`), 'hello');
@@ -134,7 +138,7 @@ describe('a node that is away', () => {
     const client = await rig.read();
     expect(client.texts).toEqual(['a a1']);
     expect(client.ended).toBeUndefined();
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client.missing).toEqual(['nodeMissing two']);
     expect(client.ended).toBe('end');
   });
@@ -155,7 +159,7 @@ describe('a node that is away', () => {
     rig.at('one').disconnect();
     await rig.clock.settle();
     const client = await rig.read();
-    await rig.clock.advance(limits.logNodeMs - 1000);
+    await rig.clock.advance(logNodeMs - 1000);
     rig.at('one').connect();
     await rig.clock.advance(10_000);
     expect(client).toMatchObject({ ended: 'end', missing: [], texts: ['a a1'] });
@@ -239,7 +243,7 @@ describe('logs that are followed', () => {
     const client = await rig.read({ follow: true });
     rig.at('two').disconnect();
     rig.setNode('two', NodeState.nodeDown);
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     rig.remove(Table.nodes, 'two');
     await write('one', 'a', 'a1');
     expect(client).toMatchObject({ ended: undefined, texts: ['a a1'] });
@@ -258,12 +262,12 @@ describe('logs that are followed', () => {
     await rig.task('a', 'one');
     const client = await rig.read({ follow: true });
     leave();
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     rig.remove(Table.services, 'web');
     rig.remove(Table.tasks, 'a');
     await rig.clock.advance(1000);
     rig.at('one').disconnect();
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client.ended).toBe('end');
   });
 
@@ -273,7 +277,7 @@ describe('logs that are followed', () => {
     const client = await rig.read({ follow: true });
     rig.at('one').disconnect();
     rig.at('two').disconnect();
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     rig.passOver(() => {
       rig.remove(Table.services, 'web');
       rig.remove(Table.tasks, 'a');
@@ -285,14 +289,14 @@ describe('logs that are followed', () => {
   });
 
   test('take the place of those of a node that was removed', async () => {
-    for (let index = 0; index < limits.logReads; index += 1) await rig.task(`t${index}`, 'two');
+    for (let index = 0; index < maxLogReads; index += 1) await rig.task(`t${index}`, 'two');
     await rig.task('z', 'one');
     await write('one', 'z', 'z1');
     const client = await rig.read({ follow: true });
     expect(client.texts).toEqual([]);
     rig.at('two').disconnect();
     rig.remove(Table.nodes, 'two');
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client.texts).toEqual(['z z1']);
   });
 
@@ -302,7 +306,7 @@ describe('logs that are followed', () => {
     const client = await rig.read({ follow: true });
     rig.at('one').disconnect();
     await write('one', 'a', 'a3');
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client).toMatchObject({ missing: ['nodeMissing one'], ended: undefined });
     rig.at('one').connect();
     await rig.clock.advance(10);
@@ -359,7 +363,7 @@ describe('a client that', () => {
     await rig.clock.advance(60_000);
     expect(client.texts).toHaveLength(1);
     const taken = engine.containers()[0]?.log.linesRead ?? 0;
-    const bytesHeld = limits.logQueueBytes + 4 * limits.logBatchBytes;
+    const bytesHeld = maxLogQueueBytes + 4 * limits.logBatchBytes;
     expect(taken * 8000).toBeLessThan(bytesHeld);
     client.eat(Infinity);
     await rig.clock.advance(1000);
@@ -371,7 +375,7 @@ describe('a client that', () => {
 
   test('is one too many is refused', async () => {
     await rig.task('a', 'one');
-    for (let index = 0; index < limits.logReaders; index += 1) await rig.read({ follow: true });
+    for (let index = 0; index < maxLogReaders; index += 1) await rig.read({ follow: true });
     expect((await rig.read()).ended).toBe('tooBusy');
   });
 

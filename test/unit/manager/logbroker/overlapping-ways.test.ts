@@ -2,7 +2,6 @@
 // duplicated or lost, and no node is reported missing.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import {
   LogSource,
@@ -16,6 +15,7 @@ import {
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
 import { containerOf, LogRig, type LogManager } from '../../../lib/worker/log-rig.ts';
+import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
 
 let rig: LogRig;
 let second: LogManager;
@@ -130,7 +130,7 @@ test('a node that listens here is heard, whatever another manager says of it', a
   second.openSession('two', rig.group.signal);
   await rig.clock.settle();
   await write('b2');
-  await rig.clock.advance(limits.logNodeMs * 2);
+  await rig.clock.advance(logNodeMs * 2);
   await write('b3');
   expect(client).toMatchObject({ texts: ['b b1', 'b b2', 'b b3'], missing: [] });
   expect(second.relayed).toBe(0);

@@ -11,6 +11,11 @@ import {
   type LogClient,
   type LogManager,
 } from '../../../lib/worker/log-rig.ts';
+import { maxRpcStreamBytes } from '../../../../common/run/rpc/memory-channel.ts';
+import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
+import { maxLogRelays } from '../../../../manager/logbroker/log-relays.ts';
+import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
+import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
 
 let rig: LogRig;
 let second: LogManager;
@@ -79,7 +84,7 @@ describe('logs that are read once', () => {
   });
 
   test('of many tasks are read a few at a time, and all of them', async () => {
-    const count = limits.logReads + 20;
+    const count = maxLogReads + 20;
     for (let index = 0; index < count; index += 1) {
       await rig.task(`t${index}`, 'two');
       rig.at('two').engine.write(containerOf(`t${index}`), 'hello');
@@ -105,7 +110,7 @@ describe('logs that are read once', () => {
     await rig.clock.settle();
     const client = await rig.read();
     expect(client.ended).toBeUndefined();
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client).toMatchObject({ ended: 'end', missing: ['nodeMissing two'] });
     rig.setNode('two', NodeState.nodeDown);
     expect(await rig.read()).toMatchObject({ ended: 'end', missing: ['nodeMissing two'] });
@@ -116,7 +121,7 @@ describe('logs that are read once', () => {
     rig.at('two').disconnect();
     second.openSession('two', rig.group.signal);
     const client = await rig.read();
-    await rig.clock.advance(limits.logNodeMs - 1);
+    await rig.clock.advance(logNodeMs - 1);
     expect(client.ended).toBeUndefined();
     await rig.clock.advance(1);
     expect(client).toMatchObject({ ended: 'end', missing: ['nodeMissing two'] });
@@ -189,7 +194,7 @@ describe('logs that are followed', () => {
     await write('two', 'b', 'b2');
     await write('one', 'a', 'a1');
     expect(client.texts).toEqual(['b b1', 'a a1']);
-    await rig.clock.advance(limits.logNodeMs);
+    await rig.clock.advance(logNodeMs);
     expect(client).toMatchObject({ missing: ['nodeMissing two'], ended: undefined });
     rig.at('two').connect(undefined, third);
     await rig.clock.advance(10);
@@ -217,7 +222,7 @@ describe('logs that are followed', () => {
     await write('two', 'b', 'b1');
     rig.managers.delete('second');
     rig.manager.breakLinks();
-    await rig.clock.advance(limits.logNodeMs + 1);
+    await rig.clock.advance(logNodeMs + 1);
     expect(client).toMatchObject({ missing: ['nodeMissing two'], ended: undefined });
     await write('two', 'b', 'b2');
     rig.managers.set('second', second);
@@ -255,7 +260,7 @@ describe('a reader that is slow', () => {
     await rig.clock.advance(60_000);
     expect(client.texts).toHaveLength(1);
     const taken = engine.containers()[0]?.log.linesRead ?? 0;
-    const bytesHeld = limits.rpcStreamBytes + 2 * limits.logQueueBytes + 6 * limits.logBatchBytes;
+    const bytesHeld = maxRpcStreamBytes + 2 * maxLogQueueBytes + 6 * limits.logBatchBytes;
     expect(taken * line.length).toBeLessThan(bytesHeld);
     expect(bytesHeld).toBeLessThan(count * line.length);
     client.eat(Infinity);
@@ -323,7 +328,7 @@ describe('between managers', () => {
     await rig.task('b', 'two');
     const { signal } = rig.group;
     const client = managersClient(second.channel('first', 'manager'));
-    for (let index = 0; index < limits.logRelays; index += 1) {
+    for (let index = 0; index < maxLogRelays; index += 1) {
       const batches = client.readLogs({}, { signal })[Symbol.asyncIterator]();
       expect(await batches.next()).toMatchObject({ value: { batch: { kind: 'opened' } } });
     }

@@ -10,9 +10,9 @@ import { WorkQueue } from '../../../../manager/loop/work-queue.ts';
 import { noDecision, placeholderId, type Decider } from '../../../../manager/store/decider.ts';
 import { createOp, readOf, take } from '../../../../manager/store/ops.ts';
 import { Facet, newTask, Table } from '../../../../proto/gen/objects.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { loopRetryMsMax, loopSliceMs } from '../../../../manager/loop/limits.ts';
 
 function keysIn(queue: WorkQueue): string[] {
   const keys: string[] = [];
@@ -108,7 +108,7 @@ describe('the budget', () => {
     const first = adaptive.next();
     while (first.spend(1));
     const rows = first.spent;
-    adaptive.learn(first, limits.loopSliceMs + 1);
+    adaptive.learn(first, loopSliceMs + 1);
     const second = adaptive.next();
     while (second.spend(1));
     expect(second.spent).toBe(rows / 2);
@@ -150,8 +150,8 @@ describe('retries', () => {
     const retries = new Retries(seededRandom(1));
     const delays = Array.from({ length: 20 }, () => retries.nextDelayMs('a'));
     expect(delays[0]).toBe(0);
-    expect(Math.max(...delays)).toBeLessThanOrEqual(limits.loopRetryMsMax);
-    expect(delays.at(-1)).toBeGreaterThanOrEqual(limits.loopRetryMsMax / 2);
+    expect(Math.max(...delays)).toBeLessThanOrEqual(loopRetryMsMax);
+    expect(delays.at(-1)).toBeGreaterThanOrEqual(loopRetryMsMax / 2);
     retries.clear('a');
     expect(retries.nextDelayMs('a')).toBe(0);
   });

@@ -4,6 +4,7 @@ import { ApplyQueue } from '../../../../manager/proposer/apply-queue.ts';
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { maxApplyTurnBytes } from '../../../../manager/proposer/limits.ts';
 
 const tasks = 10;
 
@@ -18,7 +19,7 @@ function roundsToInstall(isOver: () => boolean): number {
   const applyQueue = new ApplyQueue(store, ignore, ignore);
   applyQueue.addChunk({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
   let rounds = 0;
-  for (; !applyQueue.isEmpty; rounds += 1) applyQueue.round(limits.applyTurnBytes, isOver);
+  for (; !applyQueue.isEmpty; rounds += 1) applyQueue.round(maxApplyTurnBytes, isOver);
   expect(stateHash(store)).toBe(stateHash(fixture.store));
   return rounds;
 }

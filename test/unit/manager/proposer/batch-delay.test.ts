@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { BatchDelay } from '../../../../manager/proposer/batch-delay.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { proposerGatherMs } from '../../../../manager/proposer/batch-delay.ts';
 
 class Rig implements AsyncDisposable {
   readonly clock = new VirtualClock();
@@ -45,7 +45,7 @@ test('behind few, or what took no time, none wait', async () => {
 test('nobody waits longer than the limit', async () => {
   await using rig = new Rig();
   rig.batchDelay.begin(8, 500);
-  await rig.clock.advance(limits.proposerGatherMs);
+  await rig.clock.advance(proposerGatherMs);
   expect(rig.timesOver).toBe(1);
 });
 

@@ -26,6 +26,10 @@ import type { ForwardedOutcome, LeaderLink } from '../../../../manager/proposer/
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { ProposerRig } from '../../../lib/manager/proposer-rig.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { maxTimelineSets } from '../../../../manager/store/timeline.ts';
+import { maxProposerSets, proposerRetryMs } from '../../../../manager/proposer/limits.ts';
+import { maxProposerForwards } from '../../../../manager/proposer/forwarding.ts';
+import { proposerGatherMs } from '../../../../manager/proposer/batch-delay.ts';
 
 interface Call {
   readonly leader: number;
@@ -204,10 +208,10 @@ describe('a set of a manager that follows', () => {
     leader.take()[0]?.fail();
     await rig.clock.settle();
     expect(leader.take()).toEqual([]);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     const [second] = leader.take();
     second?.answer(SubmitResult.submitNotLeader);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(leader.take()[0]?.ids).toEqual(['set-1']);
   });
 
@@ -219,12 +223,12 @@ describe('a set of a manager that follows', () => {
     leader.take()[0]?.answer(SubmitResult.submitTooBusy);
     await rig.clock.settle();
     expect(busy.outcome).toEqual({ kind: 'dropped', reason: 'tooBusy' });
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     const doubtful = rig.submit();
     await rig.clock.settle();
     leader.take()[0]?.fail();
-    for (let at = 0; at < limits.proposerAgeMs + 2000; at += limits.proposerRetryMs) {
-      await rig.clock.advance(limits.proposerRetryMs);
+    for (let at = 0; at < limits.proposerAgeMs + 2000; at += proposerRetryMs) {
+      await rig.clock.advance(proposerRetryMs);
       for (const call of leader.take()) call.answer(SubmitResult.submitTooBusy);
     }
     expect(doubtful.outcome).toEqual({ kind: 'unknown' });
@@ -242,7 +246,7 @@ describe('a set of a manager that follows', () => {
     await rig.clock.settle();
     const [second] = leader.take();
     second?.fail();
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     const [again] = leader.take();
     expect([first?.knownRevision, second?.knownRevision, again?.knownRevision]).toEqual([0, 0, 1]);
   });
@@ -254,7 +258,7 @@ describe('a set of a manager that follows', () => {
     const set = rig.submit();
     await rig.clock.settle();
     leader.take()[0]?.fail({ unsent: true });
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(rig.consensus.of('readBarrier')).toEqual([]);
     leader.take()[0]?.answer(SubmitResult.submitTooBusy);
     await rig.clock.settle();
@@ -267,13 +271,13 @@ describe('a set of a manager that follows', () => {
     const refused = rig.submit();
     await rig.clock.settle();
     leader.take()[0]?.answer(SubmitResult.submitUnfit);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(refused.outcome).toEqual({ kind: 'refused', refusal: { kind: 'level' } });
     const doubtful = rig.submit();
     await rig.clock.settle();
     leader.take()[0]?.fail();
-    for (let at = 0; at < limits.proposerAgeMs + 2000; at += limits.proposerRetryMs) {
-      await rig.clock.advance(limits.proposerRetryMs);
+    for (let at = 0; at < limits.proposerAgeMs + 2000; at += proposerRetryMs) {
+      await rig.clock.advance(proposerRetryMs);
       for (const call of leader.take()) call.answer(SubmitResult.submitUnfit);
     }
     expect(doubtful.outcome).toEqual({ kind: 'unknown' });
@@ -296,7 +300,7 @@ describe('a set of a manager that follows', () => {
     await rig.clock.settle();
     const [call] = leader.take();
     call?.fail();
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(leader.take()).toEqual([]);
     const [ask] = rig.consensus.of('readBarrier');
     const first = call?.sets.slice(0, 1).map((bytes) => decodeChangeSet(bytes)) ?? [];
@@ -327,7 +331,7 @@ describe('a set of a manager that follows', () => {
     const cut = captureSnapshot(elsewhere.store);
     const data = cut.encodeSlice(100);
     rig.consensus.say({ kind: 'snapshotChunk', ...cut.applied, data, last: true });
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(gone.outcome).toEqual(isKnown ? { kind: 'done', revision: 1 } : { kind: 'unknown' });
     expect([leader.take().map(({ ids }) => ids), fresh.outcome]).toEqual([[['set-2']], undefined]);
   });
@@ -342,7 +346,7 @@ describe('a set of a manager that follows', () => {
     void rig.proposer.drain(rig.signal).then(() => {
       isDrained = true;
     });
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     const [again] = leader.take();
     expect([again?.ids, isDrained]).toEqual([['set-1'], false]);
     rig.consensus.commit(entryOf(again));
@@ -357,8 +361,8 @@ describe('a set of a manager that follows', () => {
     const set = rig.submit();
     await rig.clock.settle();
     leader.take()[0]?.fail();
-    for (let passed = 0; passed < limits.proposerAgeMs + 2000; passed += limits.proposerRetryMs) {
-      await rig.clock.advance(limits.proposerRetryMs);
+    for (let passed = 0; passed < limits.proposerAgeMs + 2000; passed += proposerRetryMs) {
+      await rig.clock.advance(proposerRetryMs);
       for (const { requestId } of rig.consensus.of('readBarrier')) {
         rig.consensus.say({ kind: 'barrierDone', requestId, index: undefined });
       }
@@ -375,7 +379,7 @@ describe('a set of a manager that follows', () => {
     await rig.clock.settle();
     const { submitUnknown: lost, submitNotLeader: none, submitDecided: done } = SubmitResult;
     leader.take()[0]?.answer(none, lost, done, none, lost);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(leader.take()[0]?.ids).toEqual(['set-2', 'set-5', 'set-1', 'set-4']);
   });
 
@@ -403,7 +407,7 @@ describe('a set of a manager that follows', () => {
     leader.take()[0]?.answer();
     await rig.clock.settle();
     expect(leader.take()).toEqual([]);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     expect(leader.take()).toHaveLength(1);
   });
 
@@ -424,10 +428,10 @@ describe('a set of a manager that follows', () => {
   it('waits where as many full batches as may be are on their way', async () => {
     const { rig, leader } = followers();
     await using _rig = rig;
-    const sets = 5 * (limits.proposerForwards + 2);
+    const sets = 5 * (maxProposerForwards + 2);
     for (let n = 0; n < sets; n += 1) rig.submit({ reason: 'x'.repeat(200_000) });
     await rig.clock.settle();
-    expect(leader.take()).toHaveLength(limits.proposerForwards);
+    expect(leader.take()).toHaveLength(maxProposerForwards);
   });
 });
 
@@ -463,15 +467,15 @@ test('what was decided and given up is not kept while nothing is applied here', 
     },
   });
   for (let round = 0; round < 5; round += 1) {
-    for (let n = 0; n < limits.proposerSets; n += 1)
+    for (let n = 0; n < maxProposerSets; n += 1)
       outbox.add({ id: `${round}-${n}`, bytes: Uint8Array.of(1), ops: 1, term: 0, sinceMs: 0 });
     forwarding.flush(2);
     while (outbox.queued > 0 || outbox.entries > 0) await Promise.resolve();
     outbox.expire(1, { kind: 'unknown' });
   }
   forwarding.advance(1000);
-  expect(looked).toBeGreaterThan(limits.proposerSets - 1);
-  expect(looked).toBeLessThanOrEqual(2 * limits.proposerSets);
+  expect(looked).toBeGreaterThan(maxProposerSets - 1);
+  expect(looked).toBeLessThanOrEqual(2 * maxProposerSets);
 });
 
 describe('a set of another manager', () => {
@@ -540,14 +544,14 @@ describe('a set of another manager', () => {
   it('that may have taken effect so long ago that nobody remembers comes again when more is known', async () => {
     await using rig = new ProposerRig();
     const bytes = await bytesOf(rig);
-    const others = Array.from({ length: limits.timelineSets + 1 }, (_, n) =>
+    const others = Array.from({ length: maxTimelineSets + 1 }, (_, n) =>
       newChangeSet({ id: `other-${n}` }),
     );
     rig.consensus.commit(encodeBatch(newBatch({ sets: others })));
     expect(await propose(rig, bytes, 1)).toEqual({ kind: 'dropped', reason: 'notLeader' });
     expect(rig.consensus.takeProposals()).toEqual([]);
     void propose(rig, bytes, rig.proposer.view.revision);
-    await rig.clock.advance(limits.proposerGatherMs);
+    await rig.clock.advance(proposerGatherMs);
     expect(rig.consensus.takeProposals()).toHaveLength(1);
   });
 

@@ -1,7 +1,6 @@
 // Runs the proposer over real single-member consensus on an in-memory disk. Acknowledged writes
 // survive a crash, with and without a snapshot.
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { driverOptions, type DriverOptions } from '../../../../manager/consensus/options.ts';
 import { LocalConsensusPort } from '../../../../manager/consensus/local-port.ts';
@@ -13,6 +12,7 @@ import { clusterId, lonePorts, memberId } from '../../../lib/manager/consensus.t
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { silentLog } from '../../../lib/manager/proposer-rig.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { proposerReceiptMs } from '../../../../manager/proposer/proposer.ts';
 
 /** One run of a member's process, from start to crash. */
 class Life {
@@ -79,7 +79,7 @@ describe('a member that crashes', () => {
       expect(member.proposer.view.claimCount('key')).toBe(10 * (life + 1));
       hash = stateHash(member.store);
       // Consensus snapshots only the entries that were reported as applied.
-      await member.clock.advance(limits.proposerReceiptMs);
+      await member.clock.advance(proposerReceiptMs);
       const snapshots = await disk.list('/raft/snap');
       expect(snapshots.length > 0).toBe('snapshotEntries' in changes);
       disk = disk.crash();

@@ -10,6 +10,13 @@ import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts
 import { captureSnapshot, stateHash } from '../../../../manager/store/snapshot.ts';
 import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
 import { ProposerRig } from '../../../lib/manager/proposer-rig.ts';
+import { maxProposerSets, proposerRetryMs } from '../../../../manager/proposer/limits.ts';
+import {
+  leaderlessMs,
+  maxProposerEntries,
+  proposerReceiptMs,
+} from '../../../../manager/proposer/proposer.ts';
+import { wallAheadMs } from '../../../../manager/proposer/wall-stamp.ts';
 
 function setsOf(data: Uint8Array): string[] {
   return decodeBatch(data).sets.map((set) => set.id);
@@ -91,7 +98,7 @@ describe('proposing', () => {
     rig.consensus.answer(refused?.requestId ?? 0, 'dropped');
     await rig.clock.settle();
     expect(rig.consensus.takeProposals()).toEqual([]);
-    await rig.clock.advance(limits.proposerRetryMs);
+    await rig.clock.advance(proposerRetryMs);
     const [again] = rig.consensus.takeProposals();
     rig.consensus.commit(again?.data ?? new Uint8Array());
     await rig.clock.settle();
@@ -176,7 +183,7 @@ describe('proposing', () => {
     await using rig = new ProposerRig({ leads: false });
     const early = rig.submit();
     const read = failureOf(rig.proposer.barrier(rig.signal));
-    await rig.clock.advance(limits.leaderlessMs + 1000);
+    await rig.clock.advance(leaderlessMs + 1000);
     const dropped = { kind: 'dropped', reason: 'notLeader' };
     expect(early.outcome).toEqual(dropped);
     expect(await read).toMatchObject({ code: 'lostQuorum' });
@@ -193,7 +200,7 @@ describe('proposing', () => {
 
   it('fails at once when nobody has led for long, however many elections were tried', async () => {
     await using rig = new ProposerRig();
-    for (let passed = 0; passed < limits.leaderlessMs; passed += 1000) {
+    for (let passed = 0; passed < leaderlessMs; passed += 1000) {
       const term = 2 + passed / 1000;
       rig.consensus.say({ kind: 'leadership', term, leader: undefined, self: false });
       await rig.clock.advance(1000);
@@ -265,17 +272,17 @@ describe('proposing', () => {
     await using rig = new ProposerRig();
     const ops = Array.from({ length: limits.setOps }, () => deleteOp(Table.nodes, 'none'));
     const perEntry = Math.floor(limits.entryOps / limits.setOps);
-    for (let n = 0; n < (limits.proposerEntries + 2) * perEntry; n += 1) rig.submit({ ops });
+    for (let n = 0; n < (maxProposerEntries + 2) * perEntry; n += 1) rig.submit({ ops });
     await rig.clock.settle();
     const entries = rig.consensus.takeProposals();
-    expect(entries).toHaveLength(limits.proposerEntries);
+    expect(entries).toHaveLength(maxProposerEntries);
     rig.consensus.answer(entries[0]?.requestId ?? 0, 'committed');
     expect(rig.consensus.takeProposals()).toHaveLength(1);
   });
 
   it('more sets than the limit are dropped as too busy', async () => {
     await using rig = new ProposerRig();
-    for (let n = 0; n < limits.proposerSets; n += 1) rig.submit();
+    for (let n = 0; n < maxProposerSets; n += 1) rig.submit();
     const one = rig.submit();
     await rig.clock.settle();
     expect(one.outcome).toEqual({ kind: 'dropped', reason: 'tooBusy' });
@@ -318,10 +325,10 @@ describe('time stamps', () => {
     const startMs = await stamped(rig);
     expect(startMs).toBe(rig.clock.wallMs());
     rig.clock.shiftWall(3_600_000);
-    expect(await stamped(rig)).toBe(startMs + limits.wallAheadMs);
+    expect(await stamped(rig)).toBe(startMs + wallAheadMs);
     await rig.clock.advance(1000);
     const clusterMs = rig.proposer.view.clusterMs;
-    expect(await stamped(rig)).toBe(clusterMs + 1000 + limits.wallAheadMs);
+    expect(await stamped(rig)).toBe(clusterMs + 1000 + wallAheadMs);
     rig.consensus.term = 2;
     rig.consensus.lead();
     expect(await stamped(rig)).toBe(rig.clock.wallMs());
@@ -423,12 +430,12 @@ describe('taking in what is committed', () => {
     rig.consensus.commit(data);
     rig.consensus.commit(data);
     expect(rig.consensus.of('applied')).toEqual([{ kind: 'applied', index: 1 }]);
-    await rig.clock.advance(limits.proposerReceiptMs);
+    await rig.clock.advance(proposerReceiptMs);
     expect(rig.consensus.of('applied').slice(1)).toEqual([{ kind: 'applied', index: 3 }]);
     expect(rig.consensus.of('credit')).toEqual([
       { kind: 'credit', entries: 2, bytes: 2 * data.length },
     ]);
-    await rig.clock.advance(limits.proposerReceiptMs);
+    await rig.clock.advance(proposerReceiptMs);
     rig.consensus.commit(data);
     expect(rig.consensus.of('applied').slice(2)).toEqual([{ kind: 'applied', index: 4 }]);
   });

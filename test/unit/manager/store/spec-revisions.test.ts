@@ -3,10 +3,10 @@
 import { expect, test } from 'vitest';
 
 import { asId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { SpecRevisionRow } from '../../../../manager/store/rows.ts';
 import { SpecRevisions } from '../../../../manager/store/spec-revisions.ts';
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
+import { maxSpecRevisions } from '../../../../manager/store/spec-revisions.ts';
 
 test('a cut shows the revisions of its moment', () => {
   const serviceId = asId<'service'>('web');
@@ -19,14 +19,14 @@ test('a cut shows the revisions of its moment', () => {
   };
   const used = add(1);
   revisions.retain(used);
-  const versions = Array.from({ length: limits.specRevisions }, (_, at) => at + 2);
+  const versions = Array.from({ length: maxSpecRevisions }, (_, at) => at + 2);
   const before = [used, ...versions.map(add)];
   expect(revisions.list(serviceId)).toEqual(before);
   const cut = revisions.snapshot();
-  for (const version of versions) add(version + limits.specRevisions);
+  for (const version of versions) add(version + maxSpecRevisions);
   revisions.release(used);
   expect([...cut.rows()]).toEqual(before);
   expect(revisions.list(serviceId).map(({ version }) => version)).toEqual(
-    versions.map((version) => version + limits.specRevisions),
+    versions.map((version) => version + maxSpecRevisions),
   );
 });

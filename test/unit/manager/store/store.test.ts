@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import type { ServiceId, TaskId, NodeId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import {
   encodeBatch,
   newBatch,
@@ -45,6 +44,8 @@ import {
   take,
 } from '../../../../manager/store/ops.ts';
 import { StoreFixture, putValue } from '../../../lib/manager/store-fixture.ts';
+import { maxTimelineSets } from '../../../../manager/store/timeline.ts';
+import { maxSpecRevisions } from '../../../../manager/store/spec-revisions.ts';
 
 const web: ServiceId = asId<'service'>('web');
 const one: TaskId = asId<'task'>('one');
@@ -265,7 +266,7 @@ describe('spec revisions', () => {
     const fixture = withWeb();
     const first = fixture.view.service(web)?.current.version ?? 0;
     const second = fixture.change({ ops: [specOp('web', 'b')] });
-    for (let n = 0; n < limits.specRevisions; n += 1) {
+    for (let n = 0; n < maxSpecRevisions; n += 1) {
       fixture.change({ ops: [specOp('web', String(n))] });
     }
     expect(fixture.view.specRevision(web, first)).toBeDefined();
@@ -475,7 +476,7 @@ describe('the timeline', () => {
     const fixture = new StoreFixture();
     const sets = Array.from({ length: 1000 }, () => ({}));
     for (let n = 0; n < 11; n += 1) fixture.applyAll(sets);
-    expect(fixture.store.timeline()).toHaveLength(limits.timelineSets);
+    expect(fixture.store.timeline()).toHaveLength(maxTimelineSets);
     expect(fixture.store.outcomeOf('set-1000')).toBeUndefined();
     expect(fixture.store.outcomeOf('set-1001')).toEqual({ kind: 'done', revision: 1001 });
     const reason = 'r'.repeat(100_000);

@@ -5,6 +5,7 @@ import { Table } from '../../../../proto/gen/objects.ts';
 import type { StoreEvent } from '../../../../manager/store/events.ts';
 import { WatchHub } from '../../../../manager/store/watch.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
+import { maxWatchers } from '../../../../manager/store/watch.ts';
 
 function event(revision: number): StoreEvent {
   return {
@@ -122,7 +123,7 @@ describe('a watcher', () => {
 
   it('is refused when there are too many', () => {
     const hub = new WatchHub(0);
-    for (let n = 0; n < limits.watchers; n += 1) hub.watch(undefined, noWake);
+    for (let n = 0; n < maxWatchers; n += 1) hub.watch(undefined, noWake);
     expect(() => hub.watch(undefined, noWake)).toThrow(
       expect.objectContaining({ code: 'limitExceeded' }),
     );

@@ -2,7 +2,6 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import { expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import {
   bindAddress,
   chooseAdvertiseAddress,
@@ -11,6 +10,7 @@ import {
   withDefaultAdvertise,
   type Interfaces,
 } from '../../../../node/daemon/addresses.ts';
+import { maxAddressPools } from '../../../../node/daemon/addresses.ts';
 
 function at(address: string, prefix: number): readonly NetworkInterfaceInfo[] {
   return [
@@ -40,7 +40,7 @@ test('a swarm begins with a subnet that its first machine is not on', () => {
 test('a swarm begins with pools only, and not with any number of them', () => {
   const choose = (pools: readonly string[]): string => chooseIngressSubnet(pools, 24, []);
   expect(() => choose(['10.0.0.0/8', 'x'])).toThrow('invalid CIDR format');
-  const many = Array.from({ length: limits.addressPools + 1 }, () => '10.0.0.0/8');
+  const many = Array.from({ length: maxAddressPools + 1 }, () => '10.0.0.0/8');
   expect(() => choose(many)).toThrow('more than 256 default address pools');
   expect(choose(many.slice(1))).toBe('10.219.0.0/24');
 });

@@ -4,7 +4,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { currentPlace, isLost, withAdvertise } from '../../../../node/daemon/addresses.ts';
@@ -20,6 +19,7 @@ import { FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { addressHearMs, addressLookMs } from '../../../../node/daemon/own-address.ts';
 
 /** Converts `{ eth0: ['10.0.0.1'] }` into the interface list that the operating system reports. */
 function machine(addresses: Readonly<Record<string, readonly string[]>>): Interfaces {
@@ -168,14 +168,14 @@ describe('the managers', () => {
 
   test('are told by itself when the machine has another address, until they have it', async () => {
     own.handleSession(said('10.0.0.1'));
-    await clock.advance(limits.addressHearMs);
+    await clock.advance(addressHearMs);
     addresses = ['10.0.0.7'];
     managers.failures.set('m2:2377', new ShoalError('lostQuorum', 'nobody leads'));
-    await clock.advance(limits.addressLookMs);
+    await clock.advance(addressLookMs);
     expect(kept.current.advertiseAddress).toBe('10.0.0.7:2377');
     expect(managers.moved).toEqual(['m3:2377: 10.0.0.7:2377']);
     managers.failures.clear();
-    await clock.advance(limits.addressLookMs);
+    await clock.advance(addressLookMs);
     expect(managers.moved.slice(1).toSorted()).toEqual([
       'm2:2377: 10.0.0.7:2377',
       'm3:2377: 10.0.0.7:2377',
@@ -187,19 +187,19 @@ describe('the managers', () => {
 
   test('are told of a port that they have wrong, but not where the node has no manager', async () => {
     own.handleSession(said('10.0.0.1', ''));
-    await clock.advance(limits.addressHearMs);
+    await clock.advance(addressHearMs);
     expect(managers.moved).toEqual([]);
     own.handleSession(said('10.0.0.1', '10.0.0.1:9999'));
-    await clock.advance(limits.addressLookMs);
+    await clock.advance(addressLookMs);
     expect(managers.moved).toHaveLength(2);
   });
 
   test('are told, too, when none of them says anything, and one line says that they do not answer', async () => {
     for (const name of ['m2', 'm3'])
       managers.failures.set(`${name}:2377`, new ShoalError('unavailable', 'no'));
-    await clock.advance(limits.addressHearMs);
+    await clock.advance(addressHearMs);
     expect(managers.dialed.toSorted()).toEqual(['m2:2377', 'm3:2377']);
-    await clock.advance(3 * limits.addressHearMs);
+    await clock.advance(3 * addressHearMs);
     expect(log.lines.filter(({ level }) => level === 'warn')).toHaveLength(1);
   });
 

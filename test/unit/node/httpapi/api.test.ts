@@ -2,12 +2,12 @@
 // where clients depend on them.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeNodeId, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
+import { apiEngineMs, apiEnginePingMs } from '../../../../node/httpapi/limits.ts';
 
 let api: ApiFixture;
 
@@ -83,7 +83,7 @@ describe('a ping', () => {
     const hanging = new ApiFixture();
     hanging.engine.answers.set('/_ping', (_, signal) => untilAborted(signal));
     const answer = hanging.ask('GET', '/_ping');
-    await hanging.clock.advance(limits.apiEnginePingMs);
+    await hanging.clock.advance(apiEnginePingMs);
     expect((await answer).text).toBe('OK');
   });
 });
@@ -220,7 +220,7 @@ describe('/version and /info', () => {
   test('wait for a hung engine no longer than the limit', async () => {
     api.engine.answers.set('/info', (_, signal) => untilAborted(signal));
     const answer = api.ask('GET', '/info');
-    await api.clock.advance(limits.apiEngineMs);
+    await api.clock.advance(apiEngineMs);
     expect((await answer).json).toMatchObject({
       Warnings: [
         'WARNING: engine unavailable: the Docker Engine of this node does not answer in time',

@@ -6,6 +6,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeNetworkId } from '../../../lib/fakes/fake-cluster.ts';
+import { apiRequestMs, maxApiBodyBytes } from '../../../../node/httpapi/limits.ts';
 
 let api: ApiFixture;
 
@@ -197,7 +198,7 @@ describe('bodies', () => {
   });
 
   test('beyond the limit are refused with the limit, announced or not', async () => {
-    const raw = new Uint8Array(limits.apiBodyBytes + 2).fill(32);
+    const raw = new Uint8Array(maxApiBodyBytes + 2).fill(32);
     for (const headers of [{}, { 'content-length': '0', 'transfer-encoding': 'chunked' }]) {
       const { status, json, headers: reply } = await api.ask('POST', create, { raw, headers });
       expect([status, json]).toEqual([413, message('request body is larger than 4194304 bytes')]);
@@ -225,7 +226,7 @@ describe('bodies', () => {
       traceId: 't',
     } as const;
     const answer = api.handler(request, caller);
-    await api.clock.advance(limits.apiRequestMs);
+    await api.clock.advance(apiRequestMs);
     expect((await answer)?.status).toBe(500);
   });
 });

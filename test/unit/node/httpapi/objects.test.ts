@@ -2,10 +2,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeNetworkId, fakeNodeId, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
+import { maxApiListSliceRows } from '../../../../node/httpapi/limits.ts';
 
 let api: ApiFixture;
 
@@ -317,7 +317,7 @@ describe('/tasks', () => {
   });
 
   test('a long list comes in slices that make one JSON text', async () => {
-    const rows = limits.apiListSliceRows * 2 + 5;
+    const rows = maxApiListSliceRows * 2 + 5;
     const body = { ...webSpec, Mode: { Replicated: { Replicas: rows } } };
     await api.ask('POST', '/services/create', { body });
     const answer = api.ask('GET', '/tasks');

@@ -5,6 +5,13 @@ import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture, type Answer } from '../../../lib/api-fixture.ts';
+import { apiEngineAnswerMs } from '../../../../node/httpapi/limits.ts';
+import {
+  apiDistributionSlowMs,
+  maxRegistryLookups,
+  maxRegistryLookupsAtOnce,
+  registrySilentMs,
+} from '../../../../node/httpapi/registry-lookups.ts';
 
 let api: ApiFixture;
 
@@ -65,7 +72,7 @@ describe('a registry that does not answer', () => {
     await api.clock.advance(40_000);
     expect(await first).toMatchObject(late);
     await registry.answer(500);
-    await api.clock.advance(limits.registrySilentMs - 1);
+    await api.clock.advance(registrySilentMs - 1);
     expect(await lookUp('reg:5000/a')).toMatchObject(late);
     expect(registry.asked).toBe(1);
     await api.clock.advance(1);
@@ -85,7 +92,7 @@ describe('a registry that does not answer', () => {
   test('is forgotten by an engine that does not answer either', async () => {
     const registry = new Registry('reg:5000/a');
     const first = lookUp('reg:5000/a');
-    await api.clock.advance(limits.apiEngineAnswerMs + limits.registrySilentMs);
+    await api.clock.advance(apiEngineAnswerMs + registrySilentMs);
     expect(await first).toMatchObject(late);
     void lookUp('reg:5000/a');
     await api.clock.settle();
@@ -113,16 +120,13 @@ describe('a registry that answers', () => {
   });
 
   test('is asked several things at once after it has shown that it answers', async () => {
-    const images = Array.from(
-      { length: limits.registryLookupsAtOnce + 2 },
-      (_, i) => `reg:5000/i${i}`,
-    );
+    const images = Array.from({ length: maxRegistryLookupsAtOnce + 2 }, (_, i) => `reg:5000/i${i}`);
     const registry = new Registry(...images);
     const asked = images.map(lookUp);
     await api.clock.settle();
     expect(registry.asked).toBe(1);
     await registry.answer();
-    expect(registry.asked).toBe(1 + limits.registryLookupsAtOnce);
+    expect(registry.asked).toBe(1 + maxRegistryLookupsAtOnce);
     for (const _ of images) await registry.answer();
     for (const answer of await Promise.all(asked)) expect(answer.status).toBe(200);
   });
@@ -156,7 +160,7 @@ describe('a registry that takes 3 s', () => {
     api.engine.json('/images/reg%3A5000/a/json', { RepoDigests: ['reg:5000/a@sha256:1'] });
     expect(await lookUpSlowly(registry, 'reg:5000/a')).toBe(200);
     const again = lookUp('reg:5000/a');
-    await api.clock.advance(limits.apiDistributionSlowMs);
+    await api.clock.advance(apiDistributionSlowMs);
     expect(await again).toMatchObject(late);
   });
 
@@ -180,10 +184,7 @@ describe('a registry that takes 3 s', () => {
 });
 
 test('more images than can wait are refused at once', async () => {
-  const images = Array.from(
-    { length: limits.registryLookups + 1 },
-    (_, index) => `reg:5000/i${index}`,
-  );
+  const images = Array.from({ length: maxRegistryLookups + 1 }, (_, index) => `reg:5000/i${index}`);
   new Registry(...images);
   const asked = images.map(lookUp);
   expect((await asked.at(-1))?.status).toBe(503);

@@ -1,8 +1,13 @@
 // When a node renews its certificate, as a table of states.
 import { expect, test } from 'vitest';
 
-import { limits } from '../../../../common/pure/limits.ts';
 import { planRenewal, type RenewalState } from '../../../../node/lifecycle/renewal.ts';
+import {
+  certificateCheckMs,
+  certificateProbeMs,
+  certificateRepeatMs,
+  certificateSpreadMs,
+} from '../../../../node/lifecycle/renewal.ts';
 
 const hourMs = 3_600_000;
 const nowMs = 1e9;
@@ -26,7 +31,7 @@ const justRenewed = { atMs: nowMs, validityMs: policy.validityMs };
 const rotated = { ...policy, rootsPem: 'root, next' };
 
 test.each<[string, Partial<RenewalState>, string | number]>([
-  ['a fresh certificate is checked against the clock again', {}, limits.certificateCheckMs],
+  ['a fresh certificate is checked against the clock again', {}, certificateCheckMs],
   ['renewal is not due before half of the lifetime', { wallMs: 50 * hourMs - 7 }, 7],
   ['and is due then', { wallMs: 50 * hourMs }, 'renew'],
   ['jitter delays it up to 80 %', { wallMs: 80 * hourMs - 7, jitter: 1 }, 7],
@@ -38,19 +43,19 @@ test.each<[string, Partial<RenewalState>, string | number]>([
   [
     'a wrong clock does not make it loop',
     { wallMs: 90 * hourMs, last: justRenewed },
-    limits.certificateCheckMs,
+    certificateCheckMs,
   ],
   ['a shorter expiry renews', { policy: shorter }, 'renew'],
   ['a longer expiry renews', { policy: { ...policy, validityMs: 200 * hourMs } }, 'renew'],
   [
     'nodes spread that',
     { policy: shorter, policyChangedAtMs: nowMs, jitter: 0.5 },
-    limits.certificateSpreadMs / 2,
+    certificateSpreadMs / 2,
   ],
   [
     'a manager that ignores the expiry is asked once',
     { policy: shorter, last: asked },
-    limits.certificateCheckMs,
+    certificateCheckMs,
   ],
   [
     'and then on the schedule of the policy',
@@ -61,11 +66,11 @@ test.each<[string, Partial<RenewalState>, string | number]>([
   [
     'but not in a loop while a manager lags',
     { policy: rotated, last: justRenewed },
-    limits.certificateRepeatMs,
+    certificateRepeatMs,
   ],
   ['an expired certificate is reissued', { wallMs: 100 * hourMs + 1 }, 'reissue'],
   ['so is one from the future', { wallMs: -hourMs - 1 }, 'reissue'],
-  ['a lost session may return', { sessionLostAtMs: nowMs }, limits.certificateProbeMs],
+  ['a lost session may return', { sessionLostAtMs: nowMs }, certificateProbeMs],
   ['or the root may be retired', { sessionLostAtMs: 0, wallMs: 90 * hourMs }, 'probe'],
 ])('%s', (_, state, step) => {
   expect(planRenewal({ ...fresh, ...state })).toEqual(

@@ -1,8 +1,8 @@
 // Shows the parts of the wire runtime that no message of the contract reaches: zigzag numbers and the limit of depth.
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { Reader, Writer } from '../../../../proto/gen/wire.ts';
+import { maxDecodeDepth } from '../../../../proto/gen/wire.ts';
 
 function zigzag(value: number): Uint8Array {
   const writer = new Writer();
@@ -55,9 +55,8 @@ describe('nesting', () => {
   }
 
   test('is followed to the limit and no further', () => {
-    const { decodeDepth } = limits;
-    expect(descend(new Reader(nested(decodeDepth), 'Test'))).toBe(decodeDepth);
-    expect(() => descend(new Reader(nested(decodeDepth + 1), 'Test'))).toThrow(
+    expect(descend(new Reader(nested(maxDecodeDepth), 'Test'))).toBe(maxDecodeDepth);
+    expect(() => descend(new Reader(nested(maxDecodeDepth + 1), 'Test'))).toThrow(
       expect.objectContaining({ code: 'corrupt' }),
     );
   });

@@ -3,8 +3,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { parseExactJson, parseUntrustedJson } from '../../../../proto/http/json.ts';
+import { maxApiJsonDepth } from '../../../../proto/http/json.ts';
 
 function refusal(text: string): unknown {
   try {
@@ -37,9 +37,9 @@ describe('parseUntrustedJson', () => {
 
   test('nesting up to the limit is read, beyond it refused, however deep', () => {
     const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth);
-    expect(refusal(nested(limits.apiJsonDepth))).toBe('accepted');
-    const words = `nested deeper than ${limits.apiJsonDepth} levels`;
-    expect(refusal(nested(limits.apiJsonDepth + 1))).toBe(words);
+    expect(refusal(nested(maxApiJsonDepth))).toBe('accepted');
+    const words = `nested deeper than ${maxApiJsonDepth} levels`;
+    expect(refusal(nested(maxApiJsonDepth + 1))).toBe(words);
     expect(refusal('['.repeat(1_000_000))).toBe(words);
     expect(refusal('{"a":'.repeat(1_000_000))).toBe(words);
   });

@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import {
   newNetworkUpdate,
   newTopology,
@@ -19,6 +18,7 @@ import {
   topologyOf,
 } from '../../../lib/worker/network-fixture.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { boundPortsPollMs } from '../../../../worker/agent/ingress-ports.ts';
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const tasks = serviceOf(
@@ -90,7 +90,7 @@ describe('the two paths of published ports', () => {
     const started = Promise.withResolvers<void>();
     kernel.started = started.promise;
     const applied = apply(web);
-    await clock.advance(limits.boundPortsPollMs);
+    await clock.advance(boundPortsPollMs);
     expect(given()).toEqual([]);
     started.resolve();
     await applied;
@@ -105,10 +105,10 @@ describe('the two paths of published ports', () => {
       'published port 80/tcp is not served on node alpha: address already in use',
     ]);
     Object.assign(proxy, { running: false, failures: [] });
-    await clock.advance(3 * limits.boundPortsPollMs);
+    await clock.advance(3 * boundPortsPollMs);
     expect(kernel.bound).toEqual([['17 . 80']]);
     proxy.running = true;
-    await clock.advance(limits.boundPortsPollMs);
+    await clock.advance(boundPortsPollMs);
     expect(kernel.bound.at(-1)).toEqual(['6 . 80', '17 . 80']);
     expect(ports.warnings).toEqual([]);
   });

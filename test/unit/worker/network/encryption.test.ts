@@ -12,12 +12,14 @@ import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/worker/network-fixture.ts';
 import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
+import { wireGuardPollMs } from '../../../../worker/network/encryption/encryption.ts';
+import { bridgeSpareMs } from '../../../../worker/network/limits.ts';
 
 const front = overlay('front', 50);
 // An encrypted network. Docker ignores the value of the `encrypted` option.
 const vault = overlay('vault', 51, { driverOptions: new Map([['encrypted', 'false']]) });
 const members = [1, 2, 3].map((node) => memberOf(node, 10 + node, [front, vault]));
-const settleMs = 2 * limits.bridgeSpareMs;
+const settleMs = 2 * bridgeSpareMs;
 
 /** Builds a topology in which node 3 has no usable WireGuard key. */
 function topology(networks = [front, vault], keys = [fakeKey('P'), fakeKey('B'), 'x remove']) {
@@ -126,7 +128,7 @@ test('a lost device is created again, and a taken port is named', async () => {
   expect((await refusalOf(vault)).message).toContain('port 4791/udp');
   expect((await run(networks.audit(signal))).failure).toContain('port 4791/udp');
   kernel.wireGuard.isPortTaken = false;
-  await clock.advance(limits.wireGuardPollMs + 500);
+  await clock.advance(wireGuardPollMs + 500);
   expect(routes()).toEqual(before);
   expect(peers()).toEqual([fakeKey('B')]);
   expect(networks.warnings).toEqual([]);

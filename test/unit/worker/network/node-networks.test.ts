@@ -32,6 +32,7 @@ import {
   topologyOf,
 } from '../../../lib/worker/network-fixture.ts';
 import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
+import { bridgeSpareMs, networkRulesCheckMs } from '../../../../worker/network/limits.ts';
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const front = overlay('front', 50);
@@ -40,7 +41,7 @@ const local = memberOf(1, 11, [ingress, front]);
 const remote = memberOf(2, 12, [ingress, front]);
 const web = { ...serviceOf(200, [front], [local, remote]), ports: [newPortConfig({})] };
 const state = { complete: true, topology: topologyOf([ingress, front, back]), put: [web] };
-const settleMs = 2 * limits.bridgeSpareMs;
+const settleMs = 2 * bridgeSpareMs;
 
 function makeHost(
   kernelOf = (engine: ReturnType<typeof makeWorld>['engine']) =>
@@ -324,7 +325,7 @@ describe('published ports', () => {
     const { kernel, clock } = await withoutTask();
     const traces = kernel.traces();
     remove(kernel);
-    await clock.advance(limits.networkRulesCheckMs);
+    await clock.advance(networkRulesCheckMs);
     expect(kernel.traces()).toEqual(traces);
     expect(kernel.portBackends('tcp', 8000)).toEqual(both);
   });
@@ -377,7 +378,7 @@ describe('published ports', () => {
       if (args[0] === '-D') deleted.push(args);
       return 'udp      17 29 src=192.0.2.9 dst=10.99.0.1 sport=9 dport=8000 src=10.49.0.12 dst=192.0.2.9 sport=80 dport=9';
     };
-    await clock.advance(3 * limits.networkRulesCheckMs);
+    await clock.advance(3 * networkRulesCheckMs);
     expect(deleted).toEqual([expect.arrayContaining(['--reply-src', '10.49.0.12'])]);
   });
 

@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import type { ByteStream } from '../../../../common/ports/net.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import {
   newEndpoint,
   newEndpointSet,
@@ -34,6 +33,7 @@ import {
 import { StreamPeer } from '../../../lib/peers/stream-peer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { VirtualProxyProcess } from '../../../lib/worker/virtual-proxy.ts';
+import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
 
 const never = new AbortController().signal;
 
@@ -170,7 +170,7 @@ describe('ProxyClient', () => {
     const stage = await new Stage().prepare();
     const daemon = stage.daemon();
     await stage.during(daemon.apply(1, [webSet()], never));
-    const serviceName = 'x'.repeat(limits.proxyFrameBytes);
+    const serviceName = 'x'.repeat(maxProxyFrameBytes);
     const tooLong = daemon.apply(2, [{ ...webSet(), serviceName }], never);
     await expect(stage.during(tooLong)).rejects.toMatchObject({ code: 'limitExceeded' });
     await stage.process.kill();

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { encodeFrame, FrameReader } from '../../../../worker/proxy/frames.ts';
+import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
 
 describe('FrameReader', () => {
   it('gives back what was framed, wherever the stream is cut', () => {
@@ -28,8 +28,8 @@ describe('FrameReader', () => {
 
   it('refuses a frame beyond the limit before its content comes', () => {
     const header = new Uint8Array(4);
-    new DataView(header.buffer).setUint32(0, limits.proxyFrameBytes + 1, true);
+    new DataView(header.buffer).setUint32(0, maxProxyFrameBytes + 1, true);
     expect(() => new FrameReader().push(header)).toThrow('frame of the proxy protocol is too long');
-    expect(() => encodeFrame(new Uint8Array(limits.proxyFrameBytes + 1))).toThrow('too long');
+    expect(() => encodeFrame(new Uint8Array(maxProxyFrameBytes + 1))).toThrow('too long');
   });
 });

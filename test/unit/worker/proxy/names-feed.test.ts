@@ -1,10 +1,11 @@
 // The frames that carry DNS records to the proxy process.
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
 import { encodeProxyNames, type ProxyNames } from '../../../../proto/gen/node.ts';
 import { NamesFeed } from '../../../../worker/proxy/names-feed.ts';
 import { completeUpdate, localNode, serviceOf } from '../../../lib/worker/network-state.ts';
+import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
+import { proxyNamesPartBytes } from '../../../../worker/proxy/names-feed.ts';
 
 const idsOf = (parts: ProxyNames[]) =>
   parts.flatMap(({ update }) => update?.put.map(({ serviceId }) => serviceId));
@@ -25,13 +26,13 @@ describe('NamesFeed', () => {
     expect(idsOf(parts)).toEqual([...names.slice(1), 'new']);
     expect(parts.map(({ last }) => last)).toEqual([false, false, false, true]);
     for (const part of parts)
-      expect(encodeProxyNames(part).length).toBeLessThan(limits.proxyNamesPartBytes);
+      expect(encodeProxyNames(part).length).toBeLessThan(proxyNamesPartBytes);
   });
 
   it('refuses a set that fits no frame, and keeps its state', () => {
     const feed = new NamesFeed();
     feed.update(localNode, completeUpdate([serviceOf('web', [])]));
-    const tooLarge = completeUpdate([serviceOfBytes('big', limits.proxyFrameBytes)]);
+    const tooLarge = completeUpdate([serviceOfBytes('big', maxProxyFrameBytes)]);
     expect(() => feed.update(localNode, tooLarge)).toThrow('too long');
     expect(idsOf(feed.whole())).toEqual(['web']);
   });

@@ -1,7 +1,6 @@
 // Tests the TCP proxy on a virtual network: which task a connection reaches, the data that flows,
 // and endpoints that fail or are removed.
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpoint, newEndpointSet, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
@@ -12,6 +11,7 @@ import { memoryHttpPlatform } from '../../../lib/fakes/memory-http-platform.ts';
 import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
 import { StreamPeer } from '../../../lib/peers/stream-peer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { proxyDialMs } from '../../../../worker/proxy/dial-deadlines.ts';
 
 const never = new AbortController().signal;
 
@@ -80,7 +80,7 @@ class Stage implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const disposing = this.proxy[Symbol.asyncDispose]();
-    await this.clock.advance(limits.proxyDialMs);
+    await this.clock.advance(proxyDialMs);
     await disposing;
   }
 }
@@ -209,7 +209,7 @@ describe('Proxy', () => {
     stage.network.stopHost('task1');
     stage.network.stopHost('task2');
     const client = await stage.open();
-    await stage.clock.advance(limits.proxyDialMs * 3 - 1);
+    await stage.clock.advance(proxyDialMs * 3 - 1);
     expect(client.isClosed).toBe(false);
     await stage.clock.advance(1);
     expect(client.isClosed).toBe(true);
@@ -232,7 +232,7 @@ describe('Proxy', () => {
     for (const number of [1, 2, 3, 4]) stage.network.stopHost(taskName(number));
     for (let connection = 1; connection <= 5; connection += 1) {
       await stage.open();
-      await stage.clock.advance(limits.proxyDialMs);
+      await stage.clock.advance(proxyDialMs);
       expect(stage.peersOf(5)).toHaveLength(connection);
     }
   });
@@ -243,7 +243,7 @@ describe('Proxy', () => {
     stage.network.stopHost('task1');
     (await stage.open()).say('hello');
     await stage.proxy.apply(2, [webSet([2])], never);
-    await stage.clock.advance(limits.proxyDialMs);
+    await stage.clock.advance(proxyDialMs);
     expect(stage.peersOf(2).map(({ text }) => text)).toEqual(['hello']);
   });
 
@@ -264,11 +264,11 @@ describe('Proxy', () => {
     await using stage = await serving([1]);
     stage.network.stopHost('task1');
     const first = await stage.open();
-    await stage.clock.advance(limits.proxyDialMs * 2 - 500);
+    await stage.clock.advance(proxyDialMs * 2 - 500);
     const second = await stage.open();
     await stage.clock.advance(500);
     expect([first.isClosed, second.isClosed]).toEqual([true, false]);
-    await stage.clock.advance(limits.proxyDialMs * 2 - 501);
+    await stage.clock.advance(proxyDialMs * 2 - 501);
     expect(second.isClosed).toBe(false);
     await stage.clock.advance(1);
     expect(second.isClosed).toBe(true);
@@ -430,7 +430,7 @@ describe('Proxy', () => {
     const drained = new Wait(stage.proxy, 'task1');
     const impatient = new AbortController();
     const givenUp = new Wait(stage.proxy, 'task1', impatient.signal);
-    await stage.clock.advance(limits.proxyDialMs * 2 - 1);
+    await stage.clock.advance(proxyDialMs * 2 - 1);
     impatient.abort(new Error('no patience'));
     await stage.clock.settle();
     expect([drained.outcome, givenUp.outcome]).toEqual([undefined, 'no patience']);

@@ -1,6 +1,5 @@
 // Published UDP ports on fake sockets: which task a flow reaches, when it moves, and when it ends.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
@@ -10,6 +9,7 @@ import { MemoryDatagrams } from '../../../lib/fakes/memory-datagrams.ts';
 import { memoryHttpPlatform } from '../../../lib/fakes/memory-http-platform.ts';
 import { MemoryNetwork } from '../../../lib/fakes/memory-net.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { proxyUdpIdleMs } from '../../../../worker/proxy/udp-flows.ts';
 
 const never = new AbortController().signal;
 
@@ -86,12 +86,12 @@ test('a refused datagram goes to each other task once', async () => {
 test('a flow ends when it is idle in both directions', async () => {
   await publish([1]);
   for (const port of [1001, 1002, 1003]) send(port, String(port));
-  await clock.advance(limits.proxyUdpIdleMs / 2);
+  await clock.advance(proxyUdpIdleMs / 2);
   send(1001, 'again');
   reply(udp.flows[1], 'news');
-  await clock.advance(limits.proxyUdpIdleMs / 2);
+  await clock.advance(proxyUdpIdleMs / 2);
   expect(udp.flows.map(({ sent }) => sent[0])).toEqual(['1001', '1002']);
-  await clock.advance(limits.proxyUdpIdleMs / 2);
+  await clock.advance(proxyUdpIdleMs / 2);
   expect(udp.flows).toEqual([]);
 });
 

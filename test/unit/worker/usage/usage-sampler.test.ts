@@ -6,6 +6,7 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { taskLabels } from '../../../../common/pure/task-labels.ts';
 import { UsageSampler } from '../../../../worker/usage/usage-sampler.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { usageReportMs } from '../../../../manager/controlapi/usage/usage-control.ts';
 
 /** An engine with four cores, on which each container uses half a core and 100 bytes. */
 function start(ids, odd = {}) {
@@ -32,7 +33,7 @@ function start(ids, odd = {}) {
       ({ services }) => (result = services),
       (error: unknown) => (result = error),
     );
-    await clock.advanceUntil(() => result !== undefined, limits.usageReportMs);
+    await clock.advanceUntil(() => result !== undefined, usageReportMs);
     return result;
   };
   return { clock, engine, reads, sampler, report };

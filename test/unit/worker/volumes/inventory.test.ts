@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
 import { encodeVolumeInventory, newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { Inventory } from '../../../../worker/volumes/inventory.ts';
 import { signal } from '../../../lib/worker/executor-world.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { dbTask, live, recordOf, VolumeRig } from './volume-rig.ts';
+import { maxVolumeInventoryBytes } from '../../../../worker/volumes/inventory.ts';
 
 class Rig extends VolumeRig {
   changes = 0;
@@ -103,6 +103,6 @@ test('is bounded, and keeps the copies with a record or with data', async () => 
   await rig.start();
   const { current = newVolumeInventory({}) } = rig.inventory;
   expect(current.truncated).toBe(true);
-  expect(encodeVolumeInventory(current).length).toBeLessThanOrEqual(limits.volumeInventoryBytes);
+  expect(encodeVolumeInventory(current).length).toBeLessThanOrEqual(maxVolumeInventoryBytes);
   expect(current.copies.slice(-2).map(({ name }) => name)).toEqual(['y-data', 'z-home']);
 });

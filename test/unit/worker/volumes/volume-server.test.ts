@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { newCopyRecord, type CopyRecord } from '../../../../proto/gen/objects.ts';
 import { VolumeServer } from '../../../../worker/volumes/volume-server.ts';
 import { signal, silent } from '../../../lib/worker/executor-world.ts';
 import { dbTask, incoming, live, recordOf, sealed, VolumeRig } from './volume-rig.ts';
+import { volumeMeasureMs } from '../../../../worker/volumes/volume-server.ts';
 
 const peer = {
   nodeId: asId<'node'>('m'),
@@ -77,7 +77,7 @@ describe('inspecting', () => {
     };
     const { copies } = await rig.inspect();
     expect(copies.map(({ usage }) => usage?.sizeBytes)).toEqual([undefined, 1]);
-    expect(rig.clock.nowMs()).toBeLessThan(limits.volumeMeasureMs + 100);
+    expect(rig.clock.nowMs()).toBeLessThan(volumeMeasureMs + 100);
     rig.group.spawn('slow walks', (inner) => rig.server.slowWalks.run(inner));
     await rig.clock.advance(3_600_001);
     expect((await rig.inspect()).copies.map(({ usage }) => usage?.sizeBytes)).toEqual([5, 1]);

@@ -1,11 +1,16 @@
 import { randomInt } from 'node:crypto';
 import { isIP } from 'node:net';
-import { limits } from '../../../../common/pure/limits.ts';
 import { exchange } from './exchange.ts';
 import type { HostResolvers } from './host-resolvers.ts';
 import type { Query } from './query.ts';
 import { Quota } from './quota.ts';
 import { ResponseCode, type Transport } from './response.ts';
+
+/** DNS queries in flight to upstream servers, in total and per container. */
+const maxDnsForwards = 512;
+export const maxDnsForwardsPerClient = 128;
+/** Upstream servers that one DNS query is sent to. */
+const maxDnsUpstreams = 3;
 
 /** The engine's embedded resolver gives up after 4 s; SERVFAIL should reach it before that. */
 const defaultTimeoutMs = 3_600;
@@ -31,8 +36,8 @@ interface ForwardRequest {
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #quota = new Quota({
-    total: limits.dnsForwards,
-    perClient: limits.dnsForwardsPerClient,
+    total: maxDnsForwards,
+    perClient: maxDnsForwardsPerClient,
   });
 
   constructor(options: ForwarderOptions) {
@@ -46,7 +51,7 @@ export class Forwarder {
   async forward(request: ForwardRequest): Promise<Buffer | undefined> {
     const { query, nameservers, source, transport } = request;
     const listed = nameservers.length > 0 ? nameservers : this.#options.resolvers.addresses();
-    const hosts = listed.filter((host) => isIP(host) !== 0).slice(0, limits.dnsUpstreams);
+    const hosts = listed.filter((host) => isIP(host) !== 0).slice(0, maxDnsUpstreams);
     if (hosts.length === 0 || !this.#quota.take(source)) return undefined;
     // A random id and a new source port for each query make responses hard to forge (RFC 5452).
     const message = Buffer.from(query.message);
@@ -78,7 +83,7 @@ export class Forwarder {
       if (failures === hosts.length || (best !== undefined && !isFailure(best))) done.resolve();
       else askNext();
     }
-    const turns = setInterval(askNext, timeoutMs / limits.dnsUpstreams);
+    const turns = setInterval(askNext, timeoutMs / maxDnsUpstreams);
     const deadline = setTimeout(done.resolve, timeoutMs);
     askNext();
     await done.promise;

@@ -6,11 +6,14 @@ import {
 } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { NameTable } from '../../name-table.ts';
 import { Quota } from './quota.ts';
 import type { Responder } from './responder.ts';
 import { readMessages, withLength } from './tcp-messages.ts';
+
+/** TCP connections to the DNS server, in total and per container. */
+const maxDnsConnections = 512;
+const maxDnsConnectionsPerClient = 64;
 
 /** A TCP connection is closed when it has not completed a query for this long. */
 const idleMs = 10_000;
@@ -33,8 +36,8 @@ export class DnsListener {
   readonly #tcp: Server;
   readonly #connections = new Set<Socket>();
   readonly #quota = new Quota({
-    total: limits.dnsConnections,
-    perClient: limits.dnsConnectionsPerClient,
+    total: maxDnsConnections,
+    perClient: maxDnsConnectionsPerClient,
   });
   #isClosed = false;
 

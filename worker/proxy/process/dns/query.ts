@@ -1,5 +1,5 @@
 import dnsPacket, { type DecodedPacket } from 'dns-packet';
-import { limits } from '../../../../common/pure/limits.ts';
+import { maxDnsMessageBytes } from './limits.ts';
 
 /** Size of a DNS message header (RFC 1035, section 4.1.1). */
 export const headerBytes = 12;
@@ -45,7 +45,7 @@ export function parseQuery(message: Buffer): Query | undefined {
  * that a header claims.
  */
 function hasQueryHeader(message: Buffer): boolean {
-  if (message.length < headerBytes || message.length > limits.dnsMessageBytes) return false;
+  if (message.length < headerBytes || message.length > maxDnsMessageBytes) return false;
   const responseBitAndOpcode = message.readUInt8(2) & 0xf8;
   const questions = message.readUInt16BE(4);
   const answersAndAuthorities = message.readUInt32BE(6);

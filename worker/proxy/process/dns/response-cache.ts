@@ -1,4 +1,5 @@
-import { limits } from '../../../../common/pure/limits.ts';
+/** Encoded responses from the cluster's records that the DNS server caches. */
+const maxDnsCachedResponses = 4_096;
 
 /** The largest DNS query that is cached. Longer queries are rare and would make entries large. */
 const queryBytesMax = 160;
@@ -27,7 +28,7 @@ export class ResponseCache {
     { query, response }: { readonly query: Buffer; readonly response: Buffer },
   ): void {
     if (query.length > queryBytesMax) return;
-    if (this.#responses.size >= limits.dnsCachedResponses) this.clear();
+    if (this.#responses.size >= maxDnsCachedResponses) this.clear();
     this.#responses.set(keyOf(source, query), response.toString('latin1'));
   }
 

@@ -1,8 +1,8 @@
 // Responses are written here and not by dns-packet, which does not compress names: with compression 512 bytes hold about 29 addresses, whatever
 // the length of the name. The question is copied byte for byte, so that clients that randomise its case recognise it.
 import { parseIpv4 } from '../../../../common/pure/ipv4.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { headerBytes, type Query } from './query.ts';
+import { maxDnsMessageBytes } from './limits.ts';
 
 /** DNS response codes (RFC 1035, section 4.1.1; `badVersion` is from RFC 6891). */
 export const ResponseCode = {
@@ -89,7 +89,7 @@ export function pointerResponse(query: Query, name: string, ttlSeconds: number):
 
 /** The number of bytes that the response has left for answer records. */
 function freeBytes({ edns, questionEnd }: Query, transport: Transport): number {
-  const udpBytes = Math.min(Math.max(edns?.udpBytes ?? 0, plainUdpBytes), limits.dnsMessageBytes);
+  const udpBytes = Math.min(Math.max(edns?.udpBytes ?? 0, plainUdpBytes), maxDnsMessageBytes);
   return (
     (transport === 'tcp' ? tcpBytes : udpBytes) -
     questionEnd -
@@ -122,7 +122,7 @@ function newResponse(
   if (edns === undefined) return response;
   response.fill(0, end);
   response.writeUInt16BE(recordType.opt, end + 1);
-  response.writeUInt16BE(limits.dnsMessageBytes, end + 3);
+  response.writeUInt16BE(maxDnsMessageBytes, end + 3);
   response.writeUInt8(code >> 4, end + 5);
   return response;
 }

@@ -2,12 +2,13 @@ import type { ClientHttp2Session, Settings } from 'node:http2';
 import { createConnection, type Socket } from 'node:net';
 import { socketOptions } from '../../../../common/platform/net.ts';
 import type { Connecting } from '../../../../common/ports/net.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { ProxyBackend } from '../../../../proto/gen/node.ts';
 import type { Attempt, PoolOutcome } from '../../http/sides.ts';
 import { IdleTime, type Swept } from '../../http/sweeper.ts';
 import { H2cAttempt } from './h2c-attempt.ts';
 import { http2ConnectionWindowBytes, http2Options } from './http2-options.ts';
+import { httpKeepAliveMs, httpStallMs } from '../../limits.ts';
+import { maxHttp2Streams } from './limits.ts';
 
 /** A connection is retired after this many streams, well before HTTP/2 runs out of stream identifiers. */
 const streamsMax = 2 ** 29;
@@ -18,7 +19,7 @@ export class H2cConnection implements Swept {
   readonly #waiting = new Set<PoolOutcome>();
   readonly #idle = new IdleTime();
   #session: ClientHttp2Session | undefined;
-  #streamLimit: number = limits.http2Streams;
+  #streamLimit: number = maxHttp2Streams;
   #openStreams = 0;
   #usedStreams = 0;
   #isDraining = false;
@@ -76,8 +77,8 @@ export class H2cConnection implements Swept {
   sweep(nowMs: number): void {
     if (this.#openStreams > 0) return;
     const idleMs = this.#idle.at(nowMs);
-    if (idleMs >= limits.httpKeepAliveMs + limits.httpStallMs) this.#socket.destroy();
-    else if (idleMs >= limits.httpKeepAliveMs) this.drain();
+    if (idleMs >= httpKeepAliveMs + httpStallMs) this.#socket.destroy();
+    else if (idleMs >= httpKeepAliveMs) this.drain();
   }
 
   #begin(): void {
@@ -89,7 +90,7 @@ export class H2cConnection implements Swept {
     session.on('error', () => undefined);
     session.on('close', () => this.#socket.destroy());
     session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }: Settings) => {
-      this.#streamLimit = Math.min(maxConcurrentStreams, limits.http2Streams);
+      this.#streamLimit = Math.min(maxConcurrentStreams, maxHttp2Streams);
     });
     session.setLocalWindowSize(http2ConnectionWindowBytes);
     for (const outcome of this.#takeWaiting()) outcome.connected(this.#attemptOn(session));

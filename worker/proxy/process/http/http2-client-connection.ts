@@ -1,16 +1,21 @@
 import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import type { ClientConnection, ConnectionHost } from '../../http/platform.ts';
 import { IdleTime } from '../../http/sweeper.ts';
 import { Http2ClientStream } from './http2-client-stream.ts';
 import { http2ConnectionWindowBytes, http2Options } from './http2-options.ts';
+import { httpHeadMs, httpKeepAliveMs, httpStallMs } from '../../limits.ts';
+
+/** Streams that an HTTP/2 client may reset at once before its connection is closed. */
+export const http2ResetBurst = 1_000;
+/** Streams that an HTTP/2 client may reset each second in the long run. */
+const maxHttp2ResetsPerSecond = 100;
 
 const serverOptions = {
   ...http2Options,
-  streamResetBurst: limits.http2ResetBurst,
-  streamResetRate: limits.http2ResetsPerSecond,
+  streamResetBurst: http2ResetBurst,
+  streamResetRate: maxHttp2ResetsPerSecond,
 };
 
 /** Serves HTTP/2 on one client's connection. */
@@ -61,10 +66,10 @@ export class Http2ClientConnection implements ClientConnection {
     if (this.#streams.size > 0) return;
     const idleMs = this.#idle.at(nowMs);
     if (this.#session.closed || this.#session.destroyed) {
-      if (idleMs >= limits.httpStallMs) this.destroy();
+      if (idleMs >= httpStallMs) this.destroy();
     } else if (!this.#hasServed) {
-      if (idleMs >= limits.httpHeadMs) this.destroy();
-    } else if (idleMs >= limits.httpKeepAliveMs) {
+      if (idleMs >= httpHeadMs) this.destroy();
+    } else if (idleMs >= httpKeepAliveMs) {
       this.#idle.reset();
       this.drain();
     }

@@ -1,5 +1,4 @@
 import type { ServerHttp2Stream } from 'node:http2';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import { unknownLength } from '../../../dataplane/http/header-fields.ts';
 import { http2Headers, http2Request, http2Trailers } from '../../../dataplane/http/http2-fields.ts';
@@ -10,6 +9,7 @@ import { openExchange, type Exchange } from '../../http/exchange.ts';
 import { answerLocally } from '../../http/local-answer.ts';
 import type { ClientSide } from '../../http/sides.ts';
 import { IdleTime } from '../../http/sweeper.ts';
+import { httpStallMs } from '../../limits.ts';
 
 /** One request of a client over HTTP/2. */
 export class Http2ClientStream implements ClientSide {
@@ -58,7 +58,7 @@ export class Http2ClientStream implements ClientSide {
     if (this.#exchange !== undefined) this.#exchange.sweep(nowMs);
     // The whole response is sent, so the client can stop sending its request.
     else if (this.#isOpen() && this.#stream.state.localClose === 1) this.#stream.close();
-    else if (this.#idle.at(nowMs) >= limits.httpStallMs) this.abort();
+    else if (this.#idle.at(nowMs) >= httpStallMs) this.abort();
   }
 
   respond({ status, fields, contentLength, hasBody }: ResponseHead): void {

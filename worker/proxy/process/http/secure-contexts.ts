@@ -1,7 +1,9 @@
 import type { SecureContext } from 'node:tls';
 import type { Log } from '../../../../common/ports/log.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { ProxyCertificate } from '../../../../proto/gen/node.ts';
+
+/** Certificates that the proxy keeps parsed. It parses any other again on its next handshake. */
+const maxHttpTlsContexts = 1_000;
 
 /** Builds the TLS context of a certificate on first use, and keeps the most recently used ones. Each takes about 35 kB. */
 export class SecureContexts {
@@ -20,7 +22,7 @@ export class SecureContexts {
     contexts.delete(key);
     contexts.set(key, context);
     for (const oldest of contexts.keys()) {
-      if (contexts.size <= limits.httpTlsContexts) break;
+      if (contexts.size <= maxHttpTlsContexts) break;
       contexts.delete(oldest);
     }
     return context;

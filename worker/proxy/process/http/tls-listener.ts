@@ -9,11 +9,11 @@ import {
 } from '../../../../common/platform/net.ts';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { Address } from '../../../../common/ports/net.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import type { ConnectionHost } from '../../http/platform.ts';
 import type { BoundSocket } from '../../port-listener.ts';
 import { Http2ClientConnection } from './http2-client-connection.ts';
 import { SecureContexts } from './secure-contexts.ts';
+import { httpHeadMs, maxHttpConnections } from '../../limits.ts';
 
 /**
  * Listens for HTTPS. The server name picks the certificate, and ALPN picks HTTP/2 or HTTP/1.1. There is no default certificate, so a client
@@ -36,13 +36,13 @@ export async function listenTls(
     SNICallback: (name, done) => {
       done(null, contextFor(name));
     },
-    handshakeTimeout: limits.httpHeadMs,
+    handshakeTimeout: httpHeadMs,
     noDelay: true,
     keepAlive: true,
     keepAliveInitialDelay: keepAliveMs,
   });
   // This also bounds the connections that are still in their handshake.
-  server.maxConnections = limits.httpConnections;
+  server.maxConnections = maxHttpConnections;
   server.on('secureConnection', (socket) => {
     serve(socket, address.port, host);
   });

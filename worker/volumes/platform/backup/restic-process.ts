@@ -7,7 +7,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 /** After SIGINT, restic has this long to remove its lock. */
 const interruptGraceMs = 3000;
 const stderrCharsMax = 16_384;
-/** restic's own progress lines and lock refreshes stay below this in `limits.backupStallMs`. */
+/** restic's own progress lines and lock refreshes stay below this in `backupStallMs`. */
 const idleBytesMax = 1_048_576;
 
 export interface ResticCommand {

@@ -6,7 +6,6 @@ import { text as readText } from 'node:stream/consumers';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { numberOf, textOf, textsOf } from '../../../../common/platform/engine/parse.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import type { KeepPolicy, ResticRepository } from '../../../../proto/gen/backups.ts';
 import type {
@@ -20,6 +19,11 @@ import { explained } from '../file-errors.ts';
 import { detailOf, isLocked, isMissingRepository, resticError } from './restic-errors.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
 
+/** How long restic may take to open or create a repository. */
+const backupOpenMs = 45_000;
+/** A restic that reads and writes next to nothing for this long is stopped. */
+const backupStallMs = 900_000;
+
 const clock = new NodeClock();
 /** Variables that would replace the repository or its password, or load other code. */
 const reserved = /^(?:RESTIC_(?:PASSWORD|REPOSITORY)|LD_|PATH$)/;
@@ -31,9 +35,9 @@ export interface ResticOptions {
   readonly cacheDirectory: string;
   /** Replaces `restic`. */
   readonly program?: string;
-  /** Replaces `limits.backupOpenMs`. */
+  /** Replaces `backupOpenMs`. */
   readonly openLimitMs?: number;
-  /** Replaces `limits.backupStallMs`. */
+  /** Replaces `backupStallMs`. */
   readonly stallMs?: number;
 }
 
@@ -184,7 +188,7 @@ export class Restic implements Repository {
   }
 
   #runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
-    return this.#run(args, signal, this.#options.openLimitMs ?? limits.backupOpenMs);
+    return this.#run(args, signal, this.#options.openLimitMs ?? backupOpenMs);
   }
 
   async #run(args: readonly string[], signal: AbortSignal, limitMs?: number): Promise<Outcome> {
@@ -218,7 +222,7 @@ export class Restic implements Repository {
       RESTIC_REPOSITORY: location,
       RESTIC_PASSWORD: password,
     };
-    const { program = 'restic', stallMs = limits.backupStallMs } = this.#options;
+    const { program = 'restic', stallMs = backupStallMs } = this.#options;
     const all = ['--cleanup-cache', ...args];
     return new ResticProcess({ program, args: all, environment, directory, stallMs }, signal);
   }

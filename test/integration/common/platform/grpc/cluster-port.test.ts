@@ -29,6 +29,10 @@ import { dispatcherMethods } from '../../../../../proto/rpc/dispatcher.ts';
 import { joiningMethods, managersMethods } from '../../../../../proto/rpc/managers.ts';
 import { paddedId, TestAuthority } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
+import {
+  maxRpcJoiningConnectionsPerAddress,
+  maxTlsHelloBytes,
+} from '../../../../../common/platform/grpc/cluster-server.ts';
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 
@@ -419,7 +423,7 @@ describe('what is no call', () => {
     ['HTTP/2 in clear', Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')],
     ['zeros', new Uint8Array(64)],
     ['a record of the greatest length', Buffer.from([22, 3, 1, 0xff, 0xff, 1, 0xff, 0xff, 0xff])],
-    ['a greeting without an end', new Uint8Array(limits.tlsHelloBytes + 1).fill(22)],
+    ['a greeting without an end', new Uint8Array(maxTlsHelloBytes + 1).fill(22)],
     ['nothing', new Uint8Array()],
     ['half of a greeting', Buffer.from([22, 3, 1, 2, 0, 1, 0])],
   ])('%s is hung up on in time', async (_, bytes) => {
@@ -522,7 +526,7 @@ test('a node without a certificate that says no more, or no end of things, is hu
 });
 
 test('one address without a certificate has so many connections and no more, and those with one go on', async () => {
-  const most = limits.rpcJoiningConnectionsPerAddress;
+  const most = maxRpcJoiningConnectionsPerAddress;
   const open = Array.from({ length: most }, () => asNobody(joinServername));
   try {
     for (const channel of open) expect(await outcome(channel, joiningMethods.root)).toBe('done');

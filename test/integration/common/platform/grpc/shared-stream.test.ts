@@ -5,7 +5,6 @@ import { ClusterServer } from '../../../../../common/platform/grpc/cluster-serve
 import { GrpcDialer } from '../../../../../common/platform/grpc/dialer.ts';
 import type { DialedChannel, ServerCall } from '../../../../../common/ports/rpc.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { limits } from '../../../../../common/pure/limits.ts';
 import {
   newRootResponse,
   newSubmitRequest,
@@ -15,6 +14,7 @@ import {
 import { joiningMethods, managersMethods } from '../../../../../proto/rpc/managers.ts';
 import { paddedId, TestAuthority } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
+import { maxRpcCallsPerStream } from '../../../../../common/platform/grpc/service.ts';
 
 /** A call that the server is handling. The number of change sets in its request identifies it. */
 interface Work {
@@ -130,11 +130,11 @@ test('a call that fails ends those behind it, and not the next one', async () =>
 });
 
 test('the server works on so many calls of one stream and no more, and answers all', async () => {
-  const count = 3 * limits.rpcCallsPerStream;
+  const count = 3 * maxRpcCallsPerStream;
   const answers = Promise.all(Array.from({ length: count }, (_, at) => ask(at)));
   for (let done = 0; done < count; done += 1) {
     await worksOn(done + 1);
-    expect(working.length - done).toBeLessThanOrEqual(limits.rpcCallsPerStream);
+    expect(working.length - done).toBeLessThanOrEqual(maxRpcCallsPerStream);
     working[done]?.answer.resolve();
   }
   expect(await answers).toEqual(Array.from({ length: count }, (_, at) => at));

@@ -21,6 +21,7 @@ import {
   type DispatcherServer,
 } from '../../../../../proto/rpc/dispatcher.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+import { maxRpcStreamBytes } from '../../../../../common/run/rpc/memory-channel.ts';
 
 const worker = {
   nodeId: asId<'node'>('n1'),
@@ -307,7 +308,7 @@ describe('a stream', () => {
     const reader = client.endpoints({ sessionId: 's' }, { signal })[Symbol.asyncIterator]();
     await reader.next();
     await clock.settle();
-    const credit = Math.floor(limits.rpcStreamBytes / (limits.rpcMessageBytes / 2));
+    const credit = Math.floor(maxRpcStreamBytes / (limits.rpcMessageBytes / 2));
     expect(written).toBeLessThanOrEqual(credit + 2);
     const before = written;
     await reader.next();

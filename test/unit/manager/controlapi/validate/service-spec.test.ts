@@ -35,6 +35,7 @@ import type {
   ServiceSpec,
   TaskSpec,
 } from '../../../../../proto/gen/specs.ts';
+import { maxServicePorts } from '../../../../../manager/controlapi/validate/service-spec.ts';
 
 const replicated = newServiceMode({
   mode: { kind: 'replicated', value: newReplicatedMode({ replicas: 3 }) },
@@ -198,7 +199,7 @@ describe('a service spec is refused', () => {
       'invalidSpec EndpointSpec.Ports: EndpointSpec: duplicate published ports provided',
     ],
     [
-      withPorts(...Array.from({ length: limits.servicePorts + 1 }, () => ({}))),
+      withPorts(...Array.from({ length: maxServicePorts + 1 }, () => ({}))),
       'invalidSpec EndpointSpec.Ports: EndpointSpec: more than 1000 published ports',
     ],
     [

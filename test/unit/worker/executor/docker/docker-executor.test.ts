@@ -17,6 +17,9 @@ import {
 } from '../../../../lib/worker/executor-world.ts';
 import { engineFailure } from '../../../../lib/fakes/engine/failure.ts';
 import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.ts';
+import { engineBackoffMsMax } from '../../../../../worker/executor/docker/engine-watch.ts';
+import { enginePullSilenceMs } from '../../../../../common/platform/engine/limits.ts';
+import { tagRefreshMs } from '../../../../../worker/executor/docker/tag-refresh.ts';
 
 // Tests the executor over the fake engine: the engine calls of each operation, the failures that it
 // survives, and its error messages.
@@ -244,10 +247,10 @@ describe('an image that the engine has', () => {
   );
 
   it('waits for a long download of its tag', async () => {
-    const world = worldWith('app:1', 'app', 2 * limits.tagRefreshMs);
+    const world = worldWith('app:1', 'app', 2 * tagRefreshMs);
     const beganMs = world.clock.nowMs();
     await world.pull();
-    expect(world.clock.nowMs() - beganMs).toBeGreaterThanOrEqual(2 * limits.tagRefreshMs);
+    expect(world.clock.nowMs() - beganMs).toBeGreaterThanOrEqual(2 * tagRefreshMs);
   });
 
   it('is used when its registry refuses', async () => {
@@ -259,13 +262,13 @@ describe('an image that the engine has', () => {
   it('is used when its registry is silent, and the next task does not wait', async () => {
     const world = worldWith('app:1', 'app');
     vi.spyOn(world.engine, 'pullImage').mockImplementation(async function* (_image, _auth, inner) {
-      await world.clock.sleep(limits.enginePullSilenceMs, inner);
+      await world.clock.sleep(enginePullSilenceMs, inner);
       yield { status: 'late', id: '', current: 0, total: 0 };
     });
     const beganMs = world.clock.nowMs();
     await world.pull();
     await world.pull();
-    expect(world.clock.nowMs() - beganMs).toBeLessThan(2 * limits.tagRefreshMs);
+    expect(world.clock.nowMs() - beganMs).toBeLessThan(2 * tagRefreshMs);
   });
 });
 
@@ -410,7 +413,7 @@ describe('events', () => {
     events.seen.length = 0;
     engine.breakEvents();
     engine.exitContainer('web.1.t1', 1);
-    await clock.advance(limits.engineBackoffMsMax);
+    await clock.advance(engineBackoffMsMax);
     expect(events.seen).toContainEqual({ kind: 'resync' });
     expect(events.seen.filter((event) => event.kind === 'engine')).toEqual([]);
     expect(await drive(clock, executor.inspect('t1', signal))).toMatchObject({ state: 'exited' });
@@ -433,7 +436,7 @@ describe('events', () => {
     expect((await executor.describe(signal)).engineAvailable).toBe(false);
     await clock.advance(60_000);
     engine.start();
-    await clock.advance(limits.engineBackoffMsMax);
+    await clock.advance(engineBackoffMsMax);
     expect(events.seen.slice(1)).toEqual([{ kind: 'engine', available: true }, { kind: 'resync' }]);
     await events.stop();
   });
@@ -451,7 +454,7 @@ describe('events', () => {
     impatient.abort(new ShoalError('timeout', 'deadline passed'));
     expect((await described).engineAvailable).toBe(false);
     engine.resume();
-    await clock.advance(limits.engineBackoffMsMax + limits.enginePingMs);
+    await clock.advance(engineBackoffMsMax + limits.enginePingMs);
     expect(events.seen.at(-1)).toEqual({ kind: 'resync' });
     await events.stop();
     await clock.settle();

@@ -1,7 +1,6 @@
 // Shows how often the executor reconnects to an engine that keeps dropping its event stream, by
 // counting resyncs on a virtual clock.
 import { expect, it } from 'vitest';
-import { limits } from '../../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { DockerExecutor } from '../../../../../worker/executor/docker/docker-executor.ts';
 import { FakeEngine } from '../../../../lib/fakes/engine/fake-engine.ts';
@@ -9,6 +8,7 @@ import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { plainNetworks } from '../../../../lib/worker/plain-networks.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 import { MemoryFiles } from '../../../../lib/fakes/memory-files.ts';
+import { engineBackoffMsMax } from '../../../../../worker/executor/docker/engine-watch.ts';
 
 it('asks an engine whose stream ends at once ever more rarely, and one that was well at once', async () => {
   const clock = new VirtualClock();
@@ -35,7 +35,7 @@ it('asks an engine whose stream ends at once ever more rarely, and one that was 
     await clock.advance(100);
   }
   expect(resyncs).toBeLessThan(20);
-  await clock.advance(2 * limits.engineBackoffMsMax);
+  await clock.advance(2 * engineBackoffMsMax);
   const before = resyncs;
   engine.breakEvents();
   await clock.settle();

@@ -1,6 +1,5 @@
 // The executor over the fake engine: networks that are missing, taken, left behind, or that a container is not on.
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../../common/pure/limits.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { newNodeNetwork } from '../../../../../proto/gen/dispatcher.ts';
 import { newTaskAddress } from '../../../../../proto/gen/objects.ts';
@@ -16,6 +15,7 @@ import {
   silent,
 } from '../../../../lib/worker/executor-world.ts';
 import { plainNetworks } from '../../../../lib/worker/plain-networks.ts';
+import { engineSettleMs } from '../../../../../worker/executor/docker/disconnect-watch.ts';
 
 describe('networks', () => {
   it('that vanished are made again when a container is to start', async () => {
@@ -146,7 +146,7 @@ describe('a container that is taken off its network', () => {
     await clock.advance(5000);
     events.seen.length = 0;
     engine.disconnectNetwork('shoal_ingress', 'web.1.t1');
-    await clock.advance(limits.engineSettleMs);
+    await clock.advance(engineSettleMs);
     expect(events.seen).toEqual([{ kind: 'container', taskId: 't1' }]);
     expect((await run(executor.inspect('t1', signal)))?.addresses).toEqual([]);
     await events.stop();

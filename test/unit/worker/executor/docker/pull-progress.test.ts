@@ -1,7 +1,7 @@
 // Checks the progress message of an image pull, and that it changes rarely.
 import { expect, it } from 'vitest';
-import { limits } from '../../../../../common/pure/limits.ts';
 import { PullProgressText } from '../../../../../worker/executor/docker/pull-progress.ts';
+import { maxPullProgressLayers } from '../../../../../worker/executor/docker/pull-progress.ts';
 
 function line(status: string, id = '', current = 0, total = 0) {
   return { status, id, current, total };
@@ -37,8 +37,8 @@ it('tells ever more rarely', () => {
 
 it('counts no more layers than the limit', () => {
   const text = new PullProgressText('web:1', 0);
-  for (let layer = 0; layer < limits.pullProgressLayers + 10; layer += 1)
+  for (let layer = 0; layer < maxPullProgressLayers + 10; layer += 1)
     text.take(line('Downloading', `l${layer}`, 0, 1_000_000), 0);
   text.take(line('x'), 1000);
-  expect(text.text).toContain(`of ${limits.pullProgressLayers}.0 MB`);
+  expect(text.text).toContain(`of ${maxPullProgressLayers}.0 MB`);
 });

@@ -7,9 +7,15 @@ import {
   newProxyChallenge,
 } from '../../../../../proto/gen/node.ts';
 import { head, ok, route, Stage, statuses } from './stage.ts';
+import {
+  httpResponseMs,
+  maxHttpInterimResponses,
+} from '../../../../../worker/proxy/http/exchange.ts';
+import { httpHeadMs, httpStallMs } from '../../../../../worker/proxy/limits.ts';
+import { httpSweepMs } from '../../../../../worker/proxy/http/sweeper.ts';
 
 const chunked = 'Transfer-Encoding: chunked';
-const late = 2 * limits.httpSweepMs;
+const late = 2 * httpSweepMs;
 
 describe('a request is refused, closes its connection and reaches no task', () => {
   it.each([
@@ -241,7 +247,7 @@ describe('a task (N75)', () => {
     stage.answer = ({ peer }) => peer.say(response);
     const seen = statuses(await stage.send(head()));
     expect([seen.at(-1), stage.task.isClosed, stage.arrivals.length]).toEqual([502, true, 1]);
-    expect(seen.length).toBeLessThanOrEqual(limits.httpInterimResponses + 1);
+    expect(seen.length).toBeLessThanOrEqual(maxHttpInterimResponses + 1);
   });
 
   it.each(['with the response', 'later'])(
@@ -261,7 +267,7 @@ describe('a task (N75)', () => {
     await using stage = await Stage.start(1);
     stage.answer = () => undefined;
     const client = await stage.send(head());
-    await stage.clock.advance(limits.httpResponseMs - 1);
+    await stage.clock.advance(httpResponseMs - 1);
     expect(statuses(client)).toEqual([]);
     await stage.clock.advance(late);
     expect([statuses(client), stage.task.isClosed]).toEqual([[504], true]);
@@ -285,19 +291,19 @@ describe('a slow client', () => {
   it('that sends nothing is closed', async () => {
     await using stage = await Stage.start(1);
     const client = await stage.send('');
-    await stage.clock.advance(limits.httpHeadMs + late);
+    await stage.clock.advance(httpHeadMs + late);
     expect(client.isClosed).toBe(true);
   });
 
   it('that trickles its headers gets 408, and is reset if it stays', async () => {
     await using stage = await Stage.start(1);
     const client = await stage.send('GET / HTTP/1.1\r\nA: ');
-    for (let ms = 0; ms < limits.httpHeadMs + late; ms += 500) {
+    for (let ms = 0; ms < httpHeadMs + late; ms += 500) {
       client.say('b');
       await stage.clock.advance(500);
     }
     expect([statuses(client), client.hasEnded]).toEqual([[408], true]);
-    await stage.clock.advance(limits.httpStallMs + late);
+    await stage.clock.advance(httpStallMs + late);
     expect(stage.network.openStreams).toBe(0);
   });
 
@@ -307,7 +313,7 @@ describe('a slow client', () => {
     const client = await stage.send(
       `${head('POST /', 'Content-Length: 9', 'Content-Type: application/grpc')}half`,
     );
-    await stage.clock.advance(limits.httpStallMs + late);
+    await stage.clock.advance(httpStallMs + late);
     expect([statuses(client), stage.task.isClosed]).toEqual([[408], true]);
   });
 
@@ -317,7 +323,7 @@ describe('a slow client', () => {
     const client = await stage.send(head());
     client.stream.pause();
     await stage.say(stage.task, `HTTP/1.1 200 OK\r\n\r\n${'x'.repeat(100_000)}`);
-    await stage.clock.advance(limits.httpStallMs + late);
+    await stage.clock.advance(httpStallMs + late);
     expect([client.isClosed, stage.task.isClosed]).toEqual([true, true]);
   });
 

@@ -1,11 +1,25 @@
 // HTTP/1.1 through the proxy on a virtual network: routing, streaming, balancing, retries, draining and statistics.
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../../common/pure/limits.ts';
 import { httpLatencyBoundsMs } from '../../../../../worker/dataplane/http/latency-bounds.ts';
 import type { StreamPeer } from '../../../../lib/peers/stream-peer.ts';
 import { head, never, ok, route, Stage, statuses } from './stage.ts';
+import { proxyDialMs } from '../../../../../worker/proxy/dial-deadlines.ts';
+import { maxHttpRetryBodyBytes } from '../../../../../worker/proxy/http/request-body.ts';
+import {
+  httpHalfClosedMs,
+  httpResponseMs,
+  httpStreamIdleMs,
+  maxHttpResends,
+} from '../../../../../worker/proxy/http/exchange.ts';
+import {
+  httpEjectFailures,
+  httpEjectFirstMs,
+} from '../../../../../worker/dataplane/http/backend.ts';
+import { httpPoolIdleMs } from '../../../../../worker/proxy/http/http1-backend-connection.ts';
+import { httpKeepAliveMs } from '../../../../../worker/proxy/limits.ts';
+import { httpSweepMs } from '../../../../../worker/proxy/http/sweeper.ts';
 
-const late = 2 * limits.httpSweepMs;
+const late = 2 * httpSweepMs;
 const post = `${head('POST /', 'Content-Length: 5')}order`;
 const upgrade = 'Connection: Upgrade\r\nUpgrade: websocket';
 
@@ -96,11 +110,11 @@ describe('a response', () => {
       peer.say('HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n');
     const client = await stage.send(head());
     expect(statuses(client)).toEqual([200]);
-    await stage.clock.advance(limits.httpResponseMs * 2);
+    await stage.clock.advance(httpResponseMs * 2);
     await stage.say(stage.task, 'data: 1\n\n');
     expect(client.text).toContain('data: 1\n\n');
     client.stream.end();
-    await stage.clock.advance(limits.httpHalfClosedMs + late);
+    await stage.clock.advance(httpHalfClosedMs + late);
     expect(stage.network.openStreams).toBe(0);
   });
 
@@ -136,7 +150,7 @@ describe('a response', () => {
     const client = await stage.send(`${head('GET /', upgrade)}early`);
     expect(client.text).toBe(`HTTP/1.1 101 OK\r\n${upgrade}\r\n\r\nwelcome`);
     expect(stage.task.text.endsWith(`${upgrade}\r\n\r\nearly`)).toBe(true);
-    await stage.clock.advance(limits.httpStreamIdleMs - 1);
+    await stage.clock.advance(httpStreamIdleMs - 1);
     expect(client.isClosed).toBe(false);
     await stage.clock.advance(late);
     expect(stage.network.openStreams).toBe(0);
@@ -152,9 +166,9 @@ describe('balancing', () => {
     expect(statuses(client)).toHaveLength(60);
     const connections = [...new Set(stage.arrivals.map(({ peer }) => peer))];
     expect(connections).toHaveLength(3);
-    await stage.clock.advance(limits.httpPoolIdleMs + late);
+    await stage.clock.advance(httpPoolIdleMs + late);
     expect([connections.every((peer) => peer.hasEnded), client.hasEnded]).toEqual([true, false]);
-    await stage.clock.advance(limits.httpKeepAliveMs);
+    await stage.clock.advance(httpKeepAliveMs);
     expect(client.hasEnded).toBe(true);
   });
 
@@ -172,12 +186,12 @@ describe('balancing', () => {
       stage.network[failure]('task1');
       stage.network[failure]('task2');
       const client = await stage.send(post.repeat(10));
-      await stage.clock.advance(10 * limits.proxyDialMs);
+      await stage.clock.advance(10 * proxyDialMs);
       expect(statuses(client)).toEqual(Array.from({ length: 10 }, () => 200));
       stage.network.killProcesses('task3');
       await stage.clock.advance(0);
       await stage.say(client, head());
-      await stage.clock.advance(4 * limits.proxyDialMs);
+      await stage.clock.advance(4 * proxyDialMs);
       expect(statuses(client).at(-1)).toBe(502);
     },
   );
@@ -185,7 +199,7 @@ describe('balancing', () => {
   it.each([
     ['GET', 0, 200, 2],
     ['PUT', 1_000, 200, 2],
-    ['PUT', limits.httpRetryBodyBytes + 1, 502, 1],
+    ['PUT', maxHttpRetryBodyBytes + 1, 502, 1],
     ['POST', 0, 502, 1],
   ])(
     'ends a %s of %i bytes whose task dies with %i after %i attempts',
@@ -205,7 +219,7 @@ describe('balancing', () => {
     await using stage = await Stage.start(6);
     stage.answer = ({ peer }) => peer.stream.destroy();
     expect(statuses(await stage.send(head()))).toEqual([502]);
-    expect(stage.arrivals).toHaveLength(1 + limits.httpResends);
+    expect(stage.arrivals).toHaveLength(1 + maxHttpResends);
   });
 
   it('repeats a request on the only task when a pooled connection has just expired', async () => {
@@ -219,10 +233,10 @@ describe('balancing', () => {
     stage.answer = ({ task, peer }) => peer.say(task === 1 ? ok.replace('200', '503') : ok);
     const failures = async () =>
       statuses(await stage.send(head().repeat(50))).filter((status) => status === 503).length;
-    expect(await failures()).toBe(limits.httpEjectFailures);
-    await stage.clock.advance(limits.httpEjectFirstMs);
+    expect(await failures()).toBe(httpEjectFailures);
+    await stage.clock.advance(httpEjectFirstMs);
     expect(await failures()).toBe(1);
-    await stage.clock.advance(limits.httpEjectFirstMs);
+    await stage.clock.advance(httpEjectFirstMs);
     expect(await failures()).toBe(0);
     await stage.route([route([1])]);
     stage.answer = ({ peer }) => peer.say(ok);
