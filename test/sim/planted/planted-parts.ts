@@ -2,7 +2,7 @@ import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ConsensusPort } from '../../../manager/consensus/port.ts';
-import type { ManagerParts } from '../../../manager/manager.ts';
+import type { ManagerParts } from '../../../manager/parts.ts';
 import type { PublishedPorts } from '../../../worker/proxy/port.ts';
 
 /**

@@ -1,0 +1,364 @@
+import type { ClusterApi } from '../common/ports/cluster-api.ts';
+import { noMetrics } from '../common/ports/metrics.ts';
+import type { RpcHandler } from '../common/ports/rpc.ts';
+import type { ConnectionServer } from '../common/ports/streams.ts';
+import { newId } from '../common/pure/ids.ts';
+import type { SetId } from '../common/pure/ids.ts';
+import type { Random } from '../common/pure/random.ts';
+import { NodeRole } from '../proto/gen/specs.ts';
+import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
+import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
+import { imageDirectoryHandlers } from '../proto/rpc/images.ts';
+import { logBrokerHandlers } from '../proto/rpc/logs.ts';
+import { takeBackup } from './backup/take.ts';
+import { JoinService } from './ca/join-service.ts';
+import { UnlockKeySync } from './ca/unlock-key.ts';
+import { CallBroker } from './calls/call-broker.ts';
+import { StreamBroker } from './calls/stream-broker.ts';
+import type { Leadership } from './consensus/port.ts';
+import { ControlApi } from './controlapi/control-api.ts';
+import { imageUsers } from './controlapi/services/image.ts';
+import { standardDeciders } from './deciders.ts';
+import { Dispatcher } from './dispatcher/dispatcher.ts';
+import { RouteCertificates } from './https/route-certificates.ts';
+import { LogBroker } from './logbroker/log-broker.ts';
+import { ControlLoop } from './loop/control-loop.ts';
+import { loopMetrics } from './loop/metrics.ts';
+import { ConsistencyCheck } from './membership/consistency-check.ts';
+import { Membership } from './membership/membership.ts';
+import { newRaftId } from './membership/raft-ids.ts';
+import { renumber } from './membership/roles.ts';
+import { EndpointAcks } from './observed/endpoint-acks.ts';
+import { LivenessTable } from './observed/liveness.ts';
+import { CronDecider } from './orchestrator/job/cron.ts';
+import type { ManagerParts } from './parts.ts';
+import { Proposer } from './proposer/proposer.ts';
+import { attachmentHandlers } from './rpc/attachment-handlers.ts';
+import { clusterHandlers } from './rpc/cluster-handlers.ts';
+import { managersOf, PeerManagers } from './rpc/peer-managers.ts';
+import type { StoreEvent } from './store/events.ts';
+import { newestLevel } from './store/levels.ts';
+import { PendingView } from './store/pending-view.ts';
+import { Store } from './store/store.ts';
+import type { StoreView } from './store/view.ts';
+import { ClusterVolumes } from './volumes/cluster-volumes.ts';
+
+/** What the components need of the running manager. */
+interface Lifecycle {
+  readonly leadership: () => Leadership | undefined;
+  /** Runs a background job until the manager stops. */
+  readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
+}
+
+/** Creates the components of a manager and connects them. `Manager` starts and stops them. */
+export class Components {
+  readonly api: ClusterApi;
+  /** The RPC handlers that this manager serves to other nodes. */
+  readonly handlers: readonly RpcHandler[];
+  /** Serves the connections that nodes open for byte streams. */
+  readonly streams: ConnectionServer;
+  readonly #parts: ManagerParts;
+  readonly #lifecycle: Lifecycle;
+  readonly store: Store = new Store();
+  readonly proposer: Proposer;
+  readonly dispatcher: Dispatcher;
+  readonly logs: LogBroker;
+  readonly #ids: Random;
+  readonly others: PeerManagers;
+  readonly membership: Membership;
+  readonly #consistencyCheck: ConsistencyCheck;
+  readonly certificates: RouteCertificates | undefined;
+  readonly volumes: ClusterVolumes;
+  readonly unlockKey: UnlockKeySync | undefined;
+
+  constructor(parts: ManagerParts, lifecycle: Lifecycle) {
+    this.#lifecycle = lifecycle;
+    this.#parts = parts;
+    this.#ids = parts.random.fork('ids');
+    const { consensus, clock, log, metrics = noMetrics } = parts;
+    this.others = this.#newPeerManagers();
+    this.#consistencyCheck = this.#newConsistencyCheck();
+    this.proposer = new Proposer({
+      consensus,
+      store: this.store,
+      clock,
+      log,
+      metrics,
+      leader: this.others.leader,
+      compared: ({ own, leader }) => {
+        this.#consistencyCheck.applied(own, leader);
+      },
+    });
+    this.dispatcher = this.#newDispatcher();
+    this.logs = this.#newLogBroker();
+    this.membership = this.#newMembership();
+    const calls = this.#newCallBroker();
+    const streams = new StreamBroker({ ...parts, view: () => this.view, calls });
+    this.streams = streams.serve.bind(streams);
+    this.certificates = this.#newRouteCertificates(calls);
+    this.volumes = this.#newVolumes(calls, streams);
+    this.handlers = [
+      ...(this.certificates?.handlers ?? []),
+      ...nodeCallsHandlers(calls),
+      ...imageDirectoryHandlers({
+        findImage: (request, call) => api.images.findImage(request, call),
+        reportImage: (request, call) => api.images.reportImage(request, call),
+      }),
+      ...dispatcherHandlers(this.dispatcher),
+      ...logBrokerHandlers(this.logs),
+      ...this.#attachmentHandlers(),
+      ...clusterHandlers({
+        proposer: this.proposer,
+        appliedIndex: () => this.store.applied.index,
+        joining: this.#newJoining(),
+        observe: (call) => this.dispatcher.observe(call),
+        compare: (call) => this.#consistencyCheck.tell(call.signal),
+        logs: this.logs,
+        isManager: (nodeId) => this.view.node(nodeId)?.lifecycle.role === NodeRole.manager,
+      }),
+    ];
+    this.unlockKey = this.#newUnlockKeySync();
+    const api: ControlApi = new ControlApi({
+      ...parts,
+      unlockKey: this.unlockKey,
+      certificates: this.certificates,
+      proposer: this.proposer,
+      logs: this.logs,
+      calls,
+      streams,
+      ca: { signer: parts.signer, entropy: parts.entropy, clock },
+      takeBackup: (signal) => this.#takeBackup(signal),
+      timeline: () => this.store.timeline(),
+      wallMs: () => clock.wallMs(),
+      leaderNodeId: () => this.#leaderNodeId,
+      isReachable: ({ id }) => id === parts.nodeId || this.others.isAnswering(id),
+      canGo: ({ lifecycle }) => this.#canGo(lifecycle.raftId),
+      changes: { clock, watch: (wake) => this.subscribe(wake, wake) },
+      newSetId: this.newSetId,
+      newServiceId: () => newId(this.#ids),
+    });
+    this.api = api;
+  }
+
+  /**
+   * True if the Raft group keeps its quorum without that member. The leader checks both Raft
+   * progress and the peers' RPC streams: Raft notices a failure later, and may lose a peer whose
+   * RPCs still work.
+   */
+  #canGo(raftId: number): boolean {
+    if (this.#lifecycle.leadership()?.self === true && !this.membership.canGo(raftId)) return false;
+    const answering = new Set(
+      this.view
+        .nodes()
+        .filter(({ id }) => this.others.isAnswering(id))
+        .map(({ lifecycle }) => lifecycle.raftId),
+    );
+    return this.membership.canGoBy((id) => answering.has(id), raftId);
+  }
+
+  readonly newSetId = (): SetId => newId(this.#ids);
+
+  get view(): StoreView {
+    return this.store.view;
+  }
+
+  #attachmentHandlers(): readonly RpcHandler[] {
+    return attachmentHandlers({
+      proposer: this.proposer,
+      newSetId: this.newSetId,
+      newAttachmentId: () => newId(this.#ids),
+      refusal: () => this.#parts.refusal?.(),
+    });
+  }
+
+  #newLogBroker(): LogBroker {
+    const readIds = this.#parts.random.fork('log reads');
+    const { remoteSessions } = this.dispatcher;
+    return new LogBroker({
+      view: () => this.view,
+      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      managers: {
+        managerOf: (nodeId) => remoteSessions.managerOf(nodeId),
+        watch: (handler) => remoteSessions.watch(handler),
+        channelTo: (managerId) => this.others.channelTo(managerId),
+      },
+      clock: this.#parts.clock,
+      newReadId: () => newId(readIds),
+      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
+    });
+  }
+
+  #newUnlockKeySync(): UnlockKeySync | undefined {
+    const { keyFile, clock, log } = this.#parts;
+    const watch = (wake: () => void): (() => void) => this.subscribe(wake, wake);
+    return keyFile && new UnlockKeySync({ proposer: this.proposer, keyFile, watch, clock, log });
+  }
+
+  #newDispatcher(): Dispatcher {
+    const { clock, log, newSessionId } = this.#parts;
+    return new Dispatcher({
+      proposer: this.proposer,
+      subscribe: (handler) =>
+        this.subscribe(handler, () => {
+          this.dispatcher.stateReplaced();
+        }),
+      liveness: new LivenessTable(),
+      acks: new EndpointAcks(),
+      clock,
+      log,
+      newSessionId,
+      newSetId: this.newSetId,
+    });
+  }
+
+  #newCallBroker(): CallBroker {
+    return new CallBroker({
+      ...this.#parts,
+      view: () => this.view,
+      managerOf: (id) => this.others.channelTo(this.dispatcher.remoteSessions.managerOf(id) ?? ''),
+      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
+    });
+  }
+
+  #newRouteCertificates(calls: CallBroker): RouteCertificates | undefined {
+    const { https: platform } = this.#parts;
+    if (platform === undefined) return undefined;
+    return new RouteCertificates({
+      ...this.#parts,
+      platform,
+      proposer: this.proposer,
+      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+      newSetId: this.newSetId,
+    });
+  }
+
+  #newVolumes(calls: CallBroker, streams: StreamBroker): ClusterVolumes {
+    return new ClusterVolumes({
+      ...this.#parts,
+      proposer: this.proposer,
+      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+      streams,
+      sha256: (bytes) => this.#parts.signer.sha256(bytes),
+      takeBackup: (signal) => this.#takeBackup(signal),
+      imagesInUse: () => imageUsers(this.proposer.view).keys(),
+      newSetId: this.newSetId,
+    });
+  }
+
+  #takeBackup(signal: AbortSignal): Promise<Uint8Array> {
+    const { clock } = this.#parts;
+    return takeBackup({ proposer: this.proposer, store: this.store, clock }, signal);
+  }
+
+  #newPeerManagers(): PeerManagers {
+    const { nodeId, managerAddress, dialer, consensus, clock } = this.#parts;
+    return new PeerManagers({
+      nodeId,
+      address: managerAddress,
+      dialer,
+      clock,
+      post: (message) => {
+        consensus.post(message);
+      },
+      follow: (managerId, observations) => this.dispatcher.follow(managerId, observations),
+      compare: (managerId, checks) => this.#consistencyCheck.follow(managerId, checks),
+      spawn: this.#lifecycle.spawn,
+    });
+  }
+
+  #newConsistencyCheck(): ConsistencyCheck {
+    const { nodeId, clock, log, failed } = this.#parts;
+    return new ConsistencyCheck({
+      selfNodeId: nodeId,
+      managers: () => managersOf(this.view).map((manager) => manager.nodeId),
+      clock,
+      log,
+      spawn: this.#lifecycle.spawn,
+      failed,
+    });
+  }
+
+  #newMembership(): Membership {
+    const { raftId, consensus, clock, log, entropy } = this.#parts;
+    return new Membership({
+      raftId,
+      newestLevel,
+      proposer: this.proposer,
+      changeMembers: (term, change, signal) => this.proposer.changeMembers(term, change, signal),
+      post: (message) => {
+        consensus.post(message);
+      },
+      clock,
+      log,
+      entropy,
+      newSetId: this.newSetId,
+    });
+  }
+
+  #newJoining(): JoinService {
+    const { clock, entropy, signer } = this.#parts;
+    return new JoinService({
+      proposer: this.proposer,
+      signer,
+      clock,
+      entropy,
+      newSetId: this.newSetId,
+      newNodeId: () => newId(this.#ids),
+      newRaftId: () => newRaftId(entropy),
+      renumber: (row, fresh) => renumber(row, this.view.clusterId(), fresh),
+      managers: () => managersOf(this.view),
+      moved: (nodeId, address) => {
+        this.others.moved(nodeId, address);
+      },
+    });
+  }
+
+  get #leaderNodeId(): string {
+    const leader = this.#lifecycle.leadership()?.leader;
+    if (leader === undefined) return '';
+    return this.view.nodes().find(({ lifecycle }) => lifecycle.raftId === leader)?.id ?? '';
+  }
+
+  /** Creates the control loop of one leader term. */
+  controlLoop(): ControlLoop {
+    const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
+    const cron = new CronDecider(this.#parts.calendar);
+    const deciders = [...(this.#parts.deciders ?? standardDeciders)(), cron];
+    const names = deciders.map(({ name }) => name);
+    return new ControlLoop({
+      deciders,
+      proposer: this.proposer,
+      pendingView: () => new PendingView(this.store),
+      watch: (wake) => this.store.watch(undefined, wake),
+      turn,
+      clock,
+      random: random.fork('loop'),
+      log,
+      metrics: loopMetrics(metrics, names),
+      options: loopOptions,
+    });
+  }
+
+  /**
+   * Calls `handler` synchronously with the events of each applied entry, so a subscriber never
+   * falls behind. Calls `replaced` instead when a snapshot from the leader replaces the whole
+   * store.
+   */
+  subscribe(
+    handler: (events: readonly StoreEvent[]) => void,
+    replaced: () => void = () => undefined,
+  ): () => void {
+    const watcher = this.store.watch(undefined, () => {
+      for (let take = watcher.take(); take.kind !== 'empty'; take = watcher.take()) {
+        if (take.kind === 'events') handler(take.events);
+        else replaced();
+      }
+    });
+    return () => {
+      watcher.close();
+    };
+  }
+}
