@@ -35,6 +35,7 @@ export class ApiRig {
       init: (context, request) => node.init(context, request),
       join: (context, request) => node.join(context, request),
       leave: (context, force) => node.leave(context, force),
+      restore: node.restore,
       unlock: () => node.unlock(),
       events: (signal) => node.events(signal),
       cluster: () => {

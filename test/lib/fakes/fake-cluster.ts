@@ -47,6 +47,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import { ControlRig } from '../manager/control-rig.ts';
+import { notFaked } from './not-faked.ts';
 
 export const fakeNodeId = 'node0000000000000000000a1';
 export const fakeNetworkId = 'net00000000000000000000a1';
@@ -74,6 +75,9 @@ export class FakeCluster implements ClusterApi {
   readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
   readonly images: ClusterApi['images'] = new ControlRig().api.images;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;
+  readonly backup = notFaked('backup');
+  readonly explainService = notFaked('explainService');
+  readonly timeline = notFaked('timeline');
   readonly services = new Map<string, ServiceView>();
   readonly calls: string[] = [];
   /** If set, the next API call fails with this error. */
@@ -452,6 +456,8 @@ export class FakeNodeControl implements NodeControl {
     this.controlAvailable = false;
     return Promise.resolve();
   }
+
+  readonly restore = notFaked('restore');
 
   unlock(): Promise<void> {
     if (this.state === 'inactive')

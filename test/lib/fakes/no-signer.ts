@@ -1,11 +1,13 @@
 import type { CertificateSigner, NodeSigner } from '../../../manager/ca/port.ts';
 import type { CaParts } from '../../../manager/controlapi/cluster/ca-update.ts';
+import { notFaked } from './not-faked.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /** A stub certificate signer without cryptography, for tests that do not check certificates. */
 export const noSigner: CertificateSigner & NodeSigner = {
-  newKeyPair: () => Promise.reject(new Error('no keys here')),
-  selfSign: () => Promise.reject(new Error('no roots here')),
+  newKeyPair: notFaked('newKeyPair'),
+  selfSign: notFaked('selfSign'),
+  newSelfSigned: notFaked('newSelfSigned'),
   sign: () => Promise.resolve(new Uint8Array([1])),
   nextRoot: () => Promise.resolve('no roots here'),
   verifyProof: () => undefined,

@@ -31,7 +31,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { paddedId } from '../certificates.ts';
-import { context, noLogs } from './control-rig.ts';
+import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
@@ -71,13 +71,10 @@ export class CaRig {
     moved: () => undefined,
   });
   readonly api = new ControlApi({
+    ...new ControlRig().parts,
     ...this.#parts,
     ca: this.#parts,
-    logs: noLogs,
     leaderNodeId: () => '',
-    isReachable: () => true,
-    canGo: () => true,
-    newServiceId: () => asId<'service'>('s'),
   });
 
   /** The virtual clock with the CA's wall time. */

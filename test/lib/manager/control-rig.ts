@@ -30,6 +30,7 @@ import {
   NodeRole,
 } from '../../../proto/gen/specs.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { notFaked } from '../fakes/not-faked.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
@@ -73,6 +74,7 @@ export class ControlRig {
     calendar: systemCalendar,
     proposer: this.proposer,
     logs: noLogs,
+    takeBackup: notFaked('takeBackup'),
     timeline: () => this.proposer.fixture.store.timeline(),
     wallMs: () => this.proposer.fixture.wallMs,
     leaderNodeId: () => 'n1',

@@ -1,9 +1,11 @@
+import { systemCalendar } from '../../../common/platform/calendar.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ByteStream, StreamHandler, StreamTarget } from '../../../common/ports/streams.ts';
 import type { VolumeCopier } from '../../../common/ports/volume-copier.ts';
 import type { VolumeHost } from '../../../common/ports/volume-host.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import { acceptedStream } from '../../../common/run/streams/connect.ts';
 import { FramedStream } from '../../../common/run/streams/framed-stream.ts';
 import { memoryConnection } from '../../../common/run/streams/memory-connection.ts';
@@ -25,6 +27,8 @@ import { LocalCopies, type CopyRepair } from '../../../worker/volumes/local-copi
 import { moveDestination } from '../../../worker/volumes/move/move-destination.ts';
 import { moveSource } from '../../../worker/volumes/move/move-source.ts';
 import { KeptLog } from '../fakes/kept-log.ts';
+import { noSigner } from '../fakes/no-signer.ts';
+import { notFaked } from '../fakes/not-faked.ts';
 import { StoreProposer } from '../manager/store-proposer.ts';
 
 export const lineage = 'lineage';
@@ -150,6 +154,11 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
         throw new ShoalError('unavailable', 'the rig has no calls');
       },
       streams: this,
+      nodeId: asId<'node'>('n1'),
+      sha256: (bytes) => noSigner.sha256(bytes),
+      calendar: systemCalendar,
+      takeBackup: notFaked('takeBackup'),
+      imagesInUse: () => [],
       clock: this.#clock,
       log: new KeptLog(),
     });

@@ -2,6 +2,7 @@ import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import type { NodeControl, NodeFacts } from '../../../common/ports/node-control.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Identity } from '../../../node/roles/identity.ts';
+import { notFaked } from '../../lib/fakes/not-faked.ts';
 
 interface Membership {
   readonly identity: Identity | undefined;
@@ -50,6 +51,8 @@ export class SimNodeControl implements NodeControl {
   join(): Promise<void> {
     return Promise.reject(new ShoalError('alreadyInSwarm', 'this node is part of a swarm'));
   }
+
+  readonly restore = notFaked('restore');
 
   unlock(): Promise<void> {
     return Promise.reject(new ShoalError('conflict', 'swarm is not locked'));
