@@ -136,7 +136,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     volumes,
     executor,
-    secrets: new TaskSecrets(parts.files, log, () => executor.node),
+    secrets: new TaskSecrets(parts.files, log, executor),
     endpointServer: ports,
     connectionActivity: (pid, signal) => connectionActivity(parts.commands, pid, signal),
     journal,

@@ -1,3 +1,4 @@
+import { hostIdOf, type RemappedRoot } from '../pure/id-mapping.ts';
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -11,6 +12,8 @@ const tmpfsMagic = 0x01_02_19_94;
 const mountDeadlineMs = 10_000;
 const readableByAll = 0o004;
 const executableByAny = 0o111;
+/** The file in a task's folder that marks its files as placeholders. */
+const blankMark = 'blank';
 
 /**
  * Stores tasks' secret and config files in `<base>/<node id>/<task id>/files/`. If that is not on a
@@ -30,28 +33,35 @@ export class TmpfsFiles implements TaskFiles {
     return `${this.#root}/${taskId}/files/${index}`;
   }
 
-  write(taskId: string, files: readonly TaskFile[]): Promise<void> {
+  write(taskId: string, files: readonly TaskFile[], root?: RemappedRoot): Promise<void> {
     return this.#inOrder('cannot be stored', async () => {
-      await this.#ensureTmpfs();
-      const folder = `${this.#root}/${taskId}`;
-      await removeTree(folder);
-      try {
-        await fs.mkdir(folder, { mode: 0o700 });
+      const owned = root === undefined ? files : await withHostOwners(files, root);
+      await this.#replace(taskId, async (folder) => {
         if (files.some(({ mode }) => (mode & executableByAny) !== 0)) await allowPrograms(folder);
         await fs.mkdir(`${folder}/new`, { mode: 0o700 });
-        for (const [index, file] of files.entries()) await writeOne(`${folder}/new/${index}`, file);
-        await fs.rename(`${folder}/new`, `${folder}/files`);
-      } catch (error) {
-        await removeTree(folder);
-        throw error;
-      }
+        for (const [index, file] of owned.entries()) await writeOne(`${folder}/new/${index}`, file);
+      });
     });
   }
 
   has(taskId: string): Promise<boolean> {
-    return this.#inOrder('cannot be read', async () =>
-      (await namesIn(`${this.#root}/${taskId}`)).includes('files'),
-    );
+    return this.#inOrder('cannot be read', async () => {
+      const names = await namesIn(`${this.#root}/${taskId}`);
+      return names.includes('files') && !names.includes(blankMark);
+    });
+  }
+
+  blank(taskId: string, count: number): Promise<void> {
+    return this.#inOrder('cannot be removed', async () => {
+      const names = await namesIn(`${this.#root}/${taskId}`);
+      if (names.includes('files') && names.includes(blankMark)) return;
+      await this.#replace(taskId, async (folder) => {
+        await fs.writeFile(`${folder}/${blankMark}`, '');
+        await fs.mkdir(`${folder}/new`, { mode: 0o700 });
+        for (let index = 0; index < count; index += 1)
+          await fs.writeFile(`${folder}/new/${index}`, '', { mode: 0o444 });
+      });
+    });
   }
 
   remove(taskId: string): Promise<void> {
@@ -68,6 +78,21 @@ export class TmpfsFiles implements TaskFiles {
       for (const name of await namesIn(this.#root)) await removeTree(`${this.#root}/${name}`);
       await removeTree(this.#root);
     });
+  }
+
+  /** Removes a task's files, and puts those that `fill` writes to `<folder>/new` in their place: all or none. */
+  async #replace(taskId: string, fill: (folder: string) => Promise<void>): Promise<void> {
+    await this.#ensureTmpfs();
+    const folder = `${this.#root}/${taskId}`;
+    await removeTree(folder);
+    try {
+      await fs.mkdir(folder, { mode: 0o700 });
+      await fill(folder);
+      await fs.rename(`${folder}/new`, `${folder}/files`);
+    } catch (error) {
+      await removeTree(folder);
+      throw error;
+    }
   }
 
   async #ensureTmpfs(): Promise<void> {
@@ -107,6 +132,18 @@ function isRoot(): boolean {
  */
 function defaultBase(): string {
   return isRoot() ? '/run/shoal-secrets' : `/dev/shm/shoal-secrets-${process.geteuid?.() ?? ''}`;
+}
+
+async function withHostOwners(files: readonly TaskFile[], root: RemappedRoot): Promise<TaskFile[]> {
+  const read = (path: string): Promise<string> => fs.readFile(path, 'utf8').catch(() => '');
+  const [users, groups] = await Promise.all([read('/etc/subuid'), read('/etc/subgid')]);
+  return files.map((file) => {
+    const uid = hostIdOf(file.uid, root.uid, users);
+    const gid = hostIdOf(file.gid, root.gid, groups);
+    if (uid === undefined || gid === undefined)
+      throw new Error(`the engine's userns-remap does not map the owner ${file.uid}:${file.gid}`);
+    return { ...file, uid, gid };
+  });
 }
 
 async function writeOne(path: string, { data, uid, gid, mode }: TaskFile): Promise<void> {

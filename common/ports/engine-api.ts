@@ -129,6 +129,8 @@ export interface EngineInfo {
   readonly ServerVersion: string;
   /** Where the engine keeps images and containers. */
   readonly DockerRootDir?: string;
+  /** Such as `name=userns`. */
+  readonly SecurityOptions?: readonly string[];
   /** True when containers keep running while the engine restarts. */
   readonly LiveRestoreEnabled?: boolean;
   readonly OSType: string;

@@ -185,8 +185,11 @@ export class TaskRunner {
     });
     if (step.action !== 'start') this.#endLaunch();
     if (step.report !== undefined) this.#report(step.report, container);
-    if (this.#status.state > TaskState.running && container?.state !== 'running')
-      await this.#parts.secrets.release(this.#assignment);
+    if (this.#status.state > TaskState.running && container?.state !== 'running') {
+      const { secrets } = this.#parts;
+      const isKept = container !== undefined && step.action !== 'remove';
+      await (isKept ? secrets.blank(this.#assignment) : secrets.release(this.#assignment));
+    }
     if (step.action === 'remove') await this.#remove(signal);
     if (step.action === 'none' || step.action === 'remove') {
       if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
@@ -320,7 +323,7 @@ export class TaskRunner {
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
       signal.throwIfAborted();
-      await this.#parts.secrets.provide(this.#assignment);
+      await this.#parts.secrets.provide(this.#assignment, signal);
       await executor.prepare(this.#assignment, onProgress, signal);
     });
   }
@@ -335,7 +338,7 @@ export class TaskRunner {
     try {
       signal.throwIfAborted();
       // A reboot since the container was created has emptied the tmpfs.
-      await this.#parts.secrets.provide(this.#assignment);
+      await this.#parts.secrets.provide(this.#assignment, signal);
       await executor.start(this.#assignment, signal);
     } finally {
       this.#endLaunch();

@@ -2,23 +2,30 @@ import type { Log } from '../../common/ports/log.ts';
 import type { TaskFile, TaskFiles } from '../../common/ports/task-files.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { fileReferences } from '../../common/pure/file-references.ts';
+import type { RemappedRoot } from '../../common/pure/id-mapping.ts';
 import { expandFiles, type SourceFile } from '../../common/pure/template/file-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import type { Assignment, AssignmentsMessage, FileData } from '../../proto/gen/dispatcher.ts';
 
 const permissionBits = 0o777;
 
+/** What the files depend on besides the assignment: the node's values for templates, and its engine's `userns-remap`. */
+interface FileHost {
+  readonly node: TemplateNode;
+  remappedRoot?(signal: AbortSignal): Promise<RemappedRoot | undefined>;
+}
+
 /** The secrets and configs of this node: their data in memory, as the manager sent it, and each task's files on tmpfs. */
 export class TaskSecrets {
   readonly #files: TaskFiles;
   readonly #log: Log;
-  readonly #node: () => TemplateNode;
+  readonly #host: FileHost;
   readonly #data = new Map<string, FileData>();
 
-  constructor(files: TaskFiles, log: Log, node: () => TemplateNode) {
+  constructor(files: TaskFiles, log: Log, host: FileHost) {
     this.#files = files;
     this.#log = log;
-    this.#node = node;
+    this.#host = host;
   }
 
   /** Ids of the secrets and configs whose data is in memory. */
@@ -44,11 +51,12 @@ export class TaskSecrets {
    * @throws ShoalError `unavailable` while the data has yet to come from a manager; `notFound` when it will not come; `engineRefused`
    * when this node cannot store it; `invalidArgument` for a template that does not expand.
    */
-  async provide(assignment: Assignment): Promise<void> {
+  async provide(assignment: Assignment, signal: AbortSignal): Promise<void> {
     if (!hasFiles(assignment)) return;
     try {
       if (await this.#files.has(assignment.taskId)) return;
-      await this.#files.write(assignment.taskId, this.#filesOf(assignment));
+      const root = await this.#host.remappedRoot?.(signal);
+      await this.#files.write(assignment.taskId, this.#filesOf(assignment), root);
     } catch (error) {
       if (!isShoalError(error, 'storageFailed')) throw error;
       throw new ShoalError('engineRefused', error.message, { cause: error });
@@ -56,7 +64,16 @@ export class TaskSecrets {
   }
 
   /**
-   * Removes the secret and config files of a task whose container will not run again. A failure is
+   * Replaces the files of an ended task with empty ones. For `docker cp`, the engine mounts every
+   * source of a container, even of a stopped one. A failure is logged.
+   */
+  async blank({ taskId, spec }: Assignment): Promise<void> {
+    const count = fileReferences(spec?.container).length;
+    if (count > 0) await this.#logFailure(this.#files.blank(taskId, count));
+  }
+
+  /**
+   * Removes the secret and config files of a task that has no container any more. A failure is
    * logged, and the next session removes the leftovers.
    */
   async release(assignment: Assignment): Promise<void> {
@@ -77,7 +94,7 @@ export class TaskSecrets {
     const files = this.#sourcesOf(assignment);
     const contents = expandFiles({
       task: assignment,
-      node: this.#node(),
+      node: this.#host.node,
       env: container?.env ?? [],
       files,
     });

@@ -39,6 +39,7 @@ export function readInfo(body: unknown): EngineInfo {
     Name: textOf(body, 'Name'),
     ServerVersion: textOf(body, 'ServerVersion'),
     DockerRootDir: textOf(body, 'DockerRootDir'),
+    SecurityOptions: textsOf(body, 'SecurityOptions'),
     LiveRestoreEnabled: member(body, 'LiveRestoreEnabled') === true,
     OSType: textOf(body, 'OSType'),
     Architecture: textOf(body, 'Architecture'),

@@ -7,6 +7,8 @@ import type { ShoalError } from '../../../common/pure/errors.ts';
  */
 export class MemoryFiles implements TaskFiles {
   readonly ofTask = new Map<string, readonly TaskFile[]>();
+  /** The tasks that have placeholders instead of files. */
+  readonly blanked = new Set<string>();
   /** While set, every write of a task's files fails with this error. */
   writeFailure: ShoalError | undefined;
 
@@ -16,6 +18,7 @@ export class MemoryFiles implements TaskFiles {
 
   async write(taskId: string, files: readonly TaskFile[]): Promise<void> {
     if (this.writeFailure !== undefined) throw this.writeFailure;
+    this.blanked.delete(taskId);
     this.ofTask.set(taskId, files);
   }
 
@@ -23,15 +26,22 @@ export class MemoryFiles implements TaskFiles {
     return this.ofTask.has(taskId);
   }
 
+  async blank(taskId: string): Promise<void> {
+    this.ofTask.delete(taskId);
+    this.blanked.add(taskId);
+  }
+
   async remove(taskId: string): Promise<void> {
+    this.blanked.delete(taskId);
     this.ofTask.delete(taskId);
   }
 
   async list(): Promise<readonly string[]> {
-    return [...this.ofTask.keys()];
+    return [...this.ofTask.keys(), ...this.blanked];
   }
 
   clear(): void {
     this.ofTask.clear();
+    this.blanked.clear();
   }
 }

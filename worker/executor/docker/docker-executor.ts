@@ -2,11 +2,13 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type {
   ContainerDetails,
   EngineApi,
+  EngineInfo,
   ManagedPlugin,
 } from '../../../common/ports/engine-api.ts';
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { remappedRoot, type RemappedRoot } from '../../../common/pure/id-mapping.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -67,6 +69,8 @@ export class DockerExecutor implements Executor {
   readonly #networks: TaskNetworks;
   readonly #table = new ContainerTable();
   #description: NodeDescription;
+  /** The last `/info` response since the engine was last unavailable. */
+  #info: EngineInfo | undefined;
   /** True when the last availability event said that the engine is down. */
   #isEngineLost = false;
   /**
@@ -88,12 +92,27 @@ export class DockerExecutor implements Executor {
     return { nodeId, hostname, platform: this.#description.platform };
   }
 
+  /** Undefined unless the engine runs with `userns-remap`. */
+  async remappedRoot(signal: AbortSignal): Promise<RemappedRoot | undefined> {
+    try {
+      this.#info ??= await this.#parts.engine.info(signal);
+      return remappedRoot(this.#info.DockerRootDir ?? '', this.#info.SecurityOptions ?? []);
+    } catch (cause) {
+      // An authorization plugin may forbid `/info`.
+      if (isShoalError(cause, 'engineRefused')) return undefined;
+      if (!isShoalError(cause, 'timeout')) throw cause;
+      // A timeout would fail the task, although it is not the task's fault.
+      throw new ShoalError('engineUnavailable', 'the Docker Engine does not respond', { cause });
+    }
+  }
+
   async describe(signal: AbortSignal): Promise<NodeDescription> {
     const { engine, clock, hostname } = this.#parts;
     try {
       const deadline = { clock, durationMs: infoDeadlineMs, signal };
       this.#description = await withDeadline(deadline, async (inner) => {
         const info = await engine.info(inner);
+        this.#info = info;
         return describeEngine(hostname, info, await engine.listPlugins(inner).catch(noneIfRefused));
       });
     } catch (error) {
@@ -258,6 +277,7 @@ export class DockerExecutor implements Executor {
   #noteEngine(isAvailable: boolean): void {
     if (isAvailable && this.#isEngineLost) this.#engineBackAtMs = this.#parts.clock.wallMs();
     this.#isEngineLost = !isAvailable;
+    if (!isAvailable) this.#info = undefined;
   }
 
   /**

@@ -41,6 +41,16 @@ test('the files of two nodes are apart, outlive the daemon, and go with their ta
   expect(await other.has('a')).toBe(true);
 });
 
+test("placeholders are empty, and never pass for a task's files", async () => {
+  const files = new TmpfsFiles('one', await folderIn('/dev/shm'));
+  await files.write('a', [file, file]);
+  await files.blank('a', 2);
+  for (const index of [0, 1]) expect(await readFile(files.pathOf('a', index), 'utf8')).toBe('');
+  expect([await files.has('a'), await files.list()]).toEqual([false, ['a']]);
+  await files.write('a', [file]);
+  expect(await files.has('a')).toBe(true);
+});
+
 test('a write that fails halfway leaves no file', async () => {
   const files = new TmpfsFiles('one', await folderIn('/dev/shm'));
   await expect(files.write('a', [file, { ...file, uid: -5 }])).rejects.toThrow(

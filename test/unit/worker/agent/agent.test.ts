@@ -157,7 +157,7 @@ class Rig {
       networkSinks: [],
       volumes,
       executor: this.executor,
-      secrets: new TaskSecrets(this.files, this.log, () => ({ nodeId: 'n1', hostname: 'host' })),
+      secrets: new TaskSecrets(this.files, this.log, { node: { nodeId: 'n1', hostname: 'host' } }),
       endpointServer: this.endpoints,
       connectionActivity: () => this.endpoints.connections.inspect(),
       journal,
@@ -597,7 +597,7 @@ describe('a task with a secret', () => {
     await rig.clock.advance(3000);
   }
 
-  test('has its file while it runs; then file and data go', async () => {
+  test('has its file while it runs; then file and data go, and a placeholder stays', async () => {
     const agent = await rig.startAgent();
     await rig.task('a', 1, 'app');
     expect(rig.taskState('a')).toBe(TaskState.running);
@@ -608,7 +608,7 @@ describe('a task with a secret', () => {
     expect(rig.files.ofTask.size).toBe(1);
     release();
     await rig.clock.settle();
-    expect(rig.files.ofTask.size).toBe(0);
+    expect([rig.files.ofTask.size, ...rig.files.blanked]).toEqual([0, 'a']);
   });
 
   test('that is removed while the node is away loses file and data, as does one that the journal forgot', async () => {

@@ -24,10 +24,12 @@ class Rig {
   constructor() {
     this.tasks = new TaskSet({
       executor: this.executor,
-      secrets: new TaskSecrets(new MemoryFiles(), new KeptLog(), () => ({
-        nodeId: 'n1',
-        hostname: 'host',
-      })),
+      secrets: new TaskSecrets(new MemoryFiles(), new KeptLog(), {
+        node: {
+          nodeId: 'n1',
+          hostname: 'host',
+        },
+      }),
       drained: async () => undefined,
       isServed: () => true,
       activity: async () => 'idle',

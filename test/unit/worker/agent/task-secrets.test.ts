@@ -15,7 +15,9 @@ import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
  * `template`
  */
 async function provide(template, files = new MemoryFiles()) {
-  const secrets = new TaskSecrets(files, new KeptLog(), () => ({ nodeId: 'n1', hostname: 'host' }));
+  const secrets = new TaskSecrets(files, new KeptLog(), {
+    node: { nodeId: 'n1', hostname: 'host' },
+  });
   const file = (id, text, templating = '') =>
     newFileData({ id, data: Buffer.from(text, 'latin1'), templating });
   const sent = [
@@ -33,7 +35,10 @@ async function provide(template, files = new MemoryFiles()) {
     configs: ['plain', 'page'].map(reference),
   });
   const spec = newTaskSpec({ container });
-  await secrets.provide(newAssignment({ taskId: 't', serviceName: 'web', slot: 2, spec }));
+  await secrets.provide(
+    newAssignment({ taskId: 't', serviceName: 'web', slot: 2, spec }),
+    new AbortController().signal,
+  );
   return files.ofTask.get('t').map(({ data }) => Buffer.from(data).toString('latin1'));
 }
 

@@ -33,7 +33,7 @@ class Rig {
   constructor() {
     this.tasks = new TaskSet({
       executor: this.executor,
-      secrets: new TaskSecrets(this.files, this.log, () => ({ nodeId: 'n1', hostname: 'host' })),
+      secrets: new TaskSecrets(this.files, this.log, { node: { nodeId: 'n1', hostname: 'host' } }),
       drained: (taskId, signal) => this.connections.drained(taskId, signal),
       isServed: () => this.isServed,
       activity: () => this.connections.inspect(),

@@ -25,7 +25,7 @@ class Rig extends VolumeRig {
     this.#tasks = new TaskSet({
       executor,
       guard: new StartGuard({ copies: this.copies, repair, node, log }),
-      secrets: new TaskSecrets(new MemoryFiles(), log, node),
+      secrets: new TaskSecrets(new MemoryFiles(), log, { node: node() }),
       routed: async () => undefined,
       drained: async () => undefined,
       isServed: () => true,
