@@ -18,7 +18,7 @@ import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import { usageReportsHandlers } from '../proto/rpc/usage.ts';
-import { Agent } from './agent/agent.ts';
+import { Agent, type AgentParts } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { CertificateFollower } from './agent/certificate-follower.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
@@ -27,6 +27,7 @@ import { TaskSecrets } from './agent/task-secrets.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor } from './executor/docker/docker-executor.ts';
+import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
@@ -208,7 +209,7 @@ function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
   { streams, pushed, volumes }: Servers,
-): { readonly calls?: CallServer; readonly certificates?: CertificateFollower | undefined } {
+): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
   if (callHandlers === undefined) return {};
   const servesHost = (host: string): boolean => ports.servesHost(host);
@@ -221,7 +222,8 @@ function newSessionServers(
     ...usageReportsHandlers(new UsageSampler(parts)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
   ];
-  return { calls: new CallServer({ streams, handlers, clock, log }), certificates };
+  const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
+  return { calls: new CallServer({ streams, handlers, clock, log }), certificates, heldImages };
 }
 
 function newDataPlane(

@@ -116,7 +116,7 @@ function findProblems(status: StatusView): readonly (readonly string[])[] {
       .filter(({ Kind }) => blockingKinds.has(Kind) === isBlocking)
       .map((problem) => volumeProblemLines(problem, nowMs));
   return [
-    ...[...own, ...broken.map(nodeProblem)].map((line) => [line]),
+    ...[...own, ...broken.map((node) => nodeProblem(node, nodes))].map((line) => [line]),
     ...ofVolumes(true),
     ...short.map((service) => [`service ${service.name}: ${replicasText(service)} tasks run`]),
     ...findTaskProblems(status).map((line) => [line]),
@@ -135,7 +135,10 @@ function volumeProblemLines(
   return [Message, ...copies, Remedy].filter((line) => line !== '');
 }
 
-function nodeProblem(node: NodeView): string {
+function nodeProblem(node: NodeView, nodes: readonly NodeView[]): string {
+  const isOld = node.state === 'down' && node.manager === undefined;
+  if (isOld && nodes.some(({ hostname, state }) => hostname === node.hostname && state === 'ready'))
+    return `node ${node.hostname} has joined again: remove its old entry ${node.id} with "shoal node rm" and the node's name`;
   const why = node.message === '' ? '' : `: ${node.message}`;
   return `node ${node.hostname} is ${node.state || 'unknown'}${why}`;
 }

@@ -11,6 +11,11 @@ export interface LocalImage {
 export interface EngineImages {
   /** Undefined if the engine has no such image. */
   find(reference: string, signal: AbortSignal): Promise<LocalImage | undefined>;
+  /** The images that have a tag in `repository`. */
+  list(
+    repository: string,
+    signal: AbortSignal,
+  ): Promise<readonly Pick<LocalImage, 'id' | 'tags'>[]>;
   /** Streams the archive that `docker save` writes. */
   save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Loads an archive, and returns the ids of its untagged images. If `archive` throws, nothing is loaded and so does this. */

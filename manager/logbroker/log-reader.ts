@@ -282,7 +282,9 @@ export class LogReader implements LogSink {
     const reads = [...this.#reads.values()].filter((read) => read.nodeId === nodeId);
     const [first] = reads;
     if (first === undefined) return;
-    if (!this.#missed.has(nodeId)) {
+    // The logs of a removed node's tasks are gone for good, so the service's logs are complete without them.
+    const isGone = this.#target.kind === 'service' && this.#parts.view().node(nodeId) === undefined;
+    if (!isGone && !this.#missed.has(nodeId)) {
       this.#missed.add(nodeId);
       const { serviceId, taskId } = first;
       this.#notice({ kind: 'nodeMissing', serviceId, taskId, nodeId });

@@ -20,6 +20,7 @@ import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
 import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
+import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
@@ -87,6 +88,7 @@ export interface AgentParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
+  readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
   /**
@@ -399,6 +401,7 @@ export class Agent implements AsyncDisposable {
       ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
       calls: this.#parts.calls,
       certificates: this.#parts.certificates,
+      heldImages: this.#parts.heldImages,
       opened: (open) => {
         this.#session = session;
         this.attachments?.sessionOpened(channel, open);

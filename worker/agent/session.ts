@@ -25,6 +25,7 @@ import type {
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
+import type { HeldImages } from '../executor/pushed/held-images.ts';
 import { mergeEndpointsMessages } from './merge-endpoints.ts';
 import { LatestValueSender } from './latest-value-sender.ts';
 import type { Reporter } from './reporter.ts';
@@ -98,6 +99,7 @@ export interface SessionParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
+  readonly heldImages?: Pick<HeldImages, 'report'> | undefined;
   /** Called when the manager has accepted the session. `signal` aborts when that session closes. */
   readonly opened: (signal: AbortSignal) => void;
 }
@@ -194,7 +196,12 @@ export class Session {
     group.spawn('acknowledgements', (signal) => this.#sendAcknowledgements(signal));
     group.spawn('descriptions', (signal) => this.#sendDescriptions(signal));
     group.spawn('reports', (signal) => this.#sendReports(signal));
-    const { logs, calls, certificates, channel } = this.#parts;
+    const { logs, calls, certificates, heldImages, channel } = this.#parts;
+    if (heldImages !== undefined) {
+      const report = (signal: AbortSignal): Promise<void> =>
+        heldImages.report(channel, this.#clusterIncarnation, signal);
+      group.spawn('held images', (signal) => this.#keepStream(signal, () => report(signal)));
+    }
     for (const [name, server] of Object.entries({ logs, calls, certificates })) {
       if (server === undefined) continue;
       group.spawn(name, (signal) =>

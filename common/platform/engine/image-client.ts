@@ -30,6 +30,19 @@ export class EngineImageClient implements EngineImages {
     };
   }
 
+  async list(
+    repository: string,
+    signal: AbortSignal,
+  ): Promise<readonly Pick<LocalImage, 'id' | 'tags'>[]> {
+    const filters = encodeURIComponent(JSON.stringify({ reference: [repository] }));
+    const call = imageCall('GET', 'json', `?filters=${filters}`);
+    const images = parseEngineJson((await this.#transport.request(call, signal)).text);
+    return (Array.isArray(images) ? images : []).map((image: unknown) => ({
+      id: textOf(image, 'Id'),
+      tags: textsOf(image, 'RepoTags'),
+    }));
+  }
+
   async save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const call = { ...imageCall('GET', reference, '/get'), ...slow };
     return await this.#transport.stream(call, enginePullSilenceMs, signal);

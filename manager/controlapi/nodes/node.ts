@@ -17,11 +17,12 @@ import { releaseAttachments } from '../networks/attachment.ts';
 import { anyOf, checkFilters, labelsMatch } from '../filters.ts';
 import { lookUp } from '../lookup.ts';
 import { shownStatus } from './node-status.ts';
+import { checkSuperseded, rejoinedOf } from './old-entries.ts';
 import type { Change } from '../submit.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 
 /**
- * Finds a node by id, name, hostname or id prefix.
+ * Finds a node by id, name, hostname or id prefix. The name of a node that has joined again means its new entry.
  *
  * @throws ShoalError `notFound`, `ambiguous`
  */
@@ -30,13 +31,34 @@ export function findNode(view: StoreView, ref: string): NodeRow {
     {
       kind: 'node',
       byId: (id) => view.node(asId<'node'>(id)),
-      byName: (name) =>
-        view.nodes().filter((row) => row.spec.name === name || hostname(row) === name),
+      byName: (name) => {
+        const named = nodesNamed(view, name);
+        const rejoined = rejoinedOf(named);
+        return rejoined === undefined ? named : [rejoined.current];
+      },
       all: () => view.nodes(),
       idOf: (row) => row.id,
     },
     ref,
   );
+}
+
+function nodesNamed(view: StoreView, name: string): readonly NodeRow[] {
+  return view.nodes().filter((row) => row.spec.name === name || hostname(row) === name);
+}
+
+/** The name of a node that has joined again means its old entry here. With `force` it could mean either. */
+function nodeToRemove(view: StoreView, ref: string, force: boolean): NodeRow {
+  const row = findNode(view, ref);
+  const named = row.id === ref ? [] : nodesNamed(view, ref);
+  const [old] = rejoinedOf(named)?.old ?? [];
+  if (old === undefined) return row;
+  if (force) {
+    const fields = { kind: 'node', ref, matches: named.length };
+    throw new ShoalError('ambiguous', 'node is ambiguous', { fields });
+  }
+  checkSuperseded(view, old, row);
+  return old;
 }
 
 /** This manager's view of the other managers' reachability. */
@@ -115,7 +137,7 @@ export function isLeavingManagers(view: StoreView, id: NodeId): boolean {
  * @throws ShoalError `notFound`, `failedPrecondition {node, state}`
  */
 export function removeNodeChange(view: StoreView, ref: string, force: boolean): Change<void> {
-  const row = findNode(view, ref);
+  const row = nodeToRemove(view, ref, force);
   const { id, lifecycle, status } = row;
   const reads = [readOf({ ...homeOf.nodeLifecycle, key: id }, row.lifecycleVersion)];
   // The node may reconnect before the change set is applied.

@@ -31,9 +31,11 @@ export interface PushedImagesParts {
   readonly log: Log;
 }
 
+export const keeperRepository = 'shoal-pushed';
+
 /** The tag that marks a node's copy of a pushed image. It keeps `docker image prune` from removing the copy. */
 export function keeperTag(imageId: string): string {
-  return `shoal-pushed:${imageId.replace('sha256:', '')}`;
+  return `${keeperRepository}:${imageId.replace('sha256:', '')}`;
 }
 
 /** Gets this node its copies of pushed images from other nodes. Concurrent requests for one image share a transfer. */

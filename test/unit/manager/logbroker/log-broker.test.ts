@@ -150,7 +150,7 @@ describe('a node that is away', () => {
     await rig.clock.settle();
     expect(await rig.read()).toMatchObject({ ended: 'end', missing: ['nodeMissing two'] });
     rig.remove(Table.nodes, 'two');
-    expect(await rig.read()).toMatchObject({ ended: 'end', missing: ['nodeMissing two'] });
+    expect(await rig.read()).toMatchObject({ ended: 'end', missing: [] });
   });
 
   test('is heard when it comes back in time', async () => {

@@ -1,4 +1,5 @@
 // Transfers between in-memory engines. GNU tar writes and reads the archives.
+import { HeldImages } from '../../../../../worker/executor/pushed/held-images.ts';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -161,4 +162,15 @@ test('a node sends no image without the keeper tag, and reports that it has no c
   const sending = rig.server.streams[0].serve({ signal }, Buffer.from(id));
   await expect(sending).rejects.toThrow('the image was removed from its engine');
   expect(rig.reports).toEqual([false]);
+});
+
+test('a node reports its copies once for each incarnation of the cluster, and again after a failure', async () => {
+  const mistagged = { id: `sha256:${other}`, tags: [keeperTag(id)] };
+  const held = new HeldImages({ list: async () => [{ id, tags: [keeperTag(id)] }, mistagged] });
+  const reported = [];
+  const channel = { unary: async (_, { imageId }) => reported.push(imageId) };
+  const broken = { unary: () => Promise.reject(new ShoalError('unavailable', 'no leader')) };
+  await expect(held.report(broken, 1, signal)).rejects.toThrow('no leader');
+  for (const incarnation of [1, 1, 2]) await held.report(channel, incarnation, signal);
+  expect(reported).toEqual([id, id]);
 });
