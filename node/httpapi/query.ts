@@ -3,13 +3,18 @@ import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
 import { isJsonObject, type JsonValue, parseUntrustedJson } from '../../proto/http/json.ts';
 
+/** A request's query, of which only the parameters `Name` may be read. */
+export interface Query<Name extends string = string> {
+  get(name: Name): string | null;
+}
+
 const falseWords: ReadonlySet<string> = new Set(['', '0', 'no', 'false', 'none']);
 
 /**
  * Parses a lenient boolean query parameter: true unless it is missing or a value that Docker reads
  * as false.
  */
-export function flagParameter(query: URLSearchParams, name: string): boolean {
+export function flagParameter<N extends string>(query: Query<N>, name: NoInfer<N>): boolean {
   return !falseWords.has((query.get(name) ?? '').trim().toLowerCase());
 }
 
@@ -22,7 +27,7 @@ const booleans: ReadonlyMap<string, boolean> = new Map([
  * Parses a boolean query parameter like Go's `strconv.ParseBool`; false if missing.
  * @throws ShoalError `invalidArgument` with Docker's error text
  */
-export function booleanParameter(query: URLSearchParams, name: string): boolean {
+export function booleanParameter<N extends string>(query: Query<N>, name: NoInfer<N>): boolean {
   const text = query.get(name) ?? '';
   const value = booleans.get(text);
   if (value !== undefined) return value;
@@ -60,7 +65,7 @@ function versionProblem(text: string): string | undefined {
  * @throws ShoalError `invalidArgument {filter}` for an unknown key, `invalidArgument` for a
  *   malformed value
  */
-export function filtersParameter(query: URLSearchParams, known: ReadonlySet<string>): Filters {
+export function filtersParameter(query: Query, known: ReadonlySet<string>): Filters {
   const text = query.get('filters') ?? '';
   if (text === '') return new Map();
   const value = parseUntrustedJson(text);
@@ -115,7 +120,10 @@ export function withFilterValues(
  * Parses a time parameter (Unix seconds with up to nine decimals, or RFC 3339) into milliseconds
  * since the epoch. Undefined if missing.
  */
-export function timeParameter(query: URLSearchParams, name: string): number | undefined {
+export function timeParameter<N extends string>(
+  query: Query<N>,
+  name: NoInfer<N>,
+): number | undefined {
   const text = query.get(name) ?? '';
   if (text === '') return undefined;
   const ms = /^\d{1,12}(?:\.\d{1,9})?$/.test(text) ? Number(text) * 1000 : parseRfc3339(text);

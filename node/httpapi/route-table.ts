@@ -10,9 +10,7 @@ import { attachmentRoutes } from './routes/attachments.ts';
 import { backupRoutes } from './routes/backup.ts';
 import { containerViewRoutes } from './routes/container-views.ts';
 import { distributionRoutes } from './routes/distribution.ts';
-import { doctorRoutes } from './routes/doctor.ts';
 import { eventRoutes } from './routes/events.ts';
-import { explainRoutes } from './routes/explain.ts';
 import { httpRouteRoutes } from './routes/http-routes.ts';
 import { imageRoutes } from './routes/images.ts';
 import { infoRoutes } from './routes/info.ts';
@@ -22,6 +20,7 @@ import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { registryRoutes } from './routes/registries.ts';
+import { reportRoutes } from './routes/reports.ts';
 import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
 import { summaryRoutes } from './routes/summary.ts';
@@ -29,9 +28,7 @@ import { swarmRoutes } from './routes/swarm.ts';
 import { taskContainerRoutes } from './routes/task-containers.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
-import { usageRoutes } from './routes/usage.ts';
 import { versionRoutes } from './routes/version.ts';
-import { volumeMoveRoutes } from './routes/volume-moves.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 
@@ -55,7 +52,6 @@ export function allRoutes(
     ),
     ...taskRoutes(parts, lists),
     ...summaryRoutes(parts),
-    ...usageRoutes(parts),
     ...secretRoutes(parts, lists),
     ...networkRoutes(parts, engine),
     ...attachmentRoutes(parts, engine),
@@ -63,8 +59,7 @@ export function allRoutes(
     ...taskContainerRoutes(parts, engine),
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
-    ...doctorRoutes(parts),
-    ...explainRoutes(parts),
+    ...reportRoutes(parts),
     ...jobRoutes(parts, lists),
     ...httpRouteRoutes(parts),
     ...backupRoutes(parts),
@@ -72,7 +67,6 @@ export function allRoutes(
     ...registryRoutes(parts),
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
-    ...volumeMoveRoutes(parts),
     ...volumeBackupRoutes(parts),
   ];
 }

@@ -19,9 +19,9 @@ const uint32Max = 0xffff_ffff;
  *
  * Every reader throws ShoalError `invalidArgument {field, expected, found}` if the field has the
  * wrong type. `field` is the path from the root of the body, such as
- * `TaskTemplate.ContainerSpec.Image`.
+ * `TaskTemplate.ContainerSpec.Image`. `Name` limits the fields that may be read.
  */
-export class JsonFields {
+export class JsonFields<Name extends string = string> {
   readonly path: string;
   readonly #object: JsonObject;
   /** The object's keys. Each lookup scans them, since there are usually fewer keys than lookups. */
@@ -34,48 +34,48 @@ export class JsonFields {
     this.#keys = Object.keys(value);
   }
 
-  has(name: string): boolean {
+  has(name: Name): boolean {
     return this.#value(name) !== undefined;
   }
 
   /** Reads a string field; empty when missing. */
-  text(name: string): string {
+  text(name: Name): string {
     const value = this.#value(name);
     if (value === undefined) return '';
     return asText(value, this.#pathOf(name));
   }
 
   /** Reads a boolean field; false when missing. */
-  flag(name: string): boolean {
+  flag(name: Name): boolean {
     return this.optionalFlag(name) ?? false;
   }
 
-  optionalFlag(name: string): boolean | undefined {
+  optionalFlag(name: Name): boolean | undefined {
     const value = this.#value(name);
     if (value === undefined || typeof value === 'boolean') return value;
     throw wrongType(this.#pathOf(name), 'boolean', value);
   }
 
   /** Reads a signed integer field; 0 when missing. */
-  integer(name: string): number {
+  integer(name: Name): number {
     return this.optionalInteger(name) ?? 0;
   }
 
   /** A duration in nanoseconds, which may exceed 2^53 and is rounded then; 0 when missing. */
-  longDuration(name: string): number {
+  longDuration(name: Name): number {
     const value = rounded(this.#value(name));
     const isLong = typeof value === 'number' && value > Number.MAX_SAFE_INTEGER && value < 2 ** 63;
     return isLong ? value : this.integer(name);
   }
 
   /** Go's `int64`, with all its digits; 0 when missing. */
-  integer64(name: string): WideInteger {
+  integer64(name: Name): WideInteger {
     const wide = this.#wide(name, 'integer of 64 bits', (exact) => BigInt.asIntN(64, exact));
     return wide ?? { value: this.integer(name), digits: '' };
   }
 
   /** Go's `uint64`, with all its digits; 0 when missing. */
-  count64(name: string): WideInteger {
+  count64(name: Name): WideInteger {
     const expected = 'unsigned integer of 64 bits';
     const wide = this.#wide(name, expected, (exact) => BigInt.asUintN(64, exact));
     return wide ?? { value: this.count(name), digits: '' };
@@ -91,17 +91,17 @@ export class JsonFields {
     return wideInteger(exact);
   }
 
-  optionalInteger(name: string): number | undefined {
+  optionalInteger(name: Name): number | undefined {
     const value = this.#value(name);
     return value === undefined ? undefined : asInteger(value, this.#pathOf(name), 'integer');
   }
 
   /** Reads a non-negative integer field; 0 when missing. */
-  count(name: string): number {
+  count(name: Name): number {
     return this.optionalCount(name) ?? 0;
   }
 
-  optionalCount(name: string): number | undefined {
+  optionalCount(name: Name): number | undefined {
     const value = this.#value(name);
     if (value === undefined) return undefined;
     const path = this.#pathOf(name);
@@ -111,25 +111,25 @@ export class JsonFields {
   }
 
   /** Reads an integer field in [0, 2^32); 0 when missing. */
-  count32(name: string): number {
+  count32(name: Name): number {
     const number = this.count(name);
     if (number > uint32Max) throw wrongType(this.#pathOf(name), 'unsigned 32-bit integer', number);
     return number;
   }
 
   /** Reads a finite number field; 0 when missing. */
-  number(name: string): number {
+  number(name: Name): number {
     const value = rounded(this.#value(name));
     if (value === undefined) return 0;
     if (typeof value === 'number' && Number.isFinite(value)) return value;
     throw wrongType(this.#pathOf(name), 'finite number', value);
   }
 
-  texts(name: string): string[] {
+  texts(name: Name): string[] {
     return this.#list(name).map((item, index) => asText(item, jsonPath(this.#pathOf(name), index)));
   }
 
-  textMap(name: string): Map<string, string> {
+  textMap(name: Name): Map<string, string> {
     const value = this.#value(name);
     if (value === undefined) return new Map();
     const path = this.#pathOf(name);
@@ -138,12 +138,12 @@ export class JsonFields {
     return new Map(entries.map(([key, item]) => [key, asText(item, jsonPath(path, key))]));
   }
 
-  child(name: string): JsonFields | undefined {
+  child(name: Name): JsonFields | undefined {
     const value = this.#value(name);
     return value === undefined ? undefined : new JsonFields(value, this.#pathOf(name));
   }
 
-  children(name: string): JsonFields[] {
+  children(name: Name): JsonFields[] {
     return this.#list(name).map(
       (item, index) => new JsonFields(item, jsonPath(this.#pathOf(name), index)),
     );
@@ -158,7 +158,7 @@ export class JsonFields {
    * @throws ShoalError `invalidArgument {field, noun, value}` for an unknown value.
    */
   choice<T>(
-    name: string,
+    name: Name,
     noun: string,
     table: Readonly<Record<string, T>>,
     fallback: T | undefined,
@@ -172,7 +172,7 @@ export class JsonFields {
    * lower case.
    */
   choiceInAnyCase<T>(
-    name: string,
+    name: Name,
     noun: string,
     table: Readonly<Record<string, T>>,
     fallback: T | undefined,

@@ -58,3 +58,22 @@ export interface RouteTraffic {
   /** A cumulative histogram of that time, in ascending order. */
   readonly LatencyBuckets: readonly { readonly UpperMs: number; readonly Count: number }[];
 }
+
+export interface RouteConfig {
+  readonly HTTPPort: number;
+  readonly HTTPSPort: number;
+  readonly TrustedProxies: readonly string[];
+  readonly AccessLog: boolean;
+  readonly ACMEDirectory: string;
+  readonly ACMEDirectoryInUse: string;
+  readonly ACMEAcceptTerms: boolean;
+  readonly ACMEContact: string;
+  readonly ACMETrustedCA: string;
+}
+
+/** A missing field keeps its value. `ACMERetry` repeats the failed orders at once. */
+export type RouteConfigChange = {
+  readonly [Name in Exclude<keyof RouteConfig, 'ACMEDirectoryInUse'>]?:
+    | RouteConfig[Name]
+    | undefined;
+} & { readonly ACMERetry?: boolean | undefined };

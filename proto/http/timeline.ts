@@ -22,3 +22,11 @@ export interface TimelineEntry {
   /** Such as `service web updated: image web:1 → web:2`. */
   readonly Message: string;
 }
+
+export interface TimelineQuery {
+  readonly service?: string;
+  /** Unix seconds or RFC 3339. */
+  readonly since?: string;
+  /** The number of entries, counted from the newest. */
+  readonly limit?: number;
+}

@@ -121,3 +121,16 @@ export interface DrainedVolume {
   /** The volume without sizes, while an operation runs on it. */
   readonly Busy?: ClusterVolume | undefined;
 }
+
+export interface VolumeChange {
+  readonly Name: string;
+  readonly Node?: string | undefined;
+  /** Only checks the request and describes its effect. */
+  readonly DryRun?: boolean;
+  /** The `Token` of a dry run. */
+  readonly Token?: string;
+}
+
+export type AdoptRequest = VolumeChange & { readonly Node: string };
+export type RecoverRequest = AdoptRequest & { readonly From: 'stale' | 'empty' };
+export type PruneRequest = { readonly Names?: readonly string[]; readonly DryRun?: boolean };

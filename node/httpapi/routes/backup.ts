@@ -5,45 +5,36 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { ResponseOf } from '../../../proto/http/shoal-routes.ts';
 import type { Call, Route } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
-import { jsonReply } from '../reply.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
+import { rawShoalRoute, type ShoalCall, shoalRoute } from '../shoal-route.ts';
 
 /** How long a manager may take to make a backup; less than `clientAnswerMs`. */
 const backupMs = 50_000;
 
 /** `/shoal/backup` and `/shoal/restore`. Both carry the backup unencrypted: only the `shoal` command has the passphrase or the keys. */
 export function backupRoutes(parts: ApiParts): readonly Route[] {
+  const backup = async ({ context }: Call): Promise<Response> => ({
+    status: 200,
+    headers: new Map([['content-type', 'application/octet-stream']]),
+    body: await parts.control.cluster().backup(context),
+  });
   return [
-    // Not GET: a socket proxy that allows only reads must not hand out secrets and the CA's key.
-    {
-      method: 'POST',
-      role: 'admin',
-      path: '/shoal/backup',
-      deadlineMs: backupMs,
-      handle: async ({ context }) => ({
-        status: 200,
-        headers: new Map([['content-type', 'application/octet-stream']]),
-        body: await parts.control.cluster().backup(context),
-      }),
-    },
-    {
-      method: 'POST',
-      role: 'admin',
-      path: '/shoal/restore',
-      deadlineMs: undefined,
-      handle: (call) => restore(parts, call),
-    },
+    rawShoalRoute('POST /shoal/backup', backup, { deadlineMs: backupMs }),
+    shoalRoute('POST /shoal/restore', (call) => restore(parts, call), { deadlineMs: undefined }),
   ];
 }
 
-async function restore({ control }: ApiParts, { request, context }: Call): Promise<Response> {
+async function restore(
+  { control }: ApiParts,
+  { request, query, context }: ShoalCall<'POST /shoal/restore'>,
+): Promise<ResponseOf<'POST /shoal/restore'>> {
   const backup = await awaitSignal(request.body(limits.backupBytes), context.signal);
   if (backup === undefined)
     throw new ShoalError('limitExceeded', `the backup is larger than ${limits.backupBytes} bytes`);
-  const { query } = request;
   const { nodeId, takenAtMs, isAutolocked } = await control.restore(context, {
     backup,
     listenAddress: query.get('listenAddr') ?? defaultListenAddress,
@@ -56,9 +47,5 @@ async function restore({ control }: ApiParts, { request, context }: Call): Promi
       NodeAvailability.active,
     ),
   });
-  return jsonReply(200, {
-    NodeID: nodeId,
-    TakenAt: formatRfc3339(takenAtMs),
-    AutoLock: isAutolocked,
-  });
+  return { NodeID: nodeId, TakenAt: formatRfc3339(takenAtMs), AutoLock: isAutolocked };
 }

@@ -1,37 +1,27 @@
 import type { MoveApi } from '../../../common/ports/move-api.ts';
-import type { Call, Route } from '../call.ts';
+import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
-import { jsonReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import type { Query } from '../query.ts';
+import { shoalRoute } from '../shoal-route.ts';
 
 /** The routes of `shoal rebalance` and `shoal node drain --wait`. */
 export function moveRoutes({ control }: ApiParts): readonly Route[] {
-  const route = (
-    method: 'GET' | 'POST',
-    path: string,
-    ask: (moves: MoveApi, call: Call) => Promise<object>,
-  ): Route => ({
-    method,
-    path,
-    role: method === 'GET' ? 'read-only' : 'operator',
-    deadlineMs: apiRequestMs,
-    handle: async (call) => jsonReply(200, await ask(control.cluster().moves, call)),
-  });
+  const api = (): MoveApi => control.cluster().moves;
   return [
-    route('GET', '/shoal/nodes/:id/drain', (moves, { context, params }) =>
-      moves.drainProgress(context, params['id'] ?? ''),
+    shoalRoute('GET /shoal/nodes/:id/drain', ({ context, params }) =>
+      api().drainProgress(context, params.id),
     ),
-    route('GET', '/shoal/rebalance', (moves, { context }) => moves.rebalanceProgress(context)),
-    route('GET', '/shoal/rebalance/plan', (moves, call) =>
-      moves.planRebalance(call.context, servicesOf(call)),
+    shoalRoute('GET /shoal/rebalance', ({ context }) => api().rebalanceProgress(context)),
+    shoalRoute('GET /shoal/rebalance/plan', ({ context, query }) =>
+      api().planRebalance(context, servicesOf(query)),
     ),
-    route('POST', '/shoal/rebalance', (moves, call) =>
-      moves.rebalance(call.context, servicesOf(call)),
+    shoalRoute('POST /shoal/rebalance', ({ context, query }) =>
+      api().rebalance(context, servicesOf(query)),
     ),
   ];
 }
 
 /** Reads `?services=web,api`. Only a missing parameter means all services. */
-function servicesOf({ request }: Call): readonly string[] {
-  return request.query.get('services')?.split(',') ?? [];
+function servicesOf(query: Query<'services'>): readonly string[] {
+  return query.get('services')?.split(',') ?? [];
 }

@@ -3,6 +3,7 @@ import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { apiRequestMs } from '../limits.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
 import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
@@ -11,7 +12,7 @@ import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, flagParameter, versionParameter, withFilterValues } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import { shoalRoute } from '../shoal-route.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'id',
@@ -44,15 +45,12 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
       const nodes = await control.cluster().listNodes(context, filters);
       return lists.reply(nodes, (node) => JSON.stringify(writeNode(node)), request.signal);
     }),
-    route('GET', '/shoal/node-versions', async ({ context }) => {
+    shoalRoute('GET /shoal/node-versions', async ({ context }) => {
       const nodes = await control.cluster().listNodes(context, new Map());
-      return jsonReply(
-        200,
-        [...nodes].map(({ meta, status: { description } }) => ({
-          ID: meta.id,
-          Version: description === undefined ? '' : releaseOf(description),
-        })),
-      );
+      return [...nodes].map(({ meta, status: { description } }) => ({
+        ID: meta.id,
+        Version: description === undefined ? '' : releaseOf(description),
+      }));
     }),
     route('GET', '/nodes/:id', async ({ params, context }) => {
       const node = await control.cluster().getNode(context, params['id'] ?? '');

@@ -2,50 +2,36 @@ import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TokenRequest, TokenView } from '../../../common/ports/token-api.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { readJsonBody } from '../body.ts';
-import type { Route, RouteHandler } from '../call.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { ApiToken, NewTokenRequest } from '../../../proto/http/tokens.ts';
+import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
-import { emptyReply, jsonReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import { shoalRoute } from '../shoal-route.ts';
 
 /** `/shoal/tokens`, and `/shoal/whoami`, which shows a caller its own name and role. */
 export function tokenRoutes({ control }: ApiParts): readonly Route[] {
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
-    method,
-    path,
-    role: 'admin',
-    handle,
-    deadlineMs: apiRequestMs,
-  });
-  const whoami = route('GET', '/shoal/whoami', async ({ caller: { actor, role } }) =>
-    jsonReply(200, { Name: actor.kind === 'user' ? actor.name : '', Role: role }),
-  );
   return [
-    { ...whoami, role: 'read-only' },
-    route('GET', '/shoal/tokens', async ({ context }) =>
-      jsonReply(200, (await control.cluster().tokens.list(context)).map(writeToken)),
+    shoalRoute('GET /shoal/whoami', async ({ caller: { actor, role } }) => ({
+      Name: actor.kind === 'user' ? actor.name : '',
+      Role: role,
+    })),
+    shoalRoute('GET /shoal/tokens', async ({ context }) =>
+      (await control.cluster().tokens.list(context)).map(writeToken),
     ),
-    route('POST', '/shoal/tokens', async (call) => {
-      const request = readTokenRequest(new JsonFields(await readJsonBody(call)));
+    shoalRoute('POST /shoal/tokens', async ({ context, body }) => {
+      const request = readTokenRequest(await body());
       const { tokens } = control.cluster();
-      const created = await tokens.create(call.context, request);
-      return jsonReply(201, {
-        ID: created.id,
-        Token: created.secret,
-        Certificate: created.certificatePem,
-        Key: created.keyPem,
-        RootCA: tokens.rootPem(),
-      });
+      const { id, secret, certificatePem, keyPem } = await tokens.create(context, request);
+      const RootCA = tokens.rootPem();
+      return { ID: id, Token: secret, Certificate: certificatePem, Key: keyPem, RootCA };
     }),
-    route('DELETE', '/shoal/tokens/:id', async ({ params, context }) => {
-      await control.cluster().tokens.remove(context, params['id'] ?? '');
-      return emptyReply(204);
-    }),
+    shoalRoute('DELETE /shoal/tokens/:id', ({ params, context }) =>
+      control.cluster().tokens.remove(context, params.id),
+    ),
   ];
 }
 
-function readTokenRequest(fields: JsonFields): TokenRequest {
+function readTokenRequest(fields: JsonFields<keyof NewTokenRequest>): TokenRequest {
   const role = fields.text('Role');
   if (!isApiRole(role))
     throw new ShoalError('invalidArgument', `Role must be one of ${apiRoles.join(', ')}`);
@@ -60,7 +46,7 @@ function readTokenRequest(fields: JsonFields): TokenRequest {
   };
 }
 
-function writeToken({ id, name, role, kind, createdAtMs, expiresAtMs }: TokenView): object {
+function writeToken({ id, name, role, kind, createdAtMs, expiresAtMs }: TokenView): ApiToken {
   return {
     ID: id,
     Name: name,

@@ -1,67 +1,45 @@
 import type { VolumeBackupApi } from '../../../common/ports/volume-backup-api.ts';
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { RestoreRequest, SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
-import { readJsonBody } from '../body.ts';
-import type { Call, Route } from '../call.ts';
+import type { Route } from '../call.ts';
+import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
-import { jsonReply, streamReply } from '../reply.ts';
+import { streamReply } from '../reply.ts';
+import { rawShoalRoute, type ShoalCall, shoalRoute } from '../shoal-route.ts';
 import { volumeNameOf } from './volumes.ts';
 
 /** Leaves time for the job of a node, which has its own limit and a better message. */
-const deadlineMs = limits.backupQueryMs + 10_000;
+const slow = { deadlineMs: limits.backupQueryMs + 10_000 };
 
 /** The backups under `/shoal/volumes`. No route returns a stored password. */
 export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
-  const route = (
-    [method, path, role]: readonly [Route['method'], string, ApiRole],
-    ask: (api: VolumeBackupApi, call: Call) => Promise<object>,
-  ): Route => ({
-    method,
-    path: `/shoal/volumes/${path}`,
-    role,
-    deadlineMs,
-    handle: async (call) => jsonReply(200, await ask(control.cluster().volumeBackups, call)),
-  });
+  const api = (): VolumeBackupApi => control.cluster().volumeBackups;
+  const route: typeof shoalRoute = (key, answer) => shoalRoute(key, answer, slow);
+  const dump = async (call: ShoalCall<'POST /shoal/volumes/dump'>): Promise<Response> => {
+    const snapshot = { name: volumeNameOf(call), ref: call.query.get('snapshot') ?? '' };
+    const output = await api().dump(call.context, snapshot, call.request.signal);
+    return streamReply(output, 'application/octet-stream');
+  };
   return [
-    route(['GET', 'repository', 'admin'], (api, call) => api.repository(call.context)),
-    route(['POST', 'repository', 'admin'], async (api, call) =>
-      api.setRepository(call.context, await readRepository(call)),
+    route('GET /shoal/volumes/repository', ({ context }) => api().repository(context)),
+    route('POST /shoal/volumes/repository', async ({ context, body }) =>
+      api().setRepository(context, readRepository(await body())),
     ),
-    route(['GET', 'backup', 'read-only'], (api, call) =>
-      api.status(call.context, volumeNameOf(call)),
+    route('GET /shoal/volumes/backup', (call) => api().status(call.context, volumeNameOf(call))),
+    route('POST /shoal/volumes/backup', (call) => api().request(call.context, volumeNameOf(call))),
+    route('GET /shoal/volumes/snapshots', (call) =>
+      api().snapshots(call.context, volumeNameOf(call)),
     ),
-    route(['POST', 'backup', 'operator'], (api, call) =>
-      api.request(call.context, volumeNameOf(call)),
+    route('POST /shoal/volumes/restore', async ({ context, body }) =>
+      api().restore(context, readRestore(await body())),
     ),
-    route(['GET', 'snapshots', 'read-only'], (api, call) =>
-      api.snapshots(call.context, volumeNameOf(call)),
-    ),
-    route(['POST', 'restore', 'admin'], async (api, call) =>
-      api.restore(call.context, await readRestore(call)),
-    ),
-    // Not GET: a socket proxy that allows only reads must not hand out a database.
-    {
-      method: 'POST',
-      path: '/shoal/volumes/dump',
-      role: 'admin',
-      deadlineMs,
-      handle: async (call) => {
-        const { request, context } = call;
-        const snapshot = { name: volumeNameOf(call), ref: request.query.get('snapshot') ?? '' };
-        const output = await control
-          .cluster()
-          .volumeBackups.dump(context, snapshot, request.signal);
-        return streamReply(output, 'application/octet-stream');
-      },
-    },
+    rawShoalRoute('POST /shoal/volumes/dump', dump, slow),
   ];
 }
 
-async function readRepository(call: Call): Promise<SetRepositoryRequest> {
-  const fields = new JsonFields(await readJsonBody(call));
-  const optional = (name: string): string | undefined =>
+function readRepository(fields: JsonFields<keyof SetRepositoryRequest>): SetRepositoryRequest {
+  const optional = (name: keyof SetRepositoryRequest): string | undefined =>
     fields.has(name) ? fields.text(name) : undefined;
   return {
     Location: fields.text('Location'),
@@ -74,8 +52,7 @@ async function readRepository(call: Call): Promise<SetRepositoryRequest> {
   };
 }
 
-async function readRestore(call: Call): Promise<RestoreRequest> {
-  const fields = new JsonFields(await readJsonBody(call));
+function readRestore(fields: JsonFields<keyof RestoreRequest>): RestoreRequest {
   return {
     Name: fields.text('Name'),
     Snapshot: fields.text('Snapshot'),

@@ -1,69 +1,80 @@
-import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../common/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { readJsonBody } from '../body.ts';
-import type { Call, Route } from '../call.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
+import type { VolumeChange } from '../../../proto/http/volumes.ts';
+import { requireRole } from '../access/require-role.ts';
+import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
-import { flagParameter } from '../query.ts';
-import { jsonReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import { flagParameter, type Query } from '../query.ts';
+import { type ShoalCall, shoalRoute } from '../shoal-route.ts';
 
 /** `/shoal/volumes`: the local volumes of all nodes. `/volumes` stays with the node's engine. */
 export function volumeRoutes({ control }: ApiParts): readonly Route[] {
-  const read = (path: string, ask: (api: VolumeApi, call: Call) => Promise<object>): Route => ({
-    method: 'GET',
-    path: `/shoal${path}`,
-    role: 'read-only',
-    deadlineMs: apiRequestMs,
-    handle: async (call) => jsonReply(200, await ask(control.cluster().volumes, call)),
-  });
-  const change = (
-    path: string,
-    ask: (api: VolumeApi, context: RequestContext, body: JsonFields) => Promise<object>,
-  ): Route => ({
-    method: 'POST',
-    path: `/shoal/volumes${path}`,
-    role: 'admin',
-    deadlineMs: limits.clientAnswerMs,
-    handle: async (call) => {
-      const body = new JsonFields(await readJsonBody(call));
-      return jsonReply(200, await ask(control.cluster().volumes, call.context, body));
-    },
-  });
+  const api = (): VolumeApi => control.cluster().volumes;
+  const change: typeof shoalRoute = (key, answer) =>
+    shoalRoute(key, answer, { deadlineMs: limits.clientAnswerMs });
   return [
-    read('/volumes', (api, call) =>
-      api.list(call.context, {
-        ...queryOf(call),
-        service: call.request.query.get('service') ?? undefined,
-      }),
+    shoalRoute('GET /shoal/volumes', ({ context, query }) =>
+      api().list(context, { ...queryOf(query), service: query.get('service') ?? undefined }),
     ),
-    read('/volumes/inspect', (api, call) =>
-      api.inspect(call.context, volumeNameOf(call), queryOf(call)),
+    shoalRoute('GET /shoal/volumes/inspect', (call) =>
+      api().inspect(call.context, volumeNameOf(call), queryOf(call.query)),
     ),
-    read('/volumes/problems', (api, call) => api.problems(call.context, queryOf(call))),
-    read('/nodes/:id/volumes', (api, call) =>
-      api.drainProgress(call.context, call.params['id'] ?? '', flagOf(call, 'keep')),
+    shoalRoute('GET /shoal/volumes/problems', ({ context, query }) =>
+      api().problems(context, queryOf(query)),
     ),
-    change('/remove', (api, context, body) => api.remove(context, requestOf(body))),
-    change('/prune', (api, context, body) =>
-      api.prune(context, { names: body.texts('Names'), dryRun: body.flag('DryRun') }),
+    shoalRoute('GET /shoal/nodes/:id/volumes', ({ context, params, query }) =>
+      api().drainProgress(context, params.id, flagOf(query, 'keep')),
     ),
-    change('/adopt', (api, context, body) =>
-      api.adopt(context, { ...requestOf(body), node: required(body, 'Node') }),
-    ),
-    change('/recover', (api, context, body) =>
-      api.recover(context, {
+    shoalRoute('POST /shoal/volumes/move', (call) => move(control, call)),
+    change('POST /shoal/volumes/remove', async (call) => {
+      const body = await call.body();
+      return await api().remove(call.context, requestOf(body));
+    }),
+    change('POST /shoal/volumes/prune', async (call) => {
+      const body = await call.body();
+      return await api().prune(call.context, {
+        names: body.texts('Names'),
+        dryRun: body.flag('DryRun'),
+      });
+    }),
+    change('POST /shoal/volumes/adopt', async (call) => {
+      const body = await call.body();
+      return await api().adopt(call.context, { ...requestOf(body), node: required(body, 'Node') });
+    }),
+    change('POST /shoal/volumes/recover', async (call) => {
+      const body = await call.body();
+      return await api().recover(call.context, {
         ...requestOf(body),
         node: required(body, 'Node'),
         from: body.choice('From', 'From', { stale: 'stale', empty: 'empty' } as const, undefined),
-      }),
-    ),
+      });
+    }),
   ];
 }
 
-function requestOf(body: JsonFields): VolumeRequest {
+async function move(
+  control: ApiParts['control'],
+  { body, caller, context }: ShoalCall<'POST /shoal/volumes/move'>,
+): Promise<VolumeMove> {
+  const fields = await body();
+  const [name, nodeRef] = [fields.text('Name'), fields.text('Node')];
+  const [overwrite, isDryRun] = [fields.flag('Overwrite'), fields.flag('DryRun')];
+  if (name === '') throw new ShoalError('invalidArgument', 'Name must name a volume');
+  const { volumeMoves } = control.cluster();
+  if (fields.flag('Cancel')) {
+    if (nodeRef !== '' || overwrite || isDryRun)
+      throw new ShoalError('invalidArgument', 'Cancel goes only with Name');
+    return await volumeMoves.cancel(context, name);
+  }
+  if (nodeRef === '') throw new ShoalError('invalidArgument', 'Node must name the destination');
+  if (overwrite) requireRole(caller, 'admin', 'a move that overwrites a copy');
+  return await volumeMoves.begin(context, { name, nodeRef, overwrite, isDryRun });
+}
+
+function requestOf(body: JsonFields<keyof VolumeChange>): VolumeRequest {
   return {
     name: required(body, 'Name'),
     // An empty `Node` must not turn the removal of one copy into that of the whole volume.
@@ -73,22 +84,22 @@ function requestOf(body: JsonFields): VolumeRequest {
   };
 }
 
-function required(body: JsonFields, field: string): string {
+function required(body: JsonFields<keyof VolumeChange>, field: 'Name' | 'Node'): string {
   if (body.text(field) !== '') return body.text(field);
   throw new ShoalError('invalidArgument', `${field} must not be empty`);
 }
 
 /** Reads `?name=`. The name is not part of the path, because that of a host path has slashes. */
-export function volumeNameOf({ request }: Call): string {
-  const name = request.query.get('name') ?? '';
+export function volumeNameOf({ query }: { readonly query: Query<'name'> }): string {
+  const name = query.get('name') ?? '';
   if (name !== '') return name;
   throw new ShoalError('invalidArgument', 'give the volume or host path as ?name=');
 }
 
-function queryOf(call: Call): VolumeQuery {
-  return { measure: flagOf(call, 'size') ?? true };
+function queryOf(query: Query<'size'>): VolumeQuery {
+  return { measure: flagOf(query, 'size') ?? true };
 }
 
-function flagOf({ request: { query } }: Call, name: string): boolean | undefined {
-  return query.has(name) ? flagParameter(query, name) : undefined;
+function flagOf<N extends string>(query: Query<N>, name: NoInfer<N>): boolean | undefined {
+  return query.get(name) === null ? undefined : flagParameter(query, name);
 }

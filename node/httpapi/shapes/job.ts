@@ -1,23 +1,22 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ServiceView } from '../../../common/ports/cluster-api.ts';
 import { JobRunState, JobTrigger, type JobRun } from '../../../proto/gen/objects.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { Job, JobRunInfo } from '../../../proto/http/jobs.ts';
 
-const triggerNames: Readonly<Record<JobTrigger, string>> = {
+const triggerNames: Readonly<Record<JobTrigger, JobRunInfo['Trigger']>> = {
   [JobTrigger.byDeploy]: 'deploy',
   [JobTrigger.bySchedule]: 'schedule',
   [JobTrigger.byUser]: 'manual',
 };
 
-const stateNames: Readonly<Record<JobRunState, string>> = {
+const stateNames: Readonly<Record<JobRunState, JobRunInfo['State']>> = {
   [JobRunState.runActive]: 'active',
   [JobRunState.runComplete]: 'complete',
   [JobRunState.runFailed]: 'failed',
   [JobRunState.runReplaced]: 'replaced',
 };
 
-/** A job with its schedule and its runs, as `/shoal/jobs` returns it. docs/guides/jobs.md describes the fields. */
-export function writeJob({ meta, spec, job, cron }: ServiceView): JsonRecord {
+export function writeJob({ meta, spec, job, cron }: ServiceView): Job {
   return {
     ID: meta.id,
     Name: spec.name,
@@ -34,7 +33,7 @@ export function writeJob({ meta, spec, job, cron }: ServiceView): JsonRecord {
   };
 }
 
-function writeRun(run: JobRun): JsonRecord {
+function writeRun(run: JobRun): JobRunInfo {
   return {
     Iteration: run.iteration,
     Trigger: triggerNames[run.trigger],

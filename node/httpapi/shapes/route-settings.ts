@@ -2,9 +2,12 @@ import type { AcmeChange, RouteSettingsChange } from '../../../common/ports/rout
 import { directoryOf } from '../../../manager/https/acme-settings.ts';
 import { newAcmeSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { RouteConfig, RouteConfigChange } from '../../../proto/http/routes.ts';
 
 /** Reads the settings that a request changes. A missing field keeps its value. */
-export function readRouteSettings(fields: JsonFields): RouteSettingsChange {
+export function readRouteSettings(
+  fields: JsonFields<keyof RouteConfigChange>,
+): RouteSettingsChange {
   return {
     ...(fields.has('HTTPPort') && { httpPort: fields.count32('HTTPPort') }),
     ...(fields.has('HTTPSPort') && { httpsPort: fields.count32('HTTPSPort') }),
@@ -14,7 +17,7 @@ export function readRouteSettings(fields: JsonFields): RouteSettingsChange {
   };
 }
 
-function readAcmeChange(fields: JsonFields): AcmeChange {
+function readAcmeChange(fields: JsonFields<keyof RouteConfigChange>): AcmeChange {
   return {
     ...(fields.has('ACMEDirectory') && { directory: fields.text('ACMEDirectory') }),
     ...(fields.has('ACMEAcceptTerms') && { acceptsTerms: fields.flag('ACMEAcceptTerms') }),
@@ -24,7 +27,7 @@ function readAcmeChange(fields: JsonFields): AcmeChange {
   };
 }
 
-export function writeRouteSettings(settings: RouteSettings): object {
+export function writeRouteSettings(settings: RouteSettings): RouteConfig {
   const { acme = newAcmeSettings() } = settings;
   return {
     HTTPPort: settings.httpPort,

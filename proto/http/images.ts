@@ -1,0 +1,33 @@
+export interface LoginRequest {
+  readonly Registry: string;
+  readonly Username: string;
+  readonly Password: string;
+}
+
+export interface StoredLogin extends Omit<LoginRequest, 'Password'> {
+  readonly UpdatedAt: string;
+}
+
+export interface ListedImage {
+  readonly Tag: string;
+  readonly ID: string;
+  /** False for an older image of the tag. */
+  readonly Current: boolean;
+  readonly Platform: Partial<Record<'OS' | 'Architecture', string | undefined>>;
+  readonly Size: number;
+  readonly PushedAt: string;
+  readonly Nodes: readonly { readonly Hostname: string; readonly Down: boolean }[];
+  readonly Services: readonly string[];
+}
+
+export interface ImagePush {
+  readonly Image: string;
+  /** The node whose engine has the image. The default is the node that is asked. */
+  readonly From?: string | undefined;
+  /** The number of nodes that should hold the image. Without it, or with 0, every node gets it. */
+  readonly Copies?: number;
+}
+
+export type PushLine =
+  | { Node: string; State: 'copying' | 'done' | 'skipped' | 'failed'; Message: string }
+  | { Tag: string; ID: string };

@@ -1,0 +1,182 @@
+// Every `/shoal/*` route. The server takes roles and handler types from here, the CLI and the dashboard take their types, and
+// docs/reference/api.md and openapi.json are generated from it. A field that a released daemon lacks must be optional.
+import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ClusterSummary } from './cluster-summary.ts';
+import type { DoctorReport } from './doctor-report.ts';
+import type { ServiceExplanation } from './explanation.ts';
+import type * as images from './images.ts';
+import type { Job } from './jobs.ts';
+import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
+import type * as routes from './routes.ts';
+import type { TimelineQuery, TimelineReport } from './timeline.ts';
+import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
+import type { ClusterUsage } from './usage.ts';
+import type * as backups from './volume-backups.ts';
+import type { VolumeMove, VolumeMoveRequest } from './volume-moves.ts';
+import type { VolumeProblem } from './volume-problem.ts';
+import type * as volumes from './volumes.ts';
+
+/**
+ * `Response` is JSON, except that `void` is no content, `Uint8Array` is raw bytes, and `AsyncIterable` is one JSON value per line.
+ * `Input` has the members `query` and `body`.
+ */
+export interface ShoalRoute<Response = unknown, Input = unknown> {
+  /** The lowest role that may call the route. */
+  readonly role: ApiRole;
+  /** The status of a success, unless it is 200. */
+  readonly status?: number;
+  /** Never set: it only carries the types. */
+  readonly types?: { readonly response: Response; readonly input: Input };
+}
+
+type Route<Response, Input = unknown> = ShoalRoute<Response, Input>;
+type Post<Body, Response> = ShoalRoute<Response, { body: Body }>;
+type OfVolume = { query: { name: string } };
+type OfServices = { query: { services?: string | undefined } };
+type RestoreQuery = Partial<
+  Record<'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability', string>
+>;
+
+const reader: ShoalRoute = { role: 'read-only' };
+const operator: ShoalRoute = { role: 'operator' };
+const admin: ShoalRoute = { role: 'admin' };
+
+/** The key is the method and the path. `:id` matches one segment, and `**:name` several. */
+export const shoalRoutes = {
+  /** Every node and service, with counts instead of tasks. */
+  'GET /shoal/summary': reader as Route<ClusterSummary>,
+  /** Runs the checks of `shoal doctor`. The status is 200 whatever they find. */
+  'GET /shoal/doctor': operator as Route<DoctorReport>,
+  /** Why a service has not converged. */
+  'GET /shoal/services/:id/explain': reader as Route<ServiceExplanation>,
+  /** The recent changes of the cluster. */
+  'GET /shoal/timeline': reader as Route<TimelineReport, { query: TimelineQuery }>,
+  /** The CPU and memory that tasks use. `filters` takes `service` and `node`, in the Docker API's form. */
+  'GET /shoal/usage': reader as Route<ClusterUsage, { query: { filters?: string } }>,
+  /** Each node's version of Shoal, or an empty text if it has not reported one. */
+  'GET /shoal/node-versions': reader as Route<readonly { ID: string; Version: string }[]>,
+
+  /** What a drain does with each task of a node. */
+  'GET /shoal/nodes/:id/drain': reader as Route<readonly DrainedTask[]>,
+  /** The moves that a rebalance would make. `services` is a comma-separated list; without it, all services count. */
+  'GET /shoal/rebalance/plan': reader as Route<RebalanceReport, OfServices>,
+  /** Starts those moves. */
+  'POST /shoal/rebalance': operator as Route<RebalanceReport, OfServices>,
+  /** The latest moves of every service. */
+  'GET /shoal/rebalance': reader as Route<readonly RebalanceMove[]>,
+
+  /** Lists the jobs. */
+  'GET /shoal/jobs': reader as Route<readonly Job[]>,
+  /** One job; 400 for a service that is not a job. */
+  'GET /shoal/jobs/:id': reader as Route<Job>,
+  /** Starts a run; 409 while an active run prevents it, unless `replace` is set. */
+  'POST /shoal/jobs/:id/run': { ...operator, status: 201 } as Route<
+    { ID: string; Iteration: number },
+    { query: { replace?: boolean | undefined } }
+  >,
+
+  /** Lists the HTTP routes. */
+  'GET /shoal/routes': reader as Route<readonly routes.RouteSummary[]>,
+  /** The HTTP route of one service, with its traffic. */
+  'GET /shoal/routes/:id': reader as Route<routes.RouteDetails>,
+  /** The root certificate of the internal CA, in PEM. */
+  'GET /shoal/route-ca': reader as Route<{ Root: string }>,
+  /** The settings of all HTTP routes. */
+  'GET /shoal/route-settings': reader as Route<routes.RouteConfig>,
+  /** Changes the settings that the body names, and returns all. */
+  'POST /shoal/route-settings': admin as Post<routes.RouteConfigChange, routes.RouteConfig>,
+
+  /** The cluster's state with its secrets, unencrypted. It is not a GET, so that a proxy which allows only reads refuses it. */
+  'POST /shoal/backup': admin as Route<Uint8Array>,
+  /** Makes this node the only manager of the cluster in an unencrypted backup. */
+  'POST /shoal/restore': admin as Route<
+    { NodeID: string; TakenAt: string; AutoLock: boolean },
+    { query: RestoreQuery; body: Uint8Array }
+  >,
+
+  /** The caller's name and role. */
+  'GET /shoal/whoami': reader as Route<{ Name: string; Role: ApiRole }>,
+  /** Lists the tokens of the remote API. */
+  'GET /shoal/tokens': admin as Route<readonly ApiToken[]>,
+  /** Creates a token. Only this response has its credential. */
+  'POST /shoal/tokens': { ...admin, status: 201 } as Post<NewTokenRequest, NewToken>,
+  /** Revokes a token. */
+  'DELETE /shoal/tokens/:id': { ...admin, status: 204 } as Route<void>,
+
+  /** Lists the registry logins, without their passwords. */
+  'GET /shoal/registries': admin as Route<readonly images.StoredLogin[]>,
+  /** Stores the login for a registry. */
+  'POST /shoal/registries': admin as Post<images.LoginRequest, { Registry: string }>,
+  /** Removes the login for a registry. */
+  'DELETE /shoal/registries/**:name': { ...admin, status: 204 } as Route<void>,
+  /** Lists the pushed images. */
+  'GET /shoal/images': reader as Route<readonly images.ListedImage[]>,
+  /** Copies an image from one node's engine to other nodes. The last line names the image. */
+  'POST /shoal/images/push': admin as Post<images.ImagePush, AsyncIterable<images.PushLine>>,
+  /** Removes a pushed tag and its copies. */
+  'DELETE /shoal/images/**:name': { ...admin, status: 204 } as Route<void>,
+
+  /** Lists the local volumes of all nodes. With `size=false` the response comes sooner, and has no sizes. */
+  'GET /shoal/volumes': reader as Route<
+    readonly volumes.ClusterVolume[],
+    { query: { size?: boolean; service?: string } }
+  >,
+  /** One volume. `name` is its name or a host path. */
+  'GET /shoal/volumes/inspect': reader as Route<
+    volumes.ClusterVolume,
+    { query: { name: string; size?: boolean } }
+  >,
+  /** What is wrong with volumes and their backups. */
+  'GET /shoal/volumes/problems': reader as Route<
+    readonly VolumeProblem[],
+    { query?: { size?: boolean } }
+  >,
+  /** What a drain does with each volume of a node. `keep` stands for `--keep-volumes`. */
+  'GET /shoal/nodes/:id/volumes': reader as Route<
+    readonly volumes.DrainedVolume[],
+    { query?: { keep?: boolean | undefined } }
+  >,
+  /** Begins or cancels a move. The volume's `Operation` shows its progress. */
+  'POST /shoal/volumes/move': operator as Post<VolumeMoveRequest, VolumeMove>,
+  /** Deletes a volume, or only its copy on `Node`. */
+  'POST /shoal/volumes/remove': admin as Post<volumes.VolumeChange, volumes.VolumeRemoval>,
+  /** Deletes the stale and partial copies of all volumes, or of those in `Names`. */
+  'POST /shoal/volumes/prune': admin as Post<volumes.PruneRequest, volumes.CopyRemoval>,
+  /** Makes the copy on `Node` the home. */
+  'POST /shoal/volumes/adopt': admin as Post<volumes.AdoptRequest, volumes.HomeChange>,
+  /** Replaces a lost home with a stale copy or an empty volume on `Node`. */
+  'POST /shoal/volumes/recover': admin as Post<volumes.RecoverRequest, volumes.HomeChange>,
+
+  /** The backup repository, without its password. */
+  'GET /shoal/volumes/repository': admin as Route<backups.BackupRepositoryInfo>,
+  /** Sets the backup repository. */
+  'POST /shoal/volumes/repository': admin as Post<
+    backups.SetRepositoryRequest,
+    backups.SetRepositoryResponse
+  >,
+  /** The state of a volume's backups. */
+  'GET /shoal/volumes/backup': reader as Route<backups.BackupStatus, OfVolume>,
+  /** Requests a backup of a volume. */
+  'POST /shoal/volumes/backup': operator as Route<backups.BackupStatus, OfVolume>,
+  /** Lists a volume's snapshots, oldest first. */
+  'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
+  /** Replaces a volume's data with a snapshot. */
+  'POST /shoal/volumes/restore': admin as Post<backups.RestoreRequest, backups.RestoreResponse>,
+  /** The content of a snapshot. It is not a GET, so that a proxy which allows only reads refuses it. */
+  'POST /shoal/volumes/dump': admin as Route<
+    Uint8Array,
+    { query: { name: string; snapshot?: string } }
+  >,
+};
+
+export type RouteKey = keyof typeof shoalRoutes;
+type TypesOf<Key extends RouteKey> = NonNullable<(typeof shoalRoutes)[Key]['types']>;
+export type ResponseOf<Key extends RouteKey> = TypesOf<Key>['response'];
+
+/** The parameters in a path, such as `{ id: string }`. */
+export type ParamsOf<Path> = Path extends `${string}:${infer Name}/${infer Rest}`
+  ? Record<Name, string> & ParamsOf<Rest>
+  : Record<Path extends `${string}:${infer Name}` ? Name : never, string>;
+
+/** What a client gives: the parameters of the path, `query` and `body`. */
+export type InputOf<Key extends RouteKey> = ParamsOf<Key> & TypesOf<Key>['input'];
