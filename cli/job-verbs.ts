@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
-import type { JobListFlags, JobRunFlags } from './commands/jobs.ts';
+import type { OutputFlags } from './commands/context.ts';
+import type { JobRunFlags } from './commands/jobs.ts';
 import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from './verbs.ts';
 
 /** Adds the verbs about jobs. `service create`, `service update` and `service rm` manage the jobs themselves. */
@@ -18,7 +19,7 @@ function addVerbs(job: Command, run: RunBody): void {
     .description('list jobs with their schedule and last run')
     .addOption(jsonOption())
     .addOption(listFormatOption())
-    .action(async (flags: JobListFlags) => {
+    .action(async (flags: OutputFlags) => {
       const { runJobLs } = await import('./commands/jobs.ts');
       await run((context, signal) => runJobLs(context, flags, signal));
     });
@@ -40,7 +41,7 @@ function addVerbs(job: Command, run: RunBody): void {
     .argument('<service>', 'name or id of the job')
     .addOption(jsonOption())
     .addOption(listFormatOption())
-    .action(async (ref: string, flags: JobListFlags) => {
+    .action(async (ref: string, flags: OutputFlags) => {
       const { runJobHistory } = await import('./commands/jobs.ts');
       await run((context, signal) => runJobHistory(context, { ref, flags }, signal));
     });

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 
+import type { OutputFlags } from './commands/context.ts';
 import type { InspectFlags } from './commands/inspect.ts';
-import type { RouteConfigFlags, RouteListFlags } from './commands/routes.ts';
+import type { RouteConfigFlags } from './commands/routes.ts';
 import {
   choiceOption,
   collect,
@@ -28,7 +29,7 @@ function addVerbs(route: Command, run: RunBody): void {
     .description('list the routes with their healthy tasks')
     .addOption(jsonOption())
     .addOption(listFormatOption())
-    .action(async (flags: RouteListFlags) => {
+    .action(async (flags: OutputFlags) => {
       const { runRouteLs } = await import('./commands/routes.ts');
       await run((context, signal) => runRouteLs(context, flags, signal));
     });

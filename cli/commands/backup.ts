@@ -1,10 +1,10 @@
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { decryptBackup, newEncrypter } from './age.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { getInfo, listNodes } from './resources.ts';
+import { callRoute, routeRequest } from './shoal-api.ts';
 import { runUnlockKey } from './unlock.ts';
 
 export interface BackupFlags {
@@ -32,7 +32,7 @@ export async function runBackup(
   if (file === '-' && context.sinks.out.isTerminal)
     throw usageError('a backup is not written to a terminal: give a file, or redirect the output');
   const chunks: Uint8Array[] = [];
-  const response = await context.api.stream({ method: 'POST', path: '/shoal/backup' }, signal);
+  const response = await context.api.stream(routeRequest('POST /shoal/backup', {}), signal);
   for await (const chunk of response) chunks.push(chunk);
   const encrypted = await encrypter.encrypt(concatBytes(chunks));
   signal.throwIfAborted();
@@ -57,13 +57,12 @@ export async function runRestore(
     dataPathAddr: flags.dataPathAddr ?? '',
     availability: flags.availability,
   };
-  const request = { method: 'POST', path: '/shoal/restore', query, body } as const;
-  const restored = await context.api.call(request, signal);
+  const restored = await callRoute(context, 'POST /shoal/restore', { query, body }, signal);
   context.out(
-    `Swarm restored from the backup of ${textAt(restored, 'TakenAt')}: current node (${textAt(restored, 'NodeID')}) is now its only manager.\n`,
+    `Swarm restored from the backup of ${restored.TakenAt}: current node (${restored.NodeID}) is now its only manager.\n`,
   );
   await adviseOnWorkers(context, signal);
-  if (at(restored, 'AutoLock') !== true) return;
+  if (!restored.AutoLock) return;
   context.out('\nAutolock is on. ');
   await runUnlockKey(context, {}, signal);
 }

@@ -2,6 +2,7 @@ import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import { renderDoctor } from '../render/doctor.ts';
 import { type CommandContext, CliError, DaemonError } from './context.ts';
 import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 /** `doctor`: prints the daemon's report. @throws CliError after printing, if a check has failed */
 export async function runDoctor(
@@ -17,8 +18,7 @@ export async function runDoctor(
 
 async function askReport(context: CommandContext, signal: AbortSignal): Promise<DoctorReport> {
   try {
-    const request = { method: 'GET', path: '/shoal/doctor' } as const;
-    return (await context.api.call(request, signal)) as DoctorReport;
+    return await callRoute(context, 'GET /shoal/doctor', {}, signal);
   } catch (error) {
     if (!(error instanceof DaemonError) || error.status !== 404) throw error;
     throw new CliError(

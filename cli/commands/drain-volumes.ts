@@ -2,20 +2,21 @@ import type { DrainedVolume } from '../../proto/http/volumes.ts';
 import { drainedVolumeLine } from '../render/moves.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { OperationLines } from './follow-volume.ts';
-import { apiPath, isNotFound } from './resources.ts';
+import { isNotFound } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { getVolume } from './volumes.ts';
 
 /** Follows the volumes of a node that is being drained. */
 export class DrainVolumes {
   readonly #context: CommandContext;
-  readonly #path: string;
+  readonly #id: string;
   readonly #progress: OperationLines;
   readonly #lines = new Map<string, string>();
   #volumes: readonly DrainedVolume[] = [];
 
   private constructor(context: CommandContext, nodeId: string) {
     this.#context = context;
-    this.#path = `/shoal${apiPath('nodes', nodeId)}/volumes`;
+    this.#id = nodeId;
     this.#progress = new OperationLines(context.clock);
   }
 
@@ -30,7 +31,7 @@ export class DrainVolumes {
   ): Promise<DrainVolumes> {
     const drain = new DrainVolumes(context, nodeId);
     try {
-      drain.#volumes = await drain.#ask({ keep: String(keep) }, signal);
+      drain.#volumes = await drain.#ask(keep, signal);
     } catch (error) {
       if (!isNotFound(error)) throw error;
       if (keep) throw new CliError('--keep-volumes needs a newer release of Shoal on the managers');
@@ -67,7 +68,7 @@ export class DrainVolumes {
 
   async read(signal: AbortSignal): Promise<void> {
     if (this.#volumes.length === 0) return;
-    const volumes = await this.#ask({}, signal);
+    const volumes = await this.#ask(undefined, signal);
     for (const { Name, Fate } of this.#volumes) {
       if (Fate !== 'stays' && !volumes.some((volume) => volume.Name === Name))
         this.#lines.set(Name, `volume ${Name}: ${await this.#whereabouts(Name, signal)}`);
@@ -87,11 +88,8 @@ export class DrainVolumes {
     }
   }
 
-  async #ask(
-    query: Readonly<Record<string, string>>,
-    signal: AbortSignal,
-  ): Promise<readonly DrainedVolume[]> {
-    const request = { method: 'GET', path: this.#path, query } as const;
-    return (await this.#context.api.call(request, signal)) as readonly DrainedVolume[];
+  #ask(keep: boolean | undefined, signal: AbortSignal): Promise<readonly DrainedVolume[]> {
+    const input = { id: this.#id, query: { keep } };
+    return callRoute(this.#context, 'GET /shoal/nodes/:id/volumes', input, signal);
   }
 }

@@ -1,10 +1,9 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import type { ServiceExplanation } from '../../proto/http/explanation.ts';
-import type { TimelineReport } from '../../proto/http/timeline.ts';
 import { renderExplanation } from '../render/explanation.ts';
 import { renderTimeline } from '../render/timeline.ts';
-import { type ApiRequest, type CommandContext, CliError, DaemonError } from './context.ts';
-import { apiPath, printJson } from './resources.ts';
+import { type CommandContext, CliError, DaemonError } from './context.ts';
+import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { sinceText } from './since.ts';
 
 export interface TimelineFlags {
@@ -18,8 +17,8 @@ export async function runExplain(
   { service, json = false }: { readonly service: string; readonly json?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const path = apiPath('shoal', 'services', service, 'explain');
-  const explanation = (await ask(context, { method: 'GET', path }, signal)) as ServiceExplanation;
+  const call = callRoute(context, 'GET /shoal/services/:id/explain', { id: service }, signal);
+  const explanation = await call.catch(explainMissing);
   if (json) printJson(context, explanation);
   else context.out(renderExplanation(explanation, context.clock.wallMs()));
   if (explanation.State !== 'converged') throw new CliError('');
@@ -33,8 +32,8 @@ export async function runTimeline(
 ): Promise<void> {
   const seconds = since === undefined ? '' : sinceText(since, context.clock.wallMs());
   const query = { service, since: seconds };
-  const request = { method: 'GET', path: '/shoal/timeline', query } as const;
-  const report = (await ask(context, request, signal)) as TimelineReport;
+  const call = callRoute(context, 'GET /shoal/timeline', { query }, signal);
+  const report = await call.catch(explainMissing);
   if (json) {
     printJson(context, report);
     return;
@@ -44,15 +43,7 @@ export async function runTimeline(
     context.err(`The timeline begins at ${report.Start.replace(/\.\d+/, '')}.\n`);
 }
 
-async function ask(
-  { api }: CommandContext,
-  request: ApiRequest,
-  signal: AbortSignal,
-): Promise<unknown> {
-  try {
-    return await api.call(request, signal);
-  } catch (error) {
-    if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
-    throw new CliError('the daemon lacks this command: it is of an older release, or not Shoal');
-  }
+function explainMissing(error: unknown): never {
+  if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
+  throw new CliError('the daemon lacks this command: it is of an older release, or not Shoal');
 }

@@ -1,16 +1,10 @@
 import { runProgress } from '../render/job-progress.ts';
-import { readJob } from '../render/jobs.ts';
-import type { Json } from '../render/json-fields.ts';
 import type { Ending } from '../render/progress.ts';
 import { printable } from '../render/text.ts';
 import type { ServiceView } from '../render/views.ts';
 import type { CommandContext } from './context.ts';
-import { apiPath, listTasks } from './resources.ts';
-
-/** Fetches a job with its runs. */
-export function getJob(context: CommandContext, ref: string, signal: AbortSignal): Promise<Json> {
-  return context.api.call({ method: 'GET', path: apiPath('shoal', 'jobs', ref) }, signal);
-}
+import { listTasks } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 export interface FollowedJob {
   readonly service: ServiceView;
@@ -28,9 +22,9 @@ export async function followJob(
   let iteration = wanted;
   const printed = new Set<string>();
   for (;;) {
-    const job = readJob(await getJob(context, service.id, signal));
-    if (iteration === undefined && job.schedule !== '') return { kind: 'converged' };
-    iteration ??= job.runs.at(-1)?.iteration ?? 0;
+    const job = await callRoute(context, 'GET /shoal/jobs/:id', { id: service.id }, signal);
+    if (iteration === undefined && job.Cron !== undefined) return { kind: 'converged' };
+    iteration ??= job.Runs.at(-1)?.Iteration ?? 0;
     const tasks = await listTasks(context, { service: [service.id] }, signal);
     const { lines, verdict } = runProgress({ job, iteration, tasks, total: service.replicas });
     for (const line of lines) {

@@ -1,5 +1,4 @@
 import { formatObjects } from '../render/format.ts';
-import type { Json } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { isNotFound, printJson } from './resources.ts';
 
@@ -12,22 +11,25 @@ export interface InspectFlags {
 }
 
 /** The objects that an `inspect` command prints, and how to fetch and render them. */
-export interface Inspection {
+export interface Inspection<Value> {
   /** The object type for error messages, such as `service`. */
   readonly kind: string;
   readonly refs: readonly string[];
   readonly flags: InspectFlags;
-  readonly get: (ref: string) => Promise<Json>;
+  readonly get: (ref: string) => Promise<Value>;
   /** The text for `--pretty`; absent for objects that have none. */
-  readonly render?: (value: Json) => string;
+  readonly render?: (value: Value) => string;
 }
 
 /**
  * Prints objects as the daemon's JSON or as text. If some do not exist, the others are still
  * printed and the exit code is 1.
  */
-export async function inspect(context: CommandContext, inspection: Inspection): Promise<void> {
-  const found: Json[] = [];
+export async function inspect<Value>(
+  context: CommandContext,
+  inspection: Inspection<Value>,
+): Promise<void> {
+  const found: Value[] = [];
   const missing: string[] = [];
   for (const ref of inspection.refs) {
     try {

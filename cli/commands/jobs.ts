@@ -1,16 +1,10 @@
 /** The verbs of `shoal job`. */
-import { readJob, renderJobHistory, renderJobList } from '../render/jobs.ts';
-import { listAt, numberAt, textAt } from '../render/json-fields.ts';
+import { renderJobHistory, renderJobList } from '../render/jobs.ts';
 import { printable } from '../render/text.ts';
-import type { CommandContext } from './context.ts';
-import { getJob } from './follow-job.ts';
-import { apiPath, listTasks, printJson } from './resources.ts';
+import type { CommandContext, OutputFlags } from './context.ts';
+import { listTasks, printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
-
-export interface JobListFlags {
-  readonly json?: boolean;
-  readonly format?: string;
-}
 
 export interface JobRunFlags extends WaitFlags {
   readonly replace?: boolean;
@@ -19,28 +13,27 @@ export interface JobRunFlags extends WaitFlags {
 /** `job ls`: prints a table or the API's JSON. */
 export async function runJobLs(
   context: CommandContext,
-  { json, format }: JobListFlags,
+  { json, format }: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const jobs = await context.api.call({ method: 'GET', path: '/shoal/jobs' }, signal);
+  const jobs = await callRoute(context, 'GET /shoal/jobs', {}, signal);
   const options = { nowMs: context.clock.wallMs(), format };
   if (json === true) printJson(context, jobs);
-  else context.out(renderJobList(listAt(jobs).map(readJob), options));
+  else context.out(renderJobList(jobs, options));
 }
 
 /** `job history`: prints the runs that are kept, as a table or as the API's JSON. */
 export async function runJobHistory(
   context: CommandContext,
-  { ref, flags }: { readonly ref: string; readonly flags: JobListFlags },
+  { ref, flags }: { readonly ref: string; readonly flags: OutputFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const answer = await getJob(context, ref, signal);
+  const job = await callRoute(context, 'GET /shoal/jobs/:id', { id: ref }, signal);
   if (flags.json === true) {
-    printJson(context, answer);
+    printJson(context, job);
     return;
   }
-  const job = readJob(answer);
-  const tasks = await listTasks(context, { service: [job.id] }, signal);
+  const tasks = await listTasks(context, { service: [job.ID] }, signal);
   const options = { nowMs: context.clock.wallMs(), format: flags.format };
   context.out(renderJobHistory(job, tasks, options));
 }
@@ -51,10 +44,9 @@ export async function runJobRun(
   { ref, flags }: { readonly ref: string; readonly flags: JobRunFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const path = `${apiPath('shoal', 'jobs', ref)}/run`;
-  const query = flags.replace === true ? { replace: 'true' } : {};
-  const started = await context.api.call({ method: 'POST', path, query }, signal);
-  const iteration = numberAt(started, 'Iteration') ?? 0;
+  const input = { id: ref, query: { replace: flags.replace } };
+  const started = await callRoute(context, 'POST /shoal/jobs/:id/run', input, signal);
+  const iteration = started.Iteration;
   if (flags.json !== true) context.out(`${printable(ref)}: run ${String(iteration)} started\n`);
-  await waitForService(context, textAt(started, 'ID'), { flags, iteration }, signal);
+  await waitForService(context, started.ID, { flags, iteration }, signal);
 }

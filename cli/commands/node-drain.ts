@@ -7,7 +7,8 @@ import { CliError, type CommandContext } from './context.ts';
 import { DrainVolumes } from './drain-volumes.ts';
 import { follow, type Observation } from './follow.ts';
 import { changeNode } from './node-update.ts';
-import { apiPath, getNode } from './resources.ts';
+import { getNode } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 /** States in which a replacement is still on its way. */
 const startingStates = new Set('new pending assigned accepted preparing ready starting'.split(' '));
@@ -129,9 +130,9 @@ class Drain {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const path = `/shoal${apiPath('nodes', this.#nodeId)}/drain`;
-    const answer = await this.#context.api.call({ method: 'GET', path }, signal);
-    const tasks = new Map((answer as readonly DrainedTask[]).map((task) => [task.ID, task]));
+    const node = { id: this.#nodeId };
+    const answer = await callRoute(this.#context, 'GET /shoal/nodes/:id/drain', node, signal);
+    const tasks = new Map(answer.map((task) => [task.ID, task]));
     // The history limit may delete a task as soon as it has stopped.
     for (const [id, { Name, StopsFirst }] of this.#tasks) {
       if (!tasks.has(id)) this.#tasks.set(id, { ID: id, Name, StopsFirst, State: 'stopped' });

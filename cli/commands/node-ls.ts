@@ -1,8 +1,8 @@
-import { textAt } from '../render/json-fields.ts';
 import { renderNodeList, sortNodes } from '../render/node-list.ts';
 import { readNode } from '../render/views.ts';
 import type { CommandContext } from './context.ts';
 import { askList, getInfo, isNotFound, printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 export interface NodeLsFlags {
   readonly quiet?: boolean;
@@ -42,8 +42,8 @@ async function nodeVersions(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   try {
-    const answer = await askList(context, '/shoal/node-versions', {}, signal);
-    return new Map(answer.map((node) => [textAt(node, 'ID'), textAt(node, 'Version')]));
+    const answer = await callRoute(context, 'GET /shoal/node-versions', {}, signal);
+    return new Map(answer.map(({ ID, Version }) => [ID, Version]));
   } catch (error) {
     if (isNotFound(error)) return new Map();
     throw error;

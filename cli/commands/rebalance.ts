@@ -1,8 +1,9 @@
-import type { RebalanceMove, RebalanceReport } from '../../proto/http/moves.ts';
+import type { RebalanceReport } from '../../proto/http/moves.ts';
 import { counted, moveProgress, renderPlan } from '../render/moves.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { follow, type Observation } from './follow.ts';
 import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 export interface RebalanceFlags {
   readonly dryRun?: boolean;
@@ -18,11 +19,8 @@ export async function runRebalance(
 ): Promise<void> {
   if (services.includes('')) throw usageError('a service name must not be empty');
   const query = services.length === 0 ? {} : { services: services.join(',') };
-  const request =
-    flags.dryRun === true
-      ? ({ method: 'GET', path: '/shoal/rebalance/plan', query } as const)
-      : ({ method: 'POST', path: '/shoal/rebalance', query } as const);
-  const plan = (await context.api.call(request, signal)) as RebalanceReport;
+  const route = flags.dryRun === true ? 'GET /shoal/rebalance/plan' : 'POST /shoal/rebalance';
+  const plan = await callRoute(context, route, { query }, signal);
   if (flags.json === true) printJson(context, plan);
   else context.out(renderPlan(plan));
   if (flags.dryRun === true || flags.detach === true || plan.Moves.length === 0) return;
@@ -38,8 +36,7 @@ async function observe(
   plan: RebalanceReport,
   signal: AbortSignal,
 ): Promise<Observation<number>> {
-  const request = { method: 'GET', path: '/shoal/rebalance' } as const;
-  const all = (await context.api.call(request, signal)) as readonly RebalanceMove[];
+  const all = await callRoute(context, 'GET /shoal/rebalance', {}, signal);
   const planned = new Set(plan.Moves.map(({ TaskID }) => TaskID));
   const moves = all.filter(({ TaskID }) => planned.has(TaskID));
   const begun = moves.filter(({ State }) => State !== 'waiting');

@@ -1,10 +1,8 @@
 import { limits } from '../../common/pure/limits.ts';
 import { renderList } from '../render/format.ts';
-import { listAt, textAt } from '../render/json-fields.ts';
 import type { CommandContext, OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
-
-const path = '/shoal/registries';
+import { callRoute } from './shoal-api.ts';
 
 export interface LoginFlags {
   readonly username: string;
@@ -23,8 +21,8 @@ export async function runRegistryLogin(
       ? new TextDecoder().decode(await context.readFile('-', limits.registryLoginLength, signal))
       : await context.readSecret('Password: ', signal);
   const body = { Registry: registry, Username: flags.username, Password: password.trim() };
-  const stored = await context.api.call({ method: 'POST', path, body }, signal);
-  context.out(`Stored the login for ${textAt(stored, 'Registry')}.\n`);
+  const stored = await callRoute(context, 'POST /shoal/registries', { body }, signal);
+  context.out(`Stored the login for ${stored.Registry}.\n`);
 }
 
 /** `registry ls` */
@@ -33,15 +31,15 @@ export async function runRegistryLs(
   flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const logins = listAt(await context.api.call({ method: 'GET', path }, signal));
+  const logins = await callRoute(context, 'GET /shoal/registries', {}, signal);
   if (flags.json === true) {
     printJson(context, logins);
     return;
   }
   const rows = logins.map((login) => [
-    textAt(login, 'Registry'),
-    textAt(login, 'Username'),
-    textAt(login, 'UpdatedAt').replace(/\.\d+/, ''),
+    login.Registry,
+    login.Username,
+    login.UpdatedAt.replace(/\.\d+/, ''),
   ]);
   context.out(renderList(['Registry', 'Username', 'Updated'], rows, flags.format));
 }

@@ -63,7 +63,6 @@ export type ListPath =
   | '/secrets'
   | '/configs'
   | '/shoal/images'
-  | '/shoal/node-versions'
   | '/shoal/registries'
   | '/shoal/tokens';
 

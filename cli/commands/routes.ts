@@ -1,15 +1,11 @@
 /** The verbs of `shoal route`. */
 import { limits } from '../../common/pure/limits.ts';
-import { type Json, listAt, textAt } from '../render/json-fields.ts';
+import type { RouteDetails } from '../../proto/http/routes.ts';
 import { renderRoute, renderRouteList, renderRouteSettings } from '../render/routes.ts';
-import { CliError, type CommandContext, usageError } from './context.ts';
+import { CliError, type CommandContext, type OutputFlags, usageError } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
-import { apiPath, printJson } from './resources.ts';
-
-export interface RouteListFlags {
-  readonly json?: boolean;
-  readonly format?: string;
-}
+import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 export interface RouteConfigFlags {
   readonly httpPort?: string;
@@ -27,12 +23,12 @@ export interface RouteConfigFlags {
 /** `route ls`: prints a table or the API's JSON. */
 export async function runRouteLs(
   context: CommandContext,
-  { json, format }: RouteListFlags,
+  { json, format }: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const routes = await context.api.call({ method: 'GET', path: '/shoal/routes' }, signal);
+  const routes = await callRoute(context, 'GET /shoal/routes', {}, signal);
   if (json === true) printJson(context, routes);
-  else context.out(renderRouteList(listAt(routes), format));
+  else context.out(renderRouteList(routes, format));
 }
 
 /** `route inspect`: prints the API's JSON, or text. */
@@ -41,8 +37,8 @@ export async function runRouteInspect(
   { refs, flags }: { readonly refs: readonly string[]; readonly flags: InspectFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const get = (ref: string): Promise<Json> =>
-    context.api.call({ method: 'GET', path: apiPath('shoal', 'routes', ref) }, signal);
+  const get = (ref: string): Promise<RouteDetails> =>
+    callRoute(context, 'GET /shoal/routes/:id', { id: ref }, signal);
   await inspect(context, { kind: 'route', refs, flags, get, render: renderRoute });
 }
 
@@ -66,18 +62,16 @@ export async function runRouteConfig(
     ACMETrustedCA: await readRoots(context, flags.acmeCa, signal),
     ACMERetry: flags.acmeRetry,
   };
-  const path = '/shoal/route-settings';
   const settings = Object.values(body).some((value) => value !== undefined)
-    ? await context.api.call({ method: 'POST', path, body }, signal)
-    : await context.api.call({ method: 'GET', path }, signal);
+    ? await callRoute(context, 'POST /shoal/route-settings', { body }, signal)
+    : await callRoute(context, 'GET /shoal/route-settings', {}, signal);
   if (flags.json === true) printJson(context, settings);
   else context.out(renderRouteSettings(settings));
 }
 
 /** `route ca`: prints the root of the internal CA. */
 export async function runRouteCa(context: CommandContext, signal: AbortSignal): Promise<void> {
-  const answer = await context.api.call({ method: 'GET', path: '/shoal/route-ca' }, signal);
-  context.out(textAt(answer, 'Root'));
+  context.out((await callRoute(context, 'GET /shoal/route-ca', {}, signal)).Root);
 }
 
 function noneAsEmpty(text: string | undefined): string | undefined {

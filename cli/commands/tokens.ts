@@ -1,15 +1,14 @@
+import type { ApiRole } from '../../common/pure/api-roles.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { renderList } from '../render/format.ts';
-import { listAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { type CommandContext, type OutputFlags, usageError } from './context.ts';
-import { apiPath, idOf, printJson } from './resources.ts';
+import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { parseDurationNanoseconds } from './spec/quantities.ts';
 
-const path = '/shoal/tokens';
-
 export interface TokenCreateFlags {
-  readonly role: string;
+  readonly role: ApiRole;
   readonly ttl?: string;
   readonly bundle?: string;
   readonly quiet?: boolean;
@@ -30,22 +29,24 @@ export async function runTokenCreate(
 ): Promise<void> {
   const { role, ttl, bundle, quiet = false } = flags;
   const Kind = bundle === undefined ? 'bearer' : 'certificate';
-  const body = { Name: name, Role: role, Kind, TTLSeconds: ttl === undefined ? 0 : parseTtl(ttl) };
-  const created = await context.api.call({ method: 'POST', path, body }, signal);
+  const body = {
+    Name: name,
+    Role: role,
+    Kind,
+    TTLSeconds: ttl === undefined ? 0 : parseTtl(ttl),
+  } as const;
+  const created = await callRoute(context, 'POST /shoal/tokens', { body }, signal);
+  const { Token = '', RootCA, Certificate = '', Key = '' } = created;
   if (bundle === undefined) {
-    context.out(`${textAt(created, 'Token')}\n`);
+    context.out(`${Token}\n`);
     if (!quiet) context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
     return;
   }
   try {
-    await writeFiles(bundle, {
-      'ca.pem': textAt(created, 'RootCA'),
-      'cert.pem': textAt(created, 'Certificate'),
-      'key.pem': textAt(created, 'Key'),
-    });
+    await writeFiles(bundle, { 'ca.pem': RootCA, 'cert.pem': Certificate, 'key.pem': Key });
   } catch (error) {
     // The key is lost, so the token would only block its name.
-    await context.api.call({ method: 'DELETE', path: path + apiPath(idOf(created)) }, signal);
+    await callRoute(context, 'DELETE /shoal/tokens/:id', { id: created.ID }, signal);
     throw error;
   }
   if (!quiet) context.out(bundleHelp(printable(bundle)));
@@ -77,20 +78,22 @@ export async function runTokenLs(
   flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const tokens = listAt(await context.api.call({ method: 'GET', path }, signal));
+  const tokens = await callRoute(context, 'GET /shoal/tokens', {}, signal);
   if (flags.json === true) {
     printJson(context, tokens);
     return;
   }
   const time = (text: string): string => text.replace(/\.\d+/, '');
-  const rows = tokens.map((token) => {
-    const expiresAt = textAt(token, 'ExpiresAt');
-    const isExpired =
-      expiresAt !== '' && time(expiresAt) <= time(formatRfc3339(context.clock.wallMs()));
+  const now = time(formatRfc3339(context.clock.wallMs()));
+  const rows = tokens.map(({ ID, Name, Role, Kind, CreatedAt, ExpiresAt = '' }) => {
+    const isExpired = ExpiresAt !== '' && time(ExpiresAt) <= now;
     return [
-      ...['ID', 'Name', 'Role', 'Kind'].map((field) => textAt(token, field)),
-      time(textAt(token, 'CreatedAt')),
-      isExpired ? 'expired' : time(expiresAt) || 'never',
+      ID,
+      Name,
+      Role,
+      Kind,
+      time(CreatedAt),
+      isExpired ? 'expired' : time(ExpiresAt) || 'never',
     ];
   });
   context.out(renderList(['ID', 'Name', 'Role', 'Kind', 'Created', 'Expires'], rows, flags.format));

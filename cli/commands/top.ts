@@ -1,8 +1,9 @@
-import type { Json } from '../render/json-fields.ts';
+import type { ClusterUsage } from '../../proto/http/usage.ts';
 import { renderUsage, type UsageOrder, usageScreen, usageWarnings } from '../render/usage.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, DaemonError, exitCodes } from './context.ts';
 import { filterQuery, printJson, resolveSelf } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 const pauseMs = 2000;
 
@@ -20,8 +21,8 @@ export async function runTop(
   signal: AbortSignal,
 ): Promise<void> {
   const filters = await resolveSelf(context, { service: services, node: flags.node ?? [] }, signal);
-  const measure = (): Promise<Json> =>
-    context.api.call({ method: 'GET', path: '/shoal/usage', query: filterQuery(filters) }, signal);
+  const measure = (): Promise<ClusterUsage> =>
+    callRoute(context, 'GET /shoal/usage', { query: filterQuery(filters) }, signal);
   try {
     const usage = await measure();
     if (flags.json === true) printJson(context, usage);
@@ -34,8 +35,8 @@ export async function runTop(
 
 interface Watch {
   /** The first measurement. */
-  readonly usage: Json;
-  readonly measure: () => Promise<Json>;
+  readonly usage: ClusterUsage;
+  readonly measure: () => Promise<ClusterUsage>;
   readonly order: UsageOrder;
 }
 
@@ -50,7 +51,7 @@ async function watch(
     if (error instanceof DaemonError && error.status >= 500) return error;
     throw error;
   };
-  for (let usage = first; ; usage = await measure().catch(tolerate)) {
+  for (let usage: ClusterUsage | DaemonError = first; ; usage = await measure().catch(tolerate)) {
     if (usage instanceof DaemonError) {
       const line = printable(usage.message);
       if (screen === undefined) context.err(`${line}\n`);
@@ -65,7 +66,7 @@ async function watch(
   }
 }
 
-function print(context: CommandContext, usage: Json, order: UsageOrder): void {
+function print(context: CommandContext, usage: ClusterUsage, order: UsageOrder): void {
   context.out(renderUsage(usage, order));
   for (const warning of usageWarnings(usage)) context.err(`${warning}\n`);
 }

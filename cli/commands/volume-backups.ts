@@ -1,10 +1,5 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
-import type {
-  BackupStatus,
-  RestoreRequest,
-  RestoreResponse,
-  VolumeSnapshot,
-} from '../../proto/http/volume-backups.ts';
+import type { BackupStatus, RestoreResponse } from '../../proto/http/volume-backups.ts';
 import { printable } from '../render/text.ts';
 import { renderSnapshots, shortSnapshot, timeWithAge } from '../render/volume-backups.ts';
 import { confirm } from './confirm.ts';
@@ -12,7 +7,7 @@ import { CliError, type CommandContext, type OutputFlags } from './context.ts';
 import { follow, type Observation } from './follow.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { printJson } from './resources.ts';
-import { volumesPath } from './volumes.ts';
+import { callRoute, routeRequest } from './shoal-api.ts';
 
 export interface RestoreFlags {
   /** The node that replaces a lost home. */
@@ -32,14 +27,11 @@ export async function runVolumeBackup(
   { name, flags }: { readonly name: string; readonly flags: { readonly detach?: boolean } },
   signal: AbortSignal,
 ): Promise<void> {
-  const call = async (method: 'GET' | 'POST'): Promise<BackupStatus> => {
-    const request = { method, path: `${volumesPath}/backup`, query: { name } };
-    return (await context.api.call(request, signal)) as BackupStatus;
-  };
-  const { Requested } = await call('POST');
+  const query = { name };
+  const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (flags.detach === true) return;
   const observe = async (): Promise<Observation<BackupStatus>> => {
-    const status = await call('GET');
+    const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
     const lines = new Map([[name, `${name}: backing up`]]);
     return { lines, result: status.Served >= Requested ? status : undefined };
   };
@@ -57,8 +49,8 @@ export async function runVolumeSnapshots(
   { name, flags }: { readonly name: string; readonly flags: OutputFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const request = { method: 'GET', path: `${volumesPath}/snapshots`, query: { name } } as const;
-  const snapshots = (await context.api.call(request, signal)) as readonly VolumeSnapshot[];
+  const query = { name };
+  const snapshots = await callRoute(context, 'GET /shoal/volumes/snapshots', { query }, signal);
   if (flags.json === true) printJson(context, snapshots);
   else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
 }
@@ -70,9 +62,8 @@ export async function runVolumeRestore(
   signal: AbortSignal,
 ): Promise<void> {
   const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
-    const body: RestoreRequest = { Name: name, To: flags.to ?? '', Snapshot, DryRun };
-    const request = { method: 'POST', path: `${volumesPath}/restore`, body } as const;
-    return (await context.api.call(request, signal)) as RestoreResponse;
+    const body = { Name: name, To: flags.to ?? '', Snapshot, DryRun };
+    return await callRoute(context, 'POST /shoal/volumes/restore', { body }, signal);
   };
   const { Snapshot, Consequences, Node } = await call(snapshot, true);
   const id = shortSnapshot(Snapshot.ID);
@@ -96,8 +87,7 @@ export async function runVolumeDump(
 ): Promise<void> {
   if (context.sinks.out.isTerminal)
     throw new CliError('a snapshot is not written to a terminal: redirect the output');
-  const query = { name, snapshot };
-  const request = { method: 'POST', path: `${volumesPath}/dump`, query } as const;
+  const request = routeRequest('POST /shoal/volumes/dump', { query: { name, snapshot } });
   for await (const bytes of await context.api.stream(request, signal))
     await context.sinks.out.write(bytes);
 }

@@ -3,8 +3,8 @@ import { printable } from '../render/text.ts';
 import { homeConsequences } from '../render/volume-changes.ts';
 import { confirm } from './confirm.ts';
 import { usageError, type CommandContext } from './context.ts';
+import { callRoute } from './shoal-api.ts';
 import { runVolumeRestore } from './volume-backups.ts';
-import { postVolumes } from './volumes.ts';
 
 export interface RecoverFlags {
   readonly to: string;
@@ -48,9 +48,17 @@ async function changeHome(
   { name, node, from, yes }: HomeRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const verb = from === undefined ? 'adopt' : 'recover';
-  const send = (fields: object): Promise<HomeChange> =>
-    postVolumes(context, { verb, body: { Name: name, Node: node, From: from, ...fields } }, signal);
+  const send = (fields: { DryRun: true } | { Token: string }): Promise<HomeChange> => {
+    const body = { Name: name, Node: node, ...fields };
+    return from === undefined
+      ? callRoute(context, 'POST /shoal/volumes/adopt', { body }, signal)
+      : callRoute(
+          context,
+          'POST /shoal/volumes/recover',
+          { body: { ...body, From: from } },
+          signal,
+        );
+  };
   const plan = await send({ DryRun: true });
   const consequences = homeConsequences(plan, { from, nowMs: context.clock.wallMs() });
   const question = `Make ${plan.Node} the home of ${name}?`;

@@ -5,7 +5,7 @@ import { printable } from '../render/text.ts';
 import { confirm } from './confirm.ts';
 import { CliError, type CommandContext, exitCodes } from './context.ts';
 import { followVolumeOperation } from './follow-volume.ts';
-import { volumesPath } from './volumes.ts';
+import { callRoute } from './shoal-api.ts';
 
 export interface VolumeMoveFlags {
   readonly overwrite?: boolean;
@@ -26,10 +26,8 @@ export async function runVolumeMove(
   { name, node, flags }: VolumeMoveArguments,
   signal: AbortSignal,
 ): Promise<void> {
-  const post = async (body: VolumeMoveRequest): Promise<VolumeMove> => {
-    const request = { method: 'POST', path: `${volumesPath}/move`, body } as const;
-    return (await context.api.call(request, signal)) as VolumeMove;
-  };
+  const post = (body: VolumeMoveRequest): Promise<VolumeMove> =>
+    callRoute(context, 'POST /shoal/volumes/move', { body }, signal);
   const say = (line: string): void => {
     context.out(`${printable(line)}\n`);
   };

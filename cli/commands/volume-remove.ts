@@ -1,10 +1,10 @@
-import type { CopyRemoval, VolumeRemoval } from '../../proto/http/volumes.ts';
+import type { CopyRemoval, PruneRequest } from '../../proto/http/volumes.ts';
 import { counted } from '../render/moves.ts';
 import { printable } from '../render/text.ts';
 import { copyLine, keptLines, removalConsequences } from '../render/volume-changes.ts';
 import { confirm } from './confirm.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
-import { postVolumes } from './volumes.ts';
+import { callRoute } from './shoal-api.ts';
 
 /** `volume rm` */
 export async function runVolumeRm(
@@ -16,16 +16,16 @@ export async function runVolumeRm(
   signal: AbortSignal,
 ): Promise<void> {
   if (node === '') throw usageError("--node is empty: give a node's host name or id");
-  const remove = (fields: object): Promise<VolumeRemoval> =>
-    postVolumes(context, { verb: 'remove', body: { Name: name, Node: node, ...fields } }, signal);
-  const plan = await remove({ DryRun: true });
+  const [route, target] = ['POST /shoal/volumes/remove', { Name: name, Node: node }] as const;
+  const plan = await callRoute(context, route, { body: { ...target, DryRun: true } }, signal);
   const consequences = removalConsequences(plan, {
     isWhole: node === undefined,
     nowMs: context.clock.wallMs(),
   });
   const question = node === undefined ? `Remove ${name}?` : `Remove ${name} on ${node}?`;
   await confirm(context, { consequences, question, yes }, signal);
-  const { Failed } = await remove({ Token: plan.Token });
+  const body = { ...target, Token: plan.Token };
+  const { Failed } = await callRoute(context, route, { body }, signal);
   context.out(`${printable(name)}\n`);
   checkNoneFailed(context, Failed);
 }
@@ -36,8 +36,8 @@ export async function runVolumePrune(
   { yes }: { readonly yes?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const prune = (body: object): Promise<CopyRemoval> =>
-    postVolumes(context, { verb: 'prune', body }, signal);
+  const prune = (body: PruneRequest): Promise<CopyRemoval> =>
+    callRoute(context, 'POST /shoal/volumes/prune', { body }, signal);
   const plan = await prune({ DryRun: true });
   const nowMs = context.clock.wallMs();
   const kept = keptLines(plan.Kept, nowMs);

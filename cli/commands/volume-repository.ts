@@ -1,17 +1,10 @@
 import { limits } from '../../common/pure/limits.ts';
-import type {
-  BackupRepositoryInfo,
-  SetRepositoryRequest,
-  SetRepositoryResponse,
-} from '../../proto/http/volume-backups.ts';
 import { printable } from '../render/text.ts';
 import { renderRepository } from '../render/volume-backups.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { decodeLines, readEnvFiles } from './spec/env-file.ts';
-import { volumesPath } from './volumes.ts';
-
-const path = `${volumesPath}/repository`;
 
 export interface RepositoryFlags {
   readonly passwordFile?: string;
@@ -30,7 +23,7 @@ export async function runRepositorySet(
   const { passwordFile, clusterSchedule } = flags;
   if (flags.replacePassword === true && passwordFile === undefined)
     throw usageError('--replace-password needs --password-file');
-  const body: SetRepositoryRequest = {
+  const body = {
     Location: location,
     Password:
       passwordFile === undefined ? undefined : await readPassword(context, passwordFile, signal),
@@ -38,8 +31,8 @@ export async function runRepositorySet(
     Environment: await readEnvironment(context, flags, signal),
     ClusterSchedule: clusterSchedule?.trim() === 'none' ? '' : clusterSchedule,
   };
-  const response = await context.api.call({ method: 'POST', path, body }, signal);
-  const { Location, GeneratedPassword, Warnings } = response as SetRepositoryResponse;
+  const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
+  const { Location, GeneratedPassword, Warnings } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
   context.out(`Backups go to ${printable(Location)}.\n`);
   if (GeneratedPassword === undefined) return;
@@ -54,7 +47,7 @@ export async function runRepositoryShow(
   flags: { readonly json?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const info = (await context.api.call({ method: 'GET', path }, signal)) as BackupRepositoryInfo;
+  const info = await callRoute(context, 'GET /shoal/volumes/repository', {}, signal);
   if (flags.json === true) printJson(context, info);
   else context.out(renderRepository(info, context.clock.wallMs()));
 }

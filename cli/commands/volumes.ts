@@ -4,38 +4,17 @@ import { printable } from '../render/text.ts';
 import { renderVolume, renderVolumes } from '../render/volumes.ts';
 import type { CommandContext, OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 
 export const volumesPath = '/shoal/volumes';
 
 /** Without `measure` the response comes sooner, and has no sizes. */
-async function listVolumes(
+export function getVolume(
   context: CommandContext,
-  { measure }: { readonly measure: boolean },
-  signal: AbortSignal,
-): Promise<readonly ClusterVolume[]> {
-  const request = { method: 'GET', path: volumesPath, query: { size: String(measure) } } as const;
-  return (await context.api.call(request, signal)) as readonly ClusterVolume[];
-}
-
-/** Like `listVolumes`, for one volume. */
-export async function getVolume(
-  context: CommandContext,
-  { name, measure }: { readonly name: string; readonly measure: boolean },
+  { name, measure: size }: { readonly name: string; readonly measure: boolean },
   signal: AbortSignal,
 ): Promise<ClusterVolume> {
-  const query = { name, size: String(measure) };
-  const request = { method: 'GET', path: `${volumesPath}/inspect`, query } as const;
-  return (await context.api.call(request, signal)) as ClusterVolume;
-}
-
-/** Sends `POST /shoal/volumes/VERB`. */
-export async function postVolumes<Result>(
-  context: CommandContext,
-  { verb, body }: { readonly verb: string; readonly body: object },
-  signal: AbortSignal,
-): Promise<Result> {
-  const request = { method: 'POST', path: `${volumesPath}/${verb}`, body } as const;
-  return (await context.api.call(request, signal)) as Result;
+  return callRoute(context, 'GET /shoal/volumes/inspect', { query: { name, size } }, signal);
 }
 
 /** `volume ls` */
@@ -44,7 +23,8 @@ export async function runVolumeLs(
   flags: OutputFlags & { readonly quiet?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const volumes = await listVolumes(context, { measure: flags.quiet !== true }, signal);
+  const query = { size: flags.quiet !== true };
+  const volumes = await callRoute(context, 'GET /shoal/volumes', { query }, signal);
   if (flags.json === true) printJson(context, volumes);
   else if (flags.quiet === true)
     context.out(volumes.map(({ Name }) => `${printable(Name)}\n`).join(''));

@@ -1,10 +1,11 @@
-import { countSlots, type JobView, tasksOfRun } from './jobs.ts';
+import type { Job } from '../../proto/http/jobs.ts';
+import { countSlots, tasksOfRun } from './jobs.ts';
 import { reportedSlotsMax, type Verdict } from './progress.ts';
 import { shortId } from './text.ts';
 import type { TaskView } from './views.ts';
 
 export interface RunObservation {
-  readonly job: JobView;
+  readonly job: Job;
   readonly iteration: number;
   /** The tasks of all runs. */
   readonly tasks: readonly TaskView[];
@@ -27,12 +28,12 @@ export function runProgress(seen: RunObservation): {
     `job progress: ${String(countSlots(job, complete))} out of ${String(total)} complete`,
   ];
   // A run that is no longer listed was pushed out by newer ones.
-  const state = job.runs.find((run) => run.iteration === iteration)?.state ?? 'replaced';
+  const state = job.Runs.find((run) => run.Iteration === iteration)?.State ?? 'replaced';
   if (state === 'active') return { lines, verdict: { kind: 'waiting' } };
   if (state === 'complete')
     return { lines: [...lines, 'job complete'], verdict: { kind: 'converged' } };
   const cause = errors[0] === undefined ? '' : `: ${errors[0].error}`;
   const outcome = state === 'failed' ? `failed${cause}` : 'was replaced by a newer run';
-  const message = `run ${String(iteration)} of job ${job.name} ${outcome}`;
+  const message = `run ${String(iteration)} of job ${job.Name} ${outcome}`;
   return { lines, verdict: { kind: 'failed', message } };
 }

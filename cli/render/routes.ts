@@ -1,74 +1,78 @@
 import { latencyText } from '../../common/pure/latency-text.ts';
+import type {
+  RouteCertificate,
+  RouteConfig,
+  RouteDetails,
+  RouteSummary,
+} from '../../proto/http/routes.ts';
 import { renderList } from './format.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
 import { compareNatural, printable } from './text.ts';
 
 /** The table of `route ls`. */
-export function renderRouteList(routes: readonly Json[], format: string | undefined): string {
+export function renderRouteList(
+  routes: readonly RouteSummary[],
+  format: string | undefined,
+): string {
   const fields = ['Service', 'Hosts', 'Path', 'Port', 'TLS', 'Tasks', 'Problems'];
   const rows = routes
-    .toSorted((left, right) => compareNatural(textAt(left, 'Service'), textAt(right, 'Service')))
+    .toSorted((left, right) => compareNatural(left.Service, right.Service))
     .map((route) => [
-      textAt(route, 'Service'),
-      textsAt(route, 'Hosts').join(','),
-      textAt(route, 'Path'),
-      countAt(route, 'Port'),
-      textAt(route, 'TLS'),
-      countAt(route, 'Tasks'),
-      textsAt(route, 'Problems').join('; '),
+      route.Service,
+      route.Hosts.join(','),
+      route.Path,
+      String(route.Port),
+      route.TLS,
+      String(route.Tasks),
+      route.Problems.join('; '),
     ]);
   return renderList(fields, rows, format);
 }
 
 /** The text of `route inspect --pretty`. */
-export function renderRoute(route: Json): string {
-  const traffic = at(route, 'Traffic');
-  const errors = `${countAt(traffic, 'ClientErrors')} 4xx, ${countAt(traffic, 'ServerErrors')} 5xx`;
-  const latency = latencyText({
-    Requests: numberAt(traffic, 'Requests') ?? 0,
-    LatencySumMs: numberAt(traffic, 'LatencySumMs') ?? 0,
-    LatencyBuckets: listAt(traffic, 'LatencyBuckets').map((bucket) => ({
-      UpperMs: numberAt(bucket, 'UpperMs') ?? 0,
-      Count: numberAt(bucket, 'Count') ?? 0,
-    })),
-  });
+export function renderRoute(route: RouteDetails): string {
+  const traffic = route.Traffic;
+  const errors = `${traffic.ClientErrors} 4xx, ${traffic.ServerErrors} 5xx`;
   return renderFacts([
-    ['Service', textAt(route, 'Service')],
-    ...textsAt(route, 'URLs').map((url) => ['URL', url] as const),
-    ['Strip path', isTrueAt(route, 'StripPath') ? 'yes' : 'no'],
-    ['Task port', `${countAt(route, 'Port')} (${textAt(route, 'Protocol')})`],
-    ['Sticky', textAt(route, 'Sticky')],
-    ['TLS', textAt(route, 'TLS')],
-    ...listAt(route, 'Certificates').map((one) => ['Certificate', certificateText(one)] as const),
-    ['Healthy tasks', countAt(route, 'Tasks')],
-    ['Requests', `${countAt(traffic, 'Requests')} (${errors})`],
-    ['Latency', latency],
-    ...textsAt(route, 'Problems').map((problem) => ['Problem', problem] as const),
+    ['Service', route.Service],
+    ...route.URLs.map((url) => ['URL', url] as const),
+    ['Strip path', route.StripPath ? 'yes' : 'no'],
+    ['Task port', `${route.Port} (${route.Protocol})`],
+    ['Sticky', route.Sticky],
+    ['TLS', route.TLS],
+    ...route.Certificates.map((one) => ['Certificate', certificateText(one)] as const),
+    ['Healthy tasks', String(route.Tasks)],
+    ['Requests', `${traffic.Requests} (${errors})`],
+    ['Latency', latencyText(traffic)],
+    ...route.Problems.map((problem) => ['Problem', problem] as const),
   ]);
 }
 
-function certificateText(certificate: Json): string {
-  const part = (words: string, name: string): string[] =>
-    textAt(certificate, name) === '' ? [] : [`${words} ${textAt(certificate, name)}`];
-  const hasFailed = textAt(certificate, 'FailedAt') !== '';
+function certificateText({
+  Host,
+  State,
+  ExpiresAt,
+  FailedAt,
+  NextAttemptAt,
+}: RouteCertificate): string {
+  const part = (words: string, time = ''): string[] => (time === '' ? [] : [`${words} ${time}`]);
   return [
-    `${textAt(certificate, 'Host')}: ${textAt(certificate, 'State')}`,
-    ...part('expires', 'ExpiresAt'),
-    ...part('last failure', 'FailedAt'),
-    ...part(hasFailed ? 'next attempt' : 'renewal', 'NextAttemptAt'),
+    `${Host}: ${State}`,
+    ...part('expires', ExpiresAt),
+    ...part('last failure', FailedAt),
+    ...part(FailedAt ? 'next attempt' : 'renewal', NextAttemptAt),
   ].join(', ');
 }
 
 /** The text of `route config`. */
-export function renderRouteSettings(settings: Json): string {
+export function renderRouteSettings(settings: RouteConfig): string {
   return renderFacts([
-    ['HTTP port', countAt(settings, 'HTTPPort')],
-    ['HTTPS port', countAt(settings, 'HTTPSPort')],
-    ['Trusted proxies', textsAt(settings, 'TrustedProxies').join(', ') || 'none'],
-    ['Access log', isTrueAt(settings, 'AccessLog') ? 'on' : 'off'],
-    ['ACME directory', textAt(settings, 'ACMEDirectoryInUse') || 'none'],
-    ['ACME contact', textAt(settings, 'ACMEContact') || 'none'],
-    ['ACME trusted CA', textAt(settings, 'ACMETrustedCA') === '' ? 'public roots' : 'custom'],
+    ['HTTP port', String(settings.HTTPPort)],
+    ['HTTPS port', String(settings.HTTPSPort)],
+    ['Trusted proxies', settings.TrustedProxies.join(', ') || 'none'],
+    ['Access log', settings.AccessLog ? 'on' : 'off'],
+    ['ACME directory', settings.ACMEDirectoryInUse || 'none'],
+    ['ACME contact', settings.ACMEContact || 'none'],
+    ['ACME trusted CA', settings.ACMETrustedCA === '' ? 'public roots' : 'custom'],
   ]);
 }
 
@@ -79,12 +83,4 @@ function renderFacts(facts: readonly (readonly [name: string, value: string])[])
     .filter(([, value]) => value !== '')
     .map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}\n`)
     .join('');
-}
-
-function textsAt(value: Json, name: string): string[] {
-  return listAt(value, name).map((item) => textAt(item));
-}
-
-function countAt(value: Json, name: string): string {
-  return String(numberAt(value, name) ?? 0);
 }

@@ -1,36 +1,32 @@
-import { type Json, listAt, numberAt, textAt } from './json-fields.ts';
+import type { ClusterUsage, NodeUsage, ServiceUsage } from '../../proto/http/usage.ts';
 import { clip } from './progress-screen.ts';
 import { humanBytes } from './quantities.ts';
 import { renderTable } from './table.ts';
 import { compareNatural, printable } from './text.ts';
 
 export type UsageOrder = 'cpu' | 'memory' | 'name';
+type Row = ServiceUsage | NodeUsage;
 
 /** The most warnings that a terminal shows above the tables. */
 const warningLinesMax = 4;
 
 /** The two tables of `top`. */
-export function renderUsage(usage: Json, order: UsageOrder): string {
+export function renderUsage(usage: ClusterUsage, order: UsageOrder): string {
   return `${serviceTable(usage, order)}\n${nodeTable(usage, order)}`;
 }
 
 /** A line for each node whose tasks the figures leave out. */
-export function usageWarnings(usage: Json): readonly string[] {
-  const missing = listAt(usage, 'Missing').map(
-    (node) => `node ${nameOf(node)} is missing: ${textAt(node, 'Reason')}`,
+export function usageWarnings(usage: ClusterUsage): readonly string[] {
+  const missing = usage.Missing.map((node) => `node ${node.Hostname} is missing: ${node.Reason}`);
+  const partial = usage.Nodes.filter((node) => node.Unmeasured > 0).map(
+    (node) => `node ${node.Hostname} has not measured ${node.Unmeasured} of ${node.Tasks} tasks`,
   );
-  const partial = listAt(usage, 'Nodes')
-    .filter((node) => figure(node, 'Unmeasured') > 0)
-    .map((node) => {
-      const share = `${String(figure(node, 'Unmeasured'))} of ${String(figure(node, 'Tasks'))}`;
-      return `node ${nameOf(node)} has not measured ${share} tasks`;
-    });
   return [...missing, ...partial].map((text) => `WARNING: ${printable(text)}`);
 }
 
 /** The warnings and both tables, cut to fit a terminal. Each table gets at least half of the room if it needs it. */
 export function usageScreen(
-  usage: Json,
+  usage: ClusterUsage,
   order: UsageOrder,
   { columns, rows }: { readonly columns: number; readonly rows: number },
 ): readonly string[] {
@@ -50,20 +46,20 @@ function firstLines(lines: readonly string[], count: number): readonly string[] 
   return [...shown, `... and ${String(lines.length - shown.length)} more`];
 }
 
-function serviceTable(usage: Json, order: UsageOrder): string {
-  const rows = sorted(listAt(usage, 'Services'), order).map((service) => [
+function serviceTable(usage: ClusterUsage, order: UsageOrder): string {
+  const rows = sorted(usage.Services, order).map((service) => [
     ...firstCells(service),
-    humanBytes(figure(service, 'MemoryBytes')),
+    humanBytes(service.MemoryBytes),
   ]);
   return renderTable(['SERVICE', 'TASKS', 'CPU %', 'MEMORY'], rows);
 }
 
-function nodeTable(usage: Json, order: UsageOrder): string {
-  const rows = sorted(listAt(usage, 'Nodes'), order).map((node) => {
-    const [used, total] = [figure(node, 'MemoryBytes'), figure(node, 'Capacity', 'MemoryBytes')];
+function nodeTable(usage: ClusterUsage, order: UsageOrder): string {
+  const rows = sorted(usage.Nodes, order).map((node) => {
+    const [used, total] = [node.MemoryBytes, node.Capacity.MemoryBytes];
     return [
       ...firstCells(node),
-      String(figure(node, 'Capacity', 'CPUs')),
+      String(node.Capacity.CPUs),
       `${humanBytes(used)} / ${humanBytes(total)}`,
       percent(total === 0 ? 0 : (used / total) * 100),
     ];
@@ -71,24 +67,20 @@ function nodeTable(usage: Json, order: UsageOrder): string {
   return renderTable(['NODE', 'TASKS', 'CPU %', 'CPUS', 'MEMORY / TOTAL', 'MEM %'], rows);
 }
 
-function firstCells(row: Json): readonly string[] {
-  return [nameOf(row), String(figure(row, 'Tasks')), percent(figure(row, 'CPUPercent'))];
+function firstCells(row: Row): readonly string[] {
+  return [nameOf(row), String(row.Tasks), percent(row.CPUPercent)];
 }
 
-function sorted(rows: readonly Json[], order: UsageOrder): readonly Json[] {
-  const weight = (row: Json): number =>
-    order === 'name' ? 0 : figure(row, order === 'cpu' ? 'CPUPercent' : 'MemoryBytes');
+function sorted<Each extends Row>(rows: readonly Each[], order: UsageOrder): readonly Each[] {
+  const weight = (row: Row): number =>
+    order === 'name' ? 0 : row[order === 'cpu' ? 'CPUPercent' : 'MemoryBytes'];
   return rows.toSorted(
     (left, right) => weight(right) - weight(left) || compareNatural(nameOf(left), nameOf(right)),
   );
 }
 
-function nameOf(row: Json): string {
-  return textAt(row, 'Name') || textAt(row, 'Hostname');
-}
-
-function figure(row: Json, ...path: readonly string[]): number {
-  return numberAt(row, ...path) ?? 0;
+function nameOf(row: Row): string {
+  return 'Name' in row ? row.Name : row.Hostname;
 }
 
 function percent(value: number): string {

@@ -2,6 +2,7 @@ import { type Context, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 
 import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ResponseOf } from '../../proto/http/shoal-routes.ts';
 import { Client } from './client.ts';
 import { EventFeed } from './event-feed.ts';
 
@@ -30,9 +31,8 @@ export function useSession(): Session {
 export async function logIn(token: string, onRejected: () => void): Promise<Session> {
   if (!/^[!-~]+$/.test(token))
     throw new Error('this is not a token: a token is one word of ASCII characters');
-  const { Name, Role } = await new Client(token, forgetToken).get<{ Name: string; Role: ApiRole }>(
-    '/shoal/whoami',
-  );
+  const trial = new Client(token, forgetToken);
+  const { Name, Role } = await trial.get<ResponseOf<'GET /shoal/whoami'>>('/shoal/whoami');
   sessionStorage.setItem(tokenKey, token);
   const client = new Client(token, onRejected);
   return {

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import type { InputOf, ResponseOf, RouteKey } from '../../proto/http/shoal-routes.ts';
 import { ApiError, messageOf } from './client.ts';
 import type { ClusterEvent } from './docker-objects.ts';
 import { Refresher } from './refresher.ts';
@@ -47,6 +48,18 @@ export function useLive<Body>(path: string, subject?: string, pollMs?: number): 
     };
   }, [client, feed, path, subject, pollMs]);
   return state.path === path ? state : {};
+}
+
+/** `useLive` for a `/shoal` route. */
+export function useRoute<Key extends RouteKey & `GET ${string}`>(
+  key: Key,
+  input: InputOf<Key>,
+  subject?: string,
+  pollMs?: number,
+): Live<ResponseOf<Key>> {
+  const { id = '', query } = input as { id?: string; query?: Record<string, string> };
+  const path = key.slice('GET '.length).replace(':id', encodeURIComponent(id));
+  return useLive(query ? `${path}?${new URLSearchParams(query)}` : path, subject, pollMs);
 }
 
 /** A change of any node can change the state of a service's tasks. */

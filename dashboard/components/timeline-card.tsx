@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 
-import type { TimelineEntry, TimelineReport } from '../../proto/http/timeline.ts';
-import { useLive } from '../api/use-live.ts';
+import type { TimelineEntry } from '../../proto/http/timeline.ts';
+import { useRoute } from '../api/use-live.ts';
 import { capitalize } from '../model/format.ts';
 import { Card, Empty } from './card.tsx';
 import { matches } from './search-box.tsx';
@@ -23,10 +23,8 @@ export function TimelineCard({
   search = '',
   aside,
 }: TimelineProps): VNode {
-  const { data, error } = useLive<TimelineReport>(
-    `/shoal/timeline?limit=${limit}&service=${serviceId ?? ''}`,
-    serviceId,
-  );
+  const query = { limit, service: serviceId ?? '' };
+  const { data, error } = useRoute('GET /shoal/timeline', { query }, serviceId);
   const entries = (data?.Entries ?? []).filter(({ Message, Actor }) =>
     matches(search, Message, Actor),
   );

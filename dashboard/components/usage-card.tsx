@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import type { ClusterUsage } from '../../proto/http/usage.ts';
 import { filters } from '../api/client.ts';
-import { useLive } from '../api/use-live.ts';
+import { useRoute } from '../api/use-live.ts';
 import { bytes, count, number, sum } from '../model/format.ts';
 import { type UsagePoint, withPoint } from '../model/usage-history.ts';
 import { Card, Empty } from './card.tsx';
@@ -27,8 +27,8 @@ interface UsageCardProps {
 
 /** Charts the CPU and memory of a service's or a node's tasks since the page was opened. Give it the id as its `key`. */
 export function UsageCard({ of, id }: UsageCardProps): VNode {
-  const path = `/shoal/usage?${filters({ [of]: [id] })}`;
-  const { data: usage, error } = useLive<ClusterUsage>(path, id, pollMs);
+  const query = { filters: JSON.stringify({ [of]: [id] }) };
+  const { data: usage, error } = useRoute('GET /shoal/usage', { query }, id, pollMs);
   const [history, setHistory] = useState<readonly UsagePoint[]>([]);
   useEffect(() => {
     if (usage !== undefined) setHistory((old) => withPoint(old, pointOf(usage)));

@@ -1,12 +1,11 @@
 import type { VNode } from 'preact';
 
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
-import type { DrainedVolume } from '../../proto/http/volumes.ts';
 import { setAvailability } from '../api/actions.ts';
 import { filters } from '../api/client.ts';
 import type { Node, Task } from '../api/docker-objects.ts';
 import { useSession } from '../api/session.ts';
-import { useLive } from '../api/use-live.ts';
+import { useLive, useRoute } from '../api/use-live.ts';
 import { Action } from '../components/action.tsx';
 import { Card } from '../components/card.tsx';
 import { Facts, LabelsCard } from '../components/facts.tsx';
@@ -96,10 +95,7 @@ function Availability({ node }: { readonly node: NodeSummary }): VNode {
 
 /** What a drain would do with each volume of the node. */
 function DrainedVolumes({ nodeId }: { readonly nodeId: string }): VNode {
-  const { data, error } = useLive<readonly DrainedVolume[]>(
-    `/shoal/nodes/${nodeId}/volumes`,
-    nodeId,
-  );
+  const { data, error } = useRoute('GET /shoal/nodes/:id/volumes', { id: nodeId }, nodeId);
   if (data === undefined)
     return (
       <p class="muted">{error === undefined ? 'Loading…' : `Its volumes are unknown: ${error}`}</p>

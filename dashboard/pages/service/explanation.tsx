@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
-import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/explanation.ts';
-import { useLive } from '../../api/use-live.ts';
+import type { WaitingTasks } from '../../../proto/http/explanation.ts';
+import { useRoute } from '../../api/use-live.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';
 import { useFirst } from '../../components/use-first.tsx';
@@ -11,7 +11,7 @@ import { hrefOf } from '../../model/route.ts';
 /** Why tasks do not run, and what would make them. Tasks that only start or wait for their turn are left out. */
 export function ExplanationCard({ serviceId }: { readonly serviceId: string }): VNode | null {
   // Any service's tasks can free or take the room that this one needs, so every event counts.
-  const { data } = useLive<ServiceExplanation>(`/shoal/services/${serviceId}/explain`);
+  const { data } = useRoute('GET /shoal/services/:id/explain', { id: serviceId });
   const groups =
     data?.Waiting.filter(
       ({ Blocked, Cause }) => Blocked || !['starting', 'predecessor'].includes(Cause),

@@ -2,8 +2,8 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { latencyText } from '../../../common/pure/latency-text.ts';
-import type { RouteDetails, RouteTraffic } from '../../../proto/http/routes.ts';
-import { useLive } from '../../api/use-live.ts';
+import type { RouteTraffic } from '../../../proto/http/routes.ts';
+import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { count, number } from '../../model/format.ts';
@@ -13,12 +13,8 @@ const pollMs = 5000;
 const problemsShown = 4;
 
 /** The service's HTTP route, with its requests, errors and latency summed over the nodes. */
-export function RouteCard({ serviceId }: { readonly serviceId: string }): VNode {
-  const { data: route, error } = useLive<RouteDetails>(
-    `/shoal/routes/${serviceId}`,
-    serviceId,
-    pollMs,
-  );
+export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VNode {
+  const { data: route, error } = useRoute('GET /shoal/routes/:id', { id }, id, pollMs);
   const traffic = route?.Traffic;
   const rate = useRate(traffic);
   return (

@@ -1,7 +1,6 @@
 import type { VNode } from 'preact';
 
-import type { ClusterVolume } from '../../../proto/http/volumes.ts';
-import { useLive } from '../../api/use-live.ts';
+import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
@@ -12,11 +11,8 @@ const pollMs = 10_000;
 
 /** The service's local volumes with their homes. A service without any has no card. */
 export function VolumesCard({ serviceId }: { readonly serviceId: string }): VNode | null {
-  const { data: volumes = [] } = useLive<readonly ClusterVolume[]>(
-    `/shoal/volumes?size=false&service=${serviceId}`,
-    serviceId,
-    pollMs,
-  );
+  const query = { size: false, service: serviceId };
+  const { data: volumes = [] } = useRoute('GET /shoal/volumes', { query }, serviceId, pollMs);
   const [shown, more] = useFirst(volumes, 6);
   if (volumes.length === 0) return null;
   return (
