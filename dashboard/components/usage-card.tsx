@@ -2,7 +2,6 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import type { ClusterUsage } from '../../proto/http/usage.ts';
-import { filters } from '../api/client.ts';
 import { useRoute } from '../api/use-live.ts';
 import { bytes, count, number, sum } from '../model/format.ts';
 import { type UsagePoint, withPoint } from '../model/usage-history.ts';

@@ -9,10 +9,11 @@ import { buildProgram } from '../../../cli/program.ts';
 
 const time = '2026-01-01T07:00:00.123Z';
 const volume = { Name: 'pg', Policy: 'exclusive', Services: ['db'], Copies: [] };
+const image = { Tag: 'app:1', Platform: {}, Size: 1, PushedAt: time, Nodes: [], Services: [] };
 const answers = {
   '/shoal/images': [
-    { Tag: 'app:1', Current: true, ID: 'sha256:aa' },
-    { Tag: 'app:1', Current: false, ID: 'sha256:bb' },
+    { ...image, Current: true, ID: 'sha256:aa' },
+    { ...image, Current: false, ID: 'sha256:bb' },
   ],
   '/shoal/registries': [{ Registry: 'ghcr.io', Username: 'ann', UpdatedAt: time }],
   '/shoal/tokens': [{ ID: 't1', Name: 'ci', Role: 'admin', Kind: 'bearer', CreatedAt: time }],

@@ -3,9 +3,10 @@ import { expect, test } from 'vitest';
 import { DaemonError } from '../../../../cli/commands/context.ts';
 import { runTop } from '../../../../cli/commands/top.ts';
 
+const idle = { Tasks: 1, Unmeasured: 0, CPUPercent: 0, MemoryBytes: 0 };
 const usage = {
-  Services: Array.from({ length: 30 }, (_, index) => ({ Name: `s${index}`, CPUPercent: index })),
-  Nodes: [{ Hostname: 'n1', Tasks: 30 }],
+  Services: Array.from({ length: 30 }, (_, at) => ({ ...idle, Name: `s${at}`, CPUPercent: at })),
+  Nodes: [{ ...idle, Hostname: 'n1', Tasks: 30, Capacity: { CPUs: 1, MemoryBytes: 0 } }],
   Missing: [{ Hostname: 'n2', Reason: `\u001b[2J${'long '.repeat(30)}` }],
 };
 
