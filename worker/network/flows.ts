@@ -11,9 +11,18 @@ export interface Flow {
   readonly backendPort: string;
 }
 
+/** A masqueraded UDP flow that a container began. Whatever its peer sends to `nodePort` counts as a reply. */
+export interface OutboundFlow {
+  readonly source: string;
+  readonly sourcePort: string;
+  readonly nodePort: string;
+}
+
 /** Which flows to list or delete. Addresses and ports must be validated. */
 export interface FlowFilter extends Partial<Flow> {
   readonly protocol: 'tcp' | 'udp';
+  readonly source?: string;
+  readonly sourcePort?: string;
 }
 
 /**
@@ -30,8 +39,12 @@ const openStates: ReadonlySet<string> = new Set([
 const flowLine =
   /^\w+ +\d+ \d+ (?:([A-Z_2]+) )?src=\S+ dst=([\d.]+) sport=\d+ dport=(\d+) .*?src=([\d.]+) dst=\S+ sport=(\d+)/gm;
 
+const outboundLine = /^udp .*?src=([\d.]+) dst=\S+ sport=(\d+) .* dport=(\d+)/gm;
+
 const options = [
   ['state', '--state'],
+  ['source', '--orig-src'],
+  ['sourcePort', '--orig-port-src'],
   ['destination', '--orig-dst'],
   ['destinationPort', '--orig-port-dst'],
   ['backend', '--reply-src'],
@@ -57,16 +70,22 @@ export class Flows {
    * once.
    */
   async list(filter: FlowFilter, signal: AbortSignal): Promise<Flow[]> {
-    const args = ['-L', ...argumentsOf(filter)];
-    const result = await this.#commands.run({ program: 'conntrack', args }, signal);
-    if (result.exitCode !== 0) throw commandError('conntrack', result.stderr);
+    const listing = await this.#listing(argumentsOf(filter), signal);
     const flows = new Map<string, Flow>();
-    for (const [, ...fields] of result.stdout.matchAll(flowLine)) {
+    for (const [, ...fields] of listing.matchAll(flowLine)) {
       const [state = '', destination = '', destinationPort = '', backend = '', backendPort = ''] =
         fields;
       flows.set(fields.join(), { state, destination, destinationPort, backend, backendPort });
     }
     return [...flows.values()];
+  }
+
+  async listOutbound(signal: AbortSignal): Promise<OutboundFlow[]> {
+    const listing = await this.#listing(['-p', 'udp', '--src-nat'], signal);
+    return Array.from(
+      listing.matchAll(outboundLine),
+      ([, source = '', sourcePort = '', nodePort = '']) => ({ source, sourcePort, nodePort }),
+    );
   }
 
   /**
@@ -78,6 +97,13 @@ export class Flows {
       { program: 'conntrack', args: ['-D', ...argumentsOf(filter)] },
       signal,
     );
+  }
+
+  async #listing(filter: readonly string[], signal: AbortSignal): Promise<string> {
+    const args = ['-L', ...filter];
+    const result = await this.#commands.run({ program: 'conntrack', args }, signal);
+    if (result.exitCode !== 0) throw commandError('conntrack', result.stderr);
+    return result.stdout;
   }
 }
 

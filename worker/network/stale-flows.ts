@@ -18,6 +18,8 @@ export class StaleFlows {
   #frontends = new Set<string>();
   /** Addresses that local containers have released. */
   #released = new Set<string>();
+  /** Released addresses whose outbound UDP flows have yet to be deleted. */
+  #silenced = new Set<string>();
   #hostAddresses: ReadonlySet<string> = new Set();
 
   constructor(flows: Flows, value: EntryValue) {
@@ -26,7 +28,7 @@ export class StaleFlows {
   }
 
   get isDue(): boolean {
-    return this.#frontends.size + this.#released.size > 0;
+    return this.#frontends.size + this.#released.size + this.#silenced.size > 0;
   }
 
   note(changes: readonly Change[], plan: NodePlan): void {
@@ -45,14 +47,19 @@ export class StaleFlows {
   /** @throws ShoalError when `conntrack` fails. `isDue` is then true if another call may help. */
   async delete(signal: AbortSignal): Promise<void> {
     const [frontends, released] = [this.#frontends, this.#released];
+    const silenced = this.#silenced.union(released);
+    this.#silenced = new Set();
     this.#frontends = new Set();
     this.#released = new Set();
     try {
       await this.#deleteMisdirected(frontends, signal);
+      await this.#deleteReversed(frontends, silenced, signal);
     } catch (error) {
-      // Retry the frontends, because a UDP flow never expires while its client sends. Released
-      // addresses are not retried: a new task may have them by then.
-      if (!isShoalError(error, 'notFound')) this.#frontends = this.#frontends.union(frontends);
+      // Retry these, because a UDP flow never expires while its client sends. The connections of
+      // released addresses are not retried: a new task may have the address by then.
+      if (isShoalError(error, 'notFound')) throw error;
+      this.#frontends = this.#frontends.union(frontends);
+      this.#silenced = silenced;
       throw error;
     }
     // Delete the connections of released addresses. Otherwise the next task with the same address
@@ -75,6 +82,26 @@ export class StaleFlows {
     // An unanswered SYN would be repeated to the same backend, and so would a later one from the same source port.
     if (frontends.values().some((key) => !isUdp(key)))
       await this.#deleteWhere({ protocol: 'tcp', state: 'SYN_SENT' }, isMisdirected('tcp'), signal);
+  }
+
+  /**
+   * A datagram that a task sends from its published port is masqueraded to the same port of the
+   * node. The client's datagrams then count as replies, and reach that task without load balancing.
+   */
+  async #deleteReversed(
+    frontends: ReadonlySet<string>,
+    silenced: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (silenced.size === 0 && !frontends.values().some(isUdp)) return;
+    const stale = new Map<string, FlowFilter>();
+    for (const { source, sourcePort, nodePort } of await this.#flows.listOutbound(signal)) {
+      const [port, socket] = [portKey('udp', Number(nodePort)), `${source} . ${sourcePort}`];
+      if (silenced.has(source)) stale.set(source, { protocol: 'udp', source });
+      else if (frontends.has(port) && !this.#hasBackend('port_backends', port, socket))
+        stale.set(socket, { protocol: 'udp', source, sourcePort });
+    }
+    for (const filter of stale.values()) await this.#flows.delete(filter, signal);
   }
 
   async #deleteWhere(

@@ -407,6 +407,23 @@ describe('published ports', () => {
     },
   );
 
+  it('lose the UDP flows that an ended task began, although conntrack fails at first', async () => {
+    const { kernel, apply, clock } = await serving();
+    kernel.intercept = refuse('conntrack');
+    await apply({ put: [{ ...web, members: [remote] }] });
+    await clock.advance(1);
+    const flow = (source: string) =>
+      `udp      17 29 src=${source} dst=192.0.2.9 sport=8000 dport=9 src=192.0.2.9 dst=10.99.0.1 sport=9 dport=8000 mark=0`;
+    const deleted: string[] = [];
+    kernel.intercept = ({ program, args }) => {
+      if (program !== 'conntrack') return undefined;
+      if (args[0] === '-D') deleted.push(args.join(' '));
+      return args.includes('--src-nat') ? `${flow('10.49.0.11')}\n${flow('10.49.0.77')}` : '';
+    };
+    await clock.advance(3 * networkRulesCheckMs);
+    expect(deleted).toEqual(['-D -p udp --orig-src 10.49.0.11']);
+  });
+
   it('do not leave the connections of an ended task to the next one with its address', async () => {
     const { kernel, apply, clock } = await serving();
     const deleted: (readonly string[])[] = [];
