@@ -1,7 +1,8 @@
-// Part of `npm run generate`: writes one TypeScript project per code class from the layout table.
+// Part of `npm run generate`: writes one TypeScript project per code class from the layout table, and the API reference.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { globsOf } from './layout.ts';
+import { apiReference } from './openapi.ts';
 import { root } from './repository.ts';
 
 const lib = ['es2025', 'esnext.disposable'];
@@ -34,3 +35,5 @@ for (const { codeClass, options, ambient, references } of projects) {
   const text = `${header}\n${JSON.stringify(project, undefined, 2)}\n`;
   writeFileSync(join(root, `tsconfig.${codeClass}.json`), text);
 }
+
+for (const [path, text] of Object.entries(apiReference())) writeFileSync(join(root, path), text);
