@@ -1,4 +1,4 @@
-// The response of `GET /shoal/services/:id/explain`, which `shoal explain --json` prints. docs/guides/explain.md documents it: fields and values
+// The response of `GET /shoal/services/:id/explain`, which `shoal explain --json` prints. docs/reference/openapi.json describes it: fields and values
 // may be added, but none may change its meaning.
 
 export interface ServiceExplanation {

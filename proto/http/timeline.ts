@@ -1,4 +1,4 @@
-// The response of `GET /shoal/timeline?service=&since=&limit=`, which `shoal timeline --json` prints. docs/guides/explain.md documents it:
+// The response of `GET /shoal/timeline?service=&since=&limit=`, which `shoal timeline --json` prints. docs/reference/openapi.json describes it:
 // fields and values may be added, but none may change its meaning.
 
 export interface TimelineReport {
