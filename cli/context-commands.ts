@@ -1,5 +1,6 @@
 /** The verbs of `shoal context`, which edit the user's contexts file and call no daemon. */
 import { CliError, type CommandContext, usageError } from './commands/context.ts';
+import { readText } from './commands/read-text.ts';
 import {
   defaultContext,
   defaultHost,
@@ -41,12 +42,8 @@ export async function runContextCreate(
     if (path === undefined) return '';
     // The argument of --token-file may be the token itself, typed by mistake.
     const shown = marker === '' ? '--token-file' : printable(path);
-    const bytes = await context.readFile(path, fileBytesMax, signal).catch((error: unknown) => {
-      throw error instanceof CliError
-        ? usageError(`cannot read ${shown}: ${error.message}`)
-        : error;
-    });
-    const text = new TextDecoder().decode(bytes).trim();
+    const file = { path, name: shown, bytesMax: fileBytesMax };
+    const text = (await readText(context, file, signal)).trim();
     if (text !== '' && text.includes(marker)) return text;
     throw usageError(`${shown} holds no ${marker.toLowerCase() || 'token'}`);
   };

@@ -1,5 +1,7 @@
-import { CliError, usageError } from './commands/context.ts';
-import { writePrivateFile } from './private-file.ts';
+import { isShoalError } from '../common/pure/errors.ts';
+import { decodeSetting, decodeText } from '../common/pure/text.ts';
+import { CliError, decoded, usageError } from './commands/context.ts';
+import { replacePrivateFiles, writeFailure } from './private-file.ts';
 import { at, textAt } from './render/json-fields.ts';
 import { printable } from './render/text.ts';
 
@@ -35,11 +37,10 @@ export interface Contexts {
  * @throws CliError for an unknown context or a file that cannot be read
  */
 export function resolveEndpoint(target: Target): Endpoint {
-  const { SHOAL_HOST = '', SHOAL_CONTEXT = '' } = process.env;
-  const host = target.host ?? (target.context === undefined ? SHOAL_HOST : '');
+  const host = target.host ?? (target.context === undefined ? setting('SHOAL_HOST') : '');
   if (host !== '') return endpointAt(host);
   const { current, endpoints } = readContexts();
-  const name = target.context ?? (SHOAL_CONTEXT || current);
+  const name = target.context ?? (setting('SHOAL_CONTEXT') || current);
   const endpoint = name === defaultContext ? endpointAt(defaultHost) : endpoints.get(name);
   if (endpoint === undefined) throw unknownContext(name);
   return endpoint;
@@ -49,26 +50,40 @@ export function unknownContext(name: string): CliError {
   return usageError(`context "${printable(name)}" does not exist; see "shoal context ls"`);
 }
 
+function setting(name: string): string {
+  return decoded(() => decodeSetting(name, process.env[name] ?? ''));
+}
+
 function endpointAt(host: string): Endpoint {
-  const { SHOAL_TOKEN = '', SHOAL_CA_FILE = '' } = host.startsWith('unix:') ? {} : process.env;
+  const endpoint = { host, ca: '', token: '', cert: '', key: '' };
+  if (host.startsWith('unix:')) return endpoint;
+  const path = setting('SHOAL_CA_FILE');
+  const ca = path === '' ? '' : readTrimmed(path, `SHOAL_CA_FILE ${printable(path)}`);
+  return { ...endpoint, ca, token: setting('SHOAL_TOKEN') };
+}
+
+function readTrimmed(path: string, name: string): string {
   try {
-    const ca = SHOAL_CA_FILE === '' ? '' : fs.readFileSync(SHOAL_CA_FILE, 'utf8').trim();
-    return { host, ca, token: SHOAL_TOKEN.trim(), cert: '', key: '' };
+    return decodeText(fs.readFileSync(path)).trim();
   } catch (error) {
-    throw usageError(`cannot read SHOAL_CA_FILE ${SHOAL_CA_FILE}: ${textAt(error, 'code')}`);
+    const reason = isShoalError(error) ? error.message : textAt(error, 'code');
+    throw usageError(`cannot read ${name}: ${reason}`);
   }
 }
 
+/** A directory that an earlier version created under the undecoded name stays in use. */
 function contextsDirectory(): string {
   const { XDG_CONFIG_HOME = '' } = process.env;
-  return `${XDG_CONFIG_HOME || `${process.getBuiltinModule('node:os').homedir()}/.config`}/shoal`;
+  if (XDG_CONFIG_HOME !== '' && fs.existsSync(`${XDG_CONFIG_HOME}/shoal`))
+    return `${XDG_CONFIG_HOME}/shoal`;
+  return `${setting('XDG_CONFIG_HOME') || `${process.getBuiltinModule('node:os').homedir()}/.config`}/shoal`;
 }
 
 /** @throws CliError when the file exists and cannot be read */
 export function readContexts(): Contexts {
   const path = `${contextsDirectory()}/contexts.json`;
   try {
-    const text = fs.existsSync(path) ? fs.readFileSync(path, 'utf8').trim() : '';
+    const text = fs.existsSync(path) ? decodeText(fs.readFileSync(path)).trim() : '';
     const content: unknown = JSON.parse(text || '{}');
     const entries = Object.entries(at(content, 'contexts') ?? {}).map(
       ([name, entry]): [string, Endpoint] => {
@@ -80,7 +95,9 @@ export function readContexts(): Contexts {
     return { current: textAt(content, 'current') || defaultContext, endpoints: new Map(entries) };
   } catch (error) {
     // The parser's message would quote the file, which holds tokens.
-    const reason = textAt(error, 'code') || 'it is not valid JSON';
+    const reason = isShoalError(error)
+      ? error.message
+      : textAt(error, 'code') || 'it is not valid JSON';
     throw new CliError(`cannot read ${path}: ${reason}`, undefined, error);
   }
 }
@@ -97,10 +114,11 @@ export async function writePrivateFiles(
 ): Promise<void> {
   try {
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-    for (const [name, text] of Object.entries(files))
-      await writePrivateFile(`${directory}/${name}`, Buffer.from(text));
+    await replacePrivateFiles(
+      Object.entries(files).map(([name, text]) => [`${directory}/${name}`, Buffer.from(text)]),
+    );
   } catch (error) {
-    const reason = error instanceof CliError ? error.message : textAt(error, 'code');
+    const reason = writeFailure(error);
     throw new CliError(`cannot write to ${printable(directory)}: ${reason}`, undefined, error);
   }
 }

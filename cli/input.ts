@@ -1,4 +1,5 @@
-import { CliError } from './commands/context.ts';
+import { decodeText, decodeValue } from '../common/pure/text.ts';
+import { CliError, decoded } from './commands/context.ts';
 import { at } from './render/json-fields.ts';
 
 /**
@@ -12,6 +13,9 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EISDIR: 'it is a directory',
 };
+
+/** Bounds the memory for input without a line feed. The daemon refuses far shorter answers. */
+const lineBytesMax = 1_048_576;
 
 /** Implements `CommandContext.readFile`. */
 export async function readFile(
@@ -36,29 +40,44 @@ export async function readFile(
   return Buffer.concat(chunks);
 }
 
+/** Implements `CommandContext.variable`. */
+export function readVariable(
+  name: string,
+  options?: { readonly isRaw: boolean },
+): string | undefined {
+  const value = process.env[name];
+  return value === undefined || options?.isRaw === true
+    ? value
+    : decoded(() => decodeValue(name, value));
+}
+
 /** Implements `CommandContext.readLine`. */
 export async function readLine(signal: AbortSignal): Promise<string> {
-  for await (const chunk of open('-', signal)) return chunk.toString().split('\n', 1)[0] ?? '';
-  return '';
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of open('-', signal)) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (chunk.includes('\n') || bytes.length > lineBytesMax) break;
+  }
+  return decoded(() => decodeText(bytes), 'cannot read standard input: ').split('\n', 1)[0] ?? '';
 }
 
 /** Implements `CommandContext.readSecret`. */
 export async function readSecret(prompt: string, signal: AbortSignal): Promise<string> {
   const { stdin: input, stderr } = process;
-  const terminal = input.isTTY;
+  if (!input.isTTY) return await readLine(signal);
   // On a terminal readline enters raw mode, and without an output stream it echoes nothing.
   const lines = process
     .getBuiltinModule('node:readline')
-    .createInterface({ input, terminal, signal });
+    .createInterface({ input, terminal: true, signal });
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
-  if (terminal) stderr.write(prompt);
+  stderr.write(prompt);
   try {
-    for await (const line of lines) return line;
+    for await (const line of lines) return decoded(() => decodeValue('the input', line));
     signal.throwIfAborted();
     return '';
   } finally {
     lines.close();
-    if (terminal) stderr.write('\n');
+    stderr.write('\n');
   }
 }
 

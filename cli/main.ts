@@ -7,7 +7,7 @@ import {
   type ProgressScreen,
 } from './commands/context.ts';
 import type { Target } from './contexts.ts';
-import { readFile, readLine, readSecret } from './input.ts';
+import { readFile, readLine, readSecret, readVariable } from './input.ts';
 import { Output } from './output.ts';
 import { writePrivateFile } from './private-file.ts';
 import { buildProgram } from './program.ts';
@@ -15,15 +15,19 @@ import { TerminalScreen } from './terminal-screen.ts';
 import { userTerminal } from './user-terminal.ts';
 import type { CommandBody } from './verbs.ts';
 
-const stdout = new Output(() => process.stdout);
-const stderr = new Output(() => process.stderr);
+const stdout = new Output(1);
+const stderr = new Output(2);
 
 const print = (text: string): void => {
   stdout.print(text);
 };
 
 const complain = (text: string): void => {
-  stderr.print(text);
+  try {
+    stderr.print(text);
+  } catch {
+    // The command continues without its messages, and `stderr.failure` sets the exit code.
+  }
 };
 
 /**
@@ -51,7 +55,7 @@ function contextOver(api: ApiClient): CommandContext {
     sinks: { out: stdout, err: stderr },
     openScreen,
     terminal: userTerminal,
-    variable: (name) => process.env[name],
+    variable: readVariable,
     writePrivateFile,
     readFile,
     readLine,
@@ -124,5 +128,6 @@ const systemClock: CommandContext['clock'] = {
 
 // The CommonJS bundle cannot use top-level await.
 void main(process.argv.slice(2)).then((code) => {
-  process.exitCode = code;
+  const isOutputLost = (stdout.failure ?? stderr.failure) !== undefined;
+  process.exitCode = isOutputLost && code === exitCodes.ok ? exitCodes.failed : code;
 });

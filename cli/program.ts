@@ -2,9 +2,10 @@ import { Command, CommanderError, Option } from 'commander';
 
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
 import { addAccessVerbs } from './access-verbs.ts';
+import { decodeArguments } from './arguments.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
 import { describeCommand } from './describe-command.ts';
-import { exitCodes } from './commands/context.ts';
+import { decoded, exitCodes } from './commands/context.ts';
 import { defaultHost, type Target } from './contexts.ts';
 import { addDataVerbs } from './data-verbs.ts';
 import { addExecVerb } from './exec-verb.ts';
@@ -119,10 +120,11 @@ export function buildProgram(ports: ProgramPorts): Program {
   return {
     run: async (argv) => {
       if (argv[0] === completeVerb) return complete(describe(), argv.slice(1), ports);
+      const words = decoded(() => decodeArguments(program, argv, ports.err));
       // Commander's `help` command does not trigger the lazy subcommand hooks, so build the whole
       // tree first.
-      if (argv.includes('help')) lazy.fillAll();
-      return runProgram(program, argv, ports);
+      if (words.includes('help')) lazy.fillAll();
+      return runProgram(program, words, ports);
     },
     describe,
   };

@@ -1,12 +1,13 @@
 import type { Decrypter, Encrypter } from 'age-encryption';
 
-import { readUtf8 } from '../../common/pure/utf8.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
+import { readText } from './read-text.ts';
 
 const passphraseVariable = 'SHOAL_BACKUP_PASSPHRASE';
 const identityBytesMax = 65_536;
 const plainMagic = 'shoal-backup ';
 const magic = 'age-encryption.org/v1\n';
+const byteOrderMarks = ['\u00EF\u00BB\u00BF', '\u00FF\u00FE', '\u00FE\u00FF'];
 const passphraseMagic = `${magic}-> scrypt `;
 
 /** Encrypts to `recipients`, or else with the passphrase. @throws CliError with neither, or for a malformed recipient */
@@ -43,16 +44,18 @@ export async function decryptBackup(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   if (startsWith(file, plainMagic)) return file;
+  if (byteOrderMarks.some((mark) => startsWith(file, mark))) {
+    throw new CliError(
+      'the file starts with a byte order mark: it was saved as text, as ">" in PowerShell does, which destroys a backup; use "shoal backup FILE"',
+    );
+  }
   if (!startsWith(file, magic))
     throw new CliError('the file is not a backup of Shoal: it has no age header');
   const age = await import('age-encryption');
   const decrypter = new age.Decrypter();
   const hasPassphrase = startsWith(file, passphraseMagic);
   if (hasPassphrase) {
-    const passphrase = readPassphrase(context);
-    if (passphrase === '')
-      throw usageError(`the backup is encrypted with a passphrase: set ${passphraseVariable}`);
-    decrypter.addPassphrase(passphrase);
+    for (const passphrase of passphrasesToTry(context)) decrypter.addPassphrase(passphrase);
   } else {
     if (identityFiles.length === 0)
       throw usageError('the backup is encrypted to a recipient: give its key file as --identity');
@@ -75,8 +78,18 @@ export async function decryptBackup(
  * Reads the backup passphrase from the environment. Strips a trailing line ending left by an env
  * file, which a user could not type at the `age` prompt.
  */
-function readPassphrase(context: CommandContext): string {
-  return (context.variable(passphraseVariable) ?? '').replace(/[\r\n]+$/, '');
+function readPassphrase(context: CommandContext, isRaw = false): string {
+  return (context.variable(passphraseVariable, { isRaw }) ?? '').replace(/[\r\n]+$/, '');
+}
+
+/** Version 0.2.0 encrypted with the undecoded variable, including a byte order mark or invalid UTF-8. */
+function passphrasesToTry(context: CommandContext): readonly string[] {
+  const raw = readPassphrase(context, true);
+  if (raw === '')
+    throw usageError(`the backup is encrypted with a passphrase: set ${passphraseVariable}`);
+  if (!raw.includes('\uFFFD')) return [...new Set([readPassphrase(context), raw])];
+  context.err(`WARNING: ${passphraseVariable} is not UTF-8; new backups need one that is\n`);
+  return [raw];
 }
 
 /** The lines of an identity file without comments. Errors show neither a line nor the path, which may be a pasted key. */
@@ -85,14 +98,9 @@ async function readIdentities(
   path: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  try {
-    const bytes = await context.readFile(path, identityBytesMax, signal);
-    const lines = (readUtf8(bytes, 0, bytes.length) ?? '').split('\n').map((line) => line.trim());
-    return lines.filter((line) => line !== '' && !line.startsWith('#'));
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    throw usageError(`cannot read the --identity file: ${error.message}`);
-  }
+  const file = { path, name: 'the --identity file', bytesMax: identityBytesMax };
+  const lines = (await readText(context, file, signal)).split('\n').map((line) => line.trim());
+  return lines.filter((line) => line !== '' && !line.startsWith('#'));
 }
 
 function addIdentities(decrypter: Decrypter, identities: readonly string[]): void {

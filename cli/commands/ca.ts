@@ -2,7 +2,8 @@ import { renewExpiredLabel } from '../../common/pure/labels.ts';
 import { nextCount } from '../../common/pure/wide-integer.ts';
 import { at, isTrueAt, listAt, pairsAt, textAt, type Json } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
-import { CliError, type CommandContext, usageError } from './context.ts';
+import { type CommandContext, usageError } from './context.ts';
+import { readPem } from './read-text.ts';
 import { parseCertExpiry } from './spec/quantities.ts';
 
 export interface CaFlags {
@@ -59,16 +60,8 @@ async function readGivenRoot(
   if (rotate !== true) throw usageError('--ca-cert and --ca-key need --rotate');
   if (caCert === undefined || caKey === undefined)
     throw usageError('give both --ca-cert and --ca-key: external CAs are not supported');
-  // A user may have pasted the key itself in place of a path, so no path is printed.
-  const read = async (flag: string, path: string): Promise<string> => {
-    const refusal = (reason: string): CliError =>
-      usageError(`cannot read the file of ${flag}: ${reason}`);
-    const bytes = await context.readFile(path, pemBytesMax, signal).catch((error: unknown) => {
-      throw error instanceof CliError ? refusal(error.message) : error;
-    });
-    if (bytes.length === 0) throw refusal('it is empty');
-    return new TextDecoder().decode(bytes);
-  };
+  const read = (flag: string, path: string): Promise<string> =>
+    readPem(context, { flag, path, bytesMax: pemBytesMax }, signal);
   return {
     SigningCACert: await read('--ca-cert', caCert),
     SigningCAKey: await read('--ca-key', caKey),

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
 
 /** One request to the daemon's API. */
 export interface ApiRequest {
@@ -70,7 +71,7 @@ export interface ProgressScreen {
 /** An output stream for bytes, with backpressure. */
 export interface ByteSink {
   readonly isTerminal: boolean;
-  /** Writes bytes, and resolves once the stream can accept more. */
+  /** Writes bytes, and resolves once the stream can accept more. @throws CliError like `CommandContext.out` */
   write(bytes: Uint8Array): Promise<void>;
 }
 
@@ -78,7 +79,10 @@ export interface ByteSink {
 export interface CommandContext {
   readonly api: DaemonApi;
   readonly clock: Clock;
-  /** Writes results to standard output. The text must include its own line feeds. */
+  /**
+   * Writes results to standard output. The text must include its own line feeds.
+   * @throws CliError if the output is a file that does not take the text
+   */
   readonly out: (text: string) => void;
   /** Writes progress and errors to standard error. */
   readonly err: (text: string) => void;
@@ -90,15 +94,15 @@ export interface CommandContext {
   /** Opens a progress display. Returns `undefined` when standard error is not a terminal. */
   readonly openScreen: () => ProgressScreen | undefined;
   readonly terminal: UserTerminal;
-  /** Reads an environment variable of the CLI process, as for `--env NAME`. */
-  readonly variable: (name: string) => string | undefined;
+  /** Reads an environment variable of the CLI process, as for `--env NAME`: with `decodeValue`, unless `isRaw`. */
+  readonly variable: (name: string, options?: { readonly isRaw: boolean }) => string | undefined;
   /**
    * Replaces a file atomically and durably, with mode 0600. After a failure the old file is unchanged and no new one is left.
    * @throws CliError whose message is only the reason, without the path.
    */
   readonly writePrivateFile: (path: string, bytes: Uint8Array) => Promise<void>;
   /**
-   * Reads a whole file, or standard input if `path` is `-`.
+   * Reads a whole file, or standard input if `path` is `-`. Text is read with `readText`.
    * @throws CliError whose message is only the reason, without the path; also for more than `bytesMax` bytes.
    */
   readonly readFile: (path: string, bytesMax: number, signal: AbortSignal) => Promise<Uint8Array>;
@@ -159,4 +163,13 @@ export class DaemonError extends CliError {
  */
 export function usageError(message: string): CliError {
   return new CliError(message, exitCodes.usage);
+}
+
+/** Runs a decoder of `common/pure/text.ts`, and turns its refusal into a usage error. */
+export function decoded<Result>(decode: () => Result, prefix = ''): Result {
+  try {
+    return decode();
+  } catch (error) {
+    throw isShoalError(error, 'invalidArgument') ? usageError(prefix + error.message) : error;
+  }
 }

@@ -1,3 +1,4 @@
+import { bareValue } from '../../common/pure/text.ts';
 import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
@@ -27,7 +28,8 @@ export async function runNodeUpdate(
   const added = editPairs('label', {}, flags.labelAdd, undefined) ?? {};
   const edit: NodeEdit = (spec) => {
     const labels = at(spec, 'Labels') ?? {};
-    const missing = flags.labelRm?.find((key) => !Object.hasOwn({ ...labels, ...added }, key));
+    const keys = new Set(Object.keys({ ...labels, ...added }).map(bareValue));
+    const missing = flags.labelRm?.find((key) => !keys.has(key));
     if (missing !== undefined)
       throw new CliError(`node ${printable(node)} has no label "${printable(missing)}"`);
     return {

@@ -1,6 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
 import { renderList } from '../render/format.ts';
 import type { CommandContext, OutputFlags } from './context.ts';
+import { readText } from './read-text.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
@@ -15,10 +16,11 @@ export async function runRegistryLogin(
   { registry, flags }: { readonly registry: string; readonly flags: LoginFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  // A password may have several lines, such as a cloud's JSON key. `trim` also removes a byte order mark.
+  // A password may have several lines, such as a cloud's JSON key. UTF-16 takes twice the bytes.
+  const input = { path: '-', name: 'standard input', bytesMax: 2 * limits.registryLoginLength };
   const password =
     flags.passwordStdin === true
-      ? new TextDecoder().decode(await context.readFile('-', limits.registryLoginLength, signal))
+      ? await readText(context, input, signal)
       : await context.readSecret('Password: ', signal);
   const body = { Registry: registry, Username: flags.username, Password: password.trim() };
   const stored = await callRoute(context, 'POST /shoal/registries', { body }, signal);

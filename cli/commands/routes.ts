@@ -2,8 +2,9 @@
 import { limits } from '../../common/pure/limits.ts';
 import type { RouteDetails } from '../../proto/http/routes.ts';
 import { renderRoute, renderRouteList, renderRouteSettings } from '../render/routes.ts';
-import { CliError, type CommandContext, type OutputFlags, usageError } from './context.ts';
+import { type CommandContext, type OutputFlags, usageError } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
+import { readPem } from './read-text.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
@@ -84,15 +85,11 @@ async function readRoots(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (path === undefined || path === 'none') return noneAsEmpty(path);
-  const refusal = (reason: string): CliError =>
-    usageError(`cannot read the file of --acme-ca: ${reason}`);
-  const bytes = await context
-    .readFile(path, limits.certificatePemBytes, signal)
-    .catch((error: unknown) => {
-      throw error instanceof CliError ? refusal(error.message) : error;
-    });
-  if (bytes.length === 0) throw refusal('it is empty');
-  return new TextDecoder().decode(bytes);
+  return await readPem(
+    context,
+    { flag: '--acme-ca', path, bytesMax: limits.certificatePemBytes },
+    signal,
+  );
 }
 
 function portOf(flag: string, text: string | undefined): number | undefined {

@@ -185,7 +185,9 @@ class LogPrinter {
       Stream: frame.source,
       Message: this.#decoder.decode(line.message).replace(/\r?\n$/, ''),
     };
-    return this.#context.sinks.out.write(encodeUtf8(`${JSON.stringify(object)}\n`));
+    const { out } = this.#context.sinks;
+    const json = JSON.stringify(object);
+    return out.write(encodeUtf8(`${out.isTerminal ? printable(json) : json}\n`));
   }
 
   async #printText(line: LogLine, sink: ByteSink, signal: AbortSignal): Promise<void> {

@@ -37,19 +37,17 @@ export async function runTokenCreate(
   } as const;
   const created = await callRoute(context, 'POST /shoal/tokens', { body }, signal);
   const { Token = '', RootCA, Certificate = '', Key = '' } = created;
-  if (bundle === undefined) {
-    context.out(`${Token}\n`);
-    if (!quiet) context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
-    return;
-  }
   try {
-    await writeFiles(bundle, { 'ca.pem': RootCA, 'cert.pem': Certificate, 'key.pem': Key });
+    if (bundle === undefined) context.out(`${Token}\n`);
+    else await writeFiles(bundle, { 'ca.pem': RootCA, 'cert.pem': Certificate, 'key.pem': Key });
   } catch (error) {
-    // The key is lost, so the token would only block its name.
+    // The secret is lost, so the token would only block its name.
     await callRoute(context, 'DELETE /shoal/tokens/:id', { id: created.ID }, signal);
     throw error;
   }
-  if (!quiet) context.out(bundleHelp(printable(bundle)));
+  if (quiet) return;
+  if (bundle !== undefined) context.out(bundleHelp(printable(bundle)));
+  else context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
 }
 
 function bundleHelp(directory: string): string {

@@ -1,10 +1,11 @@
 import { limits } from '../../common/pure/limits.ts';
 import { printable } from '../render/text.ts';
 import { renderRepository } from '../render/volume-backups.ts';
-import { CliError, type CommandContext, usageError } from './context.ts';
+import { type CommandContext, usageError } from './context.ts';
+import { readText } from './read-text.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
-import { decodeLines, readEnvFiles } from './spec/env-file.ts';
+import { readEnvFiles } from './spec/env-file.ts';
 
 export interface RepositoryFlags {
   readonly passwordFile?: string;
@@ -34,11 +35,21 @@ export async function runRepositorySet(
   const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
   const { Location, GeneratedPassword, Warnings } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
-  context.out(`Backups go to ${printable(Location)}.\n`);
-  if (GeneratedPassword === undefined) return;
-  context.out(
-    `\nThis is the master password. It is not shown again. Keep it outside the cluster: without it, the backups are lost with the managers.\n\n    ${printable(GeneratedPassword)}\n\n`,
-  );
+  const done = `Backups go to ${printable(Location)}.\n`;
+  if (GeneratedPassword === undefined) {
+    context.out(done);
+    return;
+  }
+  try {
+    context.out(
+      `${done}\nThis is the master password. It is not shown again. Keep it outside the cluster: without it, the backups are lost with the managers.\n\n    ${printable(GeneratedPassword)}\n\n`,
+    );
+  } catch (error) {
+    context.err(
+      'The generated master password was not shown. Set your own with --password-file and --replace-password.\n',
+    );
+    throw error;
+  }
 }
 
 /** `volume repository show` */
@@ -58,18 +69,16 @@ async function readPassword(
   file: string,
   signal: AbortSignal,
 ): Promise<string> {
-  let bytes: Uint8Array;
-  try {
-    bytes = await context.readFile(file, limits.backupRepositoryBytes, signal);
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    // The path is not shown, because it may be the password itself.
-    throw usageError(`cannot read the --password-file: ${error.message}`);
-  }
-  const lines = decodeLines(bytes).map((line) => line?.trim());
+  // The path is not shown, because it may be the password itself.
+  const source = {
+    path: file,
+    name: 'the --password-file',
+    bytesMax: limits.backupRepositoryBytes,
+  };
+  const lines = (await readText(context, source, signal)).split('\n').map((line) => line.trim());
   const [password, ...others] = lines.filter((line) => line !== '');
   if (password !== undefined && others.length === 0) return password;
-  throw usageError('the --password-file must hold one line of UTF-8 text: the master password');
+  throw usageError('the --password-file must hold one line of text: the master password');
 }
 
 /** Undefined if no flag gives a variable. A bare name takes its value from the environment of the command. */

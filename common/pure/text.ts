@@ -38,6 +38,11 @@ export function decodeValue(name: string, value: string): string {
   // Node.js has already replaced the invalid bytes, so that different values would read the same.
   if (value.includes('\uFFFD'))
     throw refusal(`${name} is not UTF-8; convert the file or the terminal that it comes from`);
+  return bareValue(value);
+}
+
+/** `decodeValue` without its check, to compare a stored value with a typed one. */
+export function bareValue(value: string): string {
   let end = value.length;
   while (value[end - 1] === '\r') end -= 1;
   return value.slice(0, end).replace(/^\uFEFF+/, '');

@@ -39,6 +39,7 @@ export class SecretCertificates {
     const text = Array.from(data, (byte) => String.fromCodePoint(byte)).join('');
     const chain = certificatePems(text);
     if (chain === undefined) return 'a certificate is damaged';
+    if (chain.length === 0 && data.includes(0)) return 'it is binary or UTF-16; save it as UTF-8';
     if (chain.length === 0) return 'it has no certificate';
     const [key, ...otherKeys] = pemBlocks(text).filter(({ label }) =>
       label.endsWith('PRIVATE KEY'),

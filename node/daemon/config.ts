@@ -5,7 +5,9 @@ import { isAbsolute, resolve } from 'node:path';
 import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
+import { decodeSetting } from '../../common/pure/text.ts';
 import type { NatsSettings } from '../../manager/events/nats/settings.ts';
+import { chooseDataRoot } from '../dataroot/choose.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';
 import { maxJoinRemotes } from './limits.ts';
 
@@ -26,6 +28,8 @@ export interface TcpAddress {
 export interface DaemonConfig {
   /** Absolute path of the directory that holds the node's persistent state. */
   readonly dataRoot: string;
+  /** Problems of the options that do not prevent the start, for the log. */
+  readonly warnings: readonly string[];
   /** Absolute path of the unix socket on which the API is served. */
   readonly hostSocket: string;
   /** Name or id of the group that may open the API socket; undefined: `docker`, where it exists. */
@@ -206,6 +210,7 @@ export const daemonHelp: string = [
 
 /**
  * Reads the daemon's options: flag first, then variable, then default. An empty variable counts as not set.
+ * Values go through `decodeSetting`; for the data root, see `chooseDataRoot`.
  *
  * @param argv what follows `shoal daemon`.
  * @param defaultHostname the node's name unless one is given.
@@ -218,9 +223,10 @@ export function parseDaemonConfig(
   defaultHostname: string = machineHostname(),
 ): DaemonConfig {
   const flags = readFlags(argv);
-  const give = (flag: FlagName): Given => giveValue(flag, flags, env);
+  const give = (flag: FlagName): Given => decode(flag, giveValue(flag, flags, env));
+  const root = giveValue('--data-root', flags, env);
   return Object.freeze({
-    dataRoot: parseDirectory(give('--data-root')),
+    ...chooseDataRoot(root.name, root.text, () => parseDirectory(decode('--data-root', root))),
     hostSocket: parseSocket(give('--host')),
     group: parseGroup(give('--group')),
     engineSocket: parseSocket(give('--engine')),
@@ -288,10 +294,19 @@ function giveValue(
     : { text: fromVariable, name: variable, isDefault: false };
 }
 
+/** A variable that holds only white space, such as the CR of an empty line, counts as not set. */
+function decode(flag: FlagName, given: Given): Given {
+  const text = decodeSetting(given.name, given.text);
+  if (text !== '' || given.name === flag) return { ...given, text };
+  return { text: options[flag].fallback, name: flag, isDefault: true };
+}
+
 function parseDirectory({ text, name }: Given): string {
-  if (text === '' || text.includes('\0')) {
+  if (text === '') {
     throw refusal(name, `${name} is not a folder; give a path such as /var/lib/shoal`);
   }
+  if (/^[~$]/.test(text))
+    throw refusal(name, `${name} "${text}" was not expanded by a shell; give an absolute path`);
   return resolve(text);
 }
 
@@ -301,7 +316,7 @@ function parseSocket({ text, name }: Given): string {
     throw refusal(name, `${name} "${text}" is not a unix socket; give unix:///path/to/socket`);
   }
   const path = text.slice(scheme.length);
-  if (!isAbsolute(path) || path.endsWith('/') || path.includes('\0')) {
+  if (!isAbsolute(path) || path.endsWith('/')) {
     throw refusal(
       name,
       `${name} "${text}" has no absolute path; give three slashes: unix:///path/to/socket`,
@@ -316,8 +331,7 @@ function parseSocket({ text, name }: Given): string {
 
 function parseGroup({ text, name, isDefault }: Given): string | undefined {
   if (isDefault) return undefined;
-  const group = text.trim();
-  if (group !== '') return group;
+  if (text !== '') return text;
   throw refusal(name, `${name} is empty; give a group, or "root" to allow root only`);
 }
 

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 
 import { NodeClock } from '../../common/platform/clock.ts';
@@ -42,10 +43,7 @@ const apiGraceMs = 2_000;
 
 /** Runs the daemon until it receives a stop signal or fails. Returns the exit code. */
 async function main(argv: readonly string[]): Promise<number> {
-  if (isHelpRequested(argv)) {
-    process.stdout.write(daemonHelp);
-    return 0;
-  }
+  if (isHelpRequested(argv)) return printHelp();
   let config: DaemonConfig;
   let socket: ApiSocket;
   let eventBroker: EventBroker | undefined;
@@ -59,6 +57,7 @@ async function main(argv: readonly string[]): Promise<number> {
     return configErrorExitCode;
   }
   const { log } = processLog(config.logLevel, { node: config.hostname });
+  for (const warning of config.warnings) log.at('warn', 'an option needs attention', { warning });
   using stop = new StopSignals(log);
   try {
     await serve({ ...config, eventBroker }, socket, log, stop);
@@ -69,6 +68,18 @@ async function main(argv: readonly string[]): Promise<number> {
     process.stderr.write(
       `shoal daemon: ${error instanceof Error ? error.message : String(error)}\n`,
     );
+    return 1;
+  }
+}
+
+/** `process.stdout` would ignore a short write to a file. */
+function printHelp(): number {
+  try {
+    writeFileSync(1, daemonHelp);
+    return 0;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code !== 'EPIPE') process.stderr.write(`cannot write to standard output: ${message}\n`);
     return 1;
   }
 }

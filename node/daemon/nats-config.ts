@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 
 import { ShoalError } from '../../common/pure/errors.ts';
+import { decodeValue } from '../../common/pure/text.ts';
 import type {
   NatsLogin,
   NatsSecret,
@@ -157,7 +158,7 @@ function secretOf(
   variable: string,
   env: Environment,
 ): NatsSecret | undefined {
-  const text = env[variable] ?? '';
+  const text = decodeValue(variable, env[variable] ?? '');
   if (text === '') return file;
   if (file !== undefined) throw refusal(`give ${file.option} or ${variable}, not both`);
   return text;

@@ -1,4 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
+import { decodeText } from '../../common/pure/text.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { type JsonValue, parseUntrustedJson } from '../../proto/http/json.ts';
 import type { Call } from './call.ts';
@@ -6,9 +7,7 @@ import type { Headers } from './http.ts';
 import { maxApiBodyBytes } from './limits.ts';
 
 const jsonType = 'application/json';
-// Each decoder drops a leading byte order mark.
 const utf8 = new TextDecoder('utf-8', { fatal: true });
-const utf16 = new TextDecoder('utf-16le', { fatal: true });
 
 /**
  * Reads a request's JSON body; returns an empty object if there is none.
@@ -27,11 +26,10 @@ export async function readJsonBody(call: Call): Promise<JsonValue> {
   return text === '' ? {} : parseUntrustedJson(text);
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark, which is how Windows PowerShell saves files. */
+/** UTF-16, which is how Windows PowerShell saves files, always has a NUL byte in JSON. UTF-8 takes the faster native decoder. */
 function textOf(bytes: Uint8Array): string {
-  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
   try {
-    return (isUtf16 ? utf16 : utf8).decode(bytes);
+    return bytes.includes(0) ? decodeText(bytes) : utf8.decode(bytes);
   } catch (cause) {
     throw new ShoalError('invalidArgument', 'body is not UTF-8', {
       fields: { syntax: 'body is not valid UTF-8' },

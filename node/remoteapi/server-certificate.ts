@@ -7,6 +7,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../common/ports/node-control.ts';
+import { decodeText } from '../../common/pure/text.ts';
 
 /** Lifetime of a certificate from the cluster's CA. It is replaced after half of that. */
 const validityMs = 90 * 24 * 3_600_000;
@@ -106,7 +107,7 @@ function isWildcard(name: string): boolean {
 
 function readFiles(files: CertificateFiles): SecureContextOptions {
   try {
-    const read = (path: string): string => readFileSync(path, 'utf8').trim();
+    const read = (path: string): string => decodeText(readFileSync(path)).trim();
     const [cert, key] = [read(files.cert), read(files.key)];
     createSecureContext({ cert, key });
     if (cert === '' || key === '') throw new Error('a file is empty');

@@ -1,5 +1,6 @@
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, usageError } from '../context.ts';
+import { type CommandContext, usageError } from '../context.ts';
+import { readText } from '../read-text.ts';
 
 /** Size of one `--env-file`. */
 const maxClientEnvFileBytes = 1_048_576;
@@ -22,41 +23,27 @@ export async function readEnvFiles(
 ): Promise<readonly string[] | undefined> {
   if (paths === undefined) return undefined;
   const files: EnvFile[] = [];
-  for (const path of paths) files.push(parseEnvFile(path, await readBytes(context, path, signal)));
+  for (const path of paths) {
+    const file = { path, name: `--env-file ${printable(path)}`, bytesMax: maxClientEnvFileBytes };
+    files.push(parseEnvFile(path, await readText(context, file, signal)));
+  }
   for (const warning of files.flatMap((file) => file.warnings)) {
     context.err(`WARNING: ${warning}\n`);
   }
   return files.flatMap((file) => file.words);
 }
 
-async function readBytes(
-  context: CommandContext,
-  path: string,
-  signal: AbortSignal,
-): Promise<Uint8Array> {
-  try {
-    return await context.readFile(path, maxClientEnvFileBytes, signal);
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    throw usageError(`cannot read --env-file ${printable(path)}: ${error.message}`);
-  }
-}
-
 /**
  * Parses Docker's env file format: one variable per line, `#` starts a comment line, and a value is everything after the
- * first `=`, quotes and spaces included. The file is UTF-8, or UTF-16 with a byte order mark.
+ * first `=`, quotes and spaces included.
  * @throws CliError naming the file and the line. It never quotes the line, because env files hold passwords.
  */
-export function parseEnvFile(path: string, bytes: Uint8Array): EnvFile {
+export function parseEnvFile(path: string, text: string): EnvFile {
   const words: string[] = [];
   const warnings: string[] = [];
-  for (const [index, raw] of decodeLines(bytes).entries()) {
+  for (const [index, raw] of text.split('\n').entries()) {
     const place = `--env-file ${printable(path)}, line ${String(index + 1)}`;
-    // `trimStart` also removes byte order marks, including those of concatenated files.
-    const line = raw?.trimStart();
-    if (line === undefined || line.includes('\0')) {
-      throw usageError(`${place}: the text is not UTF-8; save the file as UTF-8`);
-    }
+    const line = raw.trimStart();
     if (line === '' || line.startsWith('#')) continue;
     const word = line.includes('=') ? line : line.trimEnd();
     const problem = nameProblem(word.split('=', 1)[0] ?? '');
@@ -82,27 +69,4 @@ function nameProblem(name: string): string | undefined {
   if (/^export\s+\S/.test(name)) return 'remove "export"; write NAME=VALUE';
   if (/\s/.test(name)) return 'the name contains white space; write NAME=VALUE';
   return undefined;
-}
-
-/** Splits at LF, CRLF and CR. A line that is not valid in the file's encoding is `undefined`. */
-export function decodeLines(bytes: Uint8Array): readonly (string | undefined)[] {
-  const encoding = encodingOf(bytes);
-  const isValid = isValidIn(encoding, bytes);
-  const lines = new TextDecoder(encoding).decode(bytes).split(/\r*\n|\r/);
-  return lines.map((line) => (isValid || !line.includes('\uFFFD') ? line : undefined));
-}
-
-function encodingOf(bytes: Uint8Array): string {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
-  return 'utf-8';
-}
-
-function isValidIn(encoding: string, bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -1,3 +1,4 @@
+import { bareValue } from '../../../common/pure/text.ts';
 import { at, type Json, listAt, numberAt, textAt } from '../../render/json-fields.ts';
 import { usageError } from '../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
@@ -126,7 +127,12 @@ export function editPairs(
 ): Draft | undefined {
   if (added === undefined && removed === undefined) return undefined;
   const edited = { ...(pairs as Draft | undefined), ...parsePairs(`--${flag}-add`, added ?? []) };
-  return Object.fromEntries(Object.entries(edited).filter(([key]) => !removed?.includes(key)));
+  return Object.fromEntries(Object.entries(edited).filter(([key]) => !isAmong(removed, key)));
+}
+
+/** A stored name may have a carriage return or a byte order mark, which arguments lose. */
+function isAmong(typed: readonly string[] | undefined, stored: string): boolean {
+  return typed?.includes(bareValue(stored)) === true;
 }
 
 function editEnv(
@@ -139,7 +145,7 @@ function editEnv(
   for (const word of [...env, ...parseEnv(added, variable)]) {
     values.set(String(word).split('=', 1)[0] ?? '', word);
   }
-  for (const name of flags.envRm ?? []) values.delete(name);
+  for (const name of values.keys()) if (isAmong(flags.envRm, name)) values.delete(name);
   return [...values.values()];
 }
 
@@ -147,7 +153,7 @@ function editMounts(mounts: readonly Json[], flags: EditFlags): readonly Json[] 
   if (flags.mountAdd === undefined && flags.mountRm === undefined) return undefined;
   const byTarget = new Map<string, Json>(mounts.map((mount) => [textAt(mount, 'Target'), mount]));
   for (const mount of (flags.mountAdd ?? []).map(parseMount)) byTarget.set(mount.Target, mount);
-  for (const target of flags.mountRm ?? []) byTarget.delete(target);
+  for (const target of byTarget.keys()) if (isAmong(flags.mountRm, target)) byTarget.delete(target);
   return [...byTarget.values()];
 }
 
@@ -168,8 +174,9 @@ function editPlacement(placement: Json, flags: EditFlags): Draft | undefined {
   const isConstrained = flags.constraintAdd !== undefined || flags.constraintRm !== undefined;
   if (!isConstrained && MaxReplicas === undefined) return undefined;
   const constraints = [...listAt(placement, 'Constraints'), ...(flags.constraintAdd ?? [])];
-  const removed = new Set<Json>(flags.constraintRm ?? []);
-  const left = [...new Set(constraints)].filter((constraint) => !removed.has(constraint));
+  const left = [...new Set(constraints)].filter(
+    (each) => !isAmong(flags.constraintRm, String(each)),
+  );
   return merge(placement, { Constraints: isConstrained ? left : undefined, MaxReplicas });
 }
 

@@ -4,7 +4,8 @@ import { createSecureContext } from 'node:tls';
 
 import { jwtAuthenticator, nkeyAuthenticator, type ConnectionOptions } from 'nats';
 
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { decodeText } from '../../../common/pure/text.ts';
 import type { NatsLogin, NatsSecret, NatsSettings } from './settings.ts';
 
 export type Credentials = Pick<ConnectionOptions, 'user' | 'pass' | 'token' | 'authenticator'> & {
@@ -47,14 +48,17 @@ async function readTls({ ca, client }: NatsSettings): Promise<NonNullable<Creden
   return { ...tls, cert, key };
 }
 
-/** Returns a file's text without a byte order mark, carriage returns and surrounding white space. */
+/** Returns a file's text without the white space around it. */
 async function readSecret(secret: NatsSecret): Promise<string> {
   if (typeof secret === 'string') return secret;
-  const text = await readFile(secret.path, 'utf8').catch((error: unknown) => {
-    throw badFile(secret, `cannot be read (${(error as NodeJS.ErrnoException).code})`);
-  });
-  if (text.trim() === '') throw badFile(secret, 'is empty');
-  return text.replaceAll('\r\n', '\n').trim();
+  const text = await readFile(secret.path)
+    .then((bytes) => decodeText(bytes).trim())
+    .catch((error: unknown) => {
+      if (isShoalError(error)) throw badFile(secret, `cannot be read: ${error.message}`);
+      throw badFile(secret, `cannot be read (${(error as NodeJS.ErrnoException).code})`);
+    });
+  if (text === '') throw badFile(secret, 'is empty');
+  return text;
 }
 
 /** Runs `parse` and discards its error, which might quote the secret. */

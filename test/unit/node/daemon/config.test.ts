@@ -18,6 +18,7 @@ describe('parseDaemonConfig', () => {
   test('defaults need neither flags nor variables', () => {
     expect(parseDaemonConfig([], {}, 'box')).toEqual({
       dataRoot: '/var/lib/shoal',
+      warnings: [],
       hostSocket: '/var/run/shoal.sock',
       engineSocket: '/var/run/docker.sock',
       hostname: 'box',
@@ -30,9 +31,36 @@ describe('parseDaemonConfig', () => {
     });
   });
 
+  test('variables from a file with a BOM, CRLF and spaces read like clean ones', () => {
+    const clean = {
+      SHOAL_DATA_ROOT: '/d',
+      SHOAL_HOST: 'unix:///h.sock',
+      SHOAL_GROUP: '',
+      SHOAL_HOSTNAME: 'n1',
+      SHOAL_API_ADDR: '127.0.0.1:2376',
+      SHOAL_API_CERT: '/cert.pem',
+      SHOAL_API_KEY: '/key.pem',
+      SHOAL_NATS_URL: 'nats://127.0.0.1',
+      SHOAL_NATS_CA: '/ca.pem',
+    };
+    const saved = Object.entries(clean).map(([name, value]) => [name, `\uFEFF${value} \r`]);
+    expect(
+      parseDaemonConfig([], { ...Object.fromEntries(saved), SHOAL_NATS_TOKEN: 't \r' }, 'box'),
+    ).toEqual(parseDaemonConfig([], { ...clean, SHOAL_NATS_TOKEN: 't ' }, 'box'));
+  });
+
+  test.each([
+    ['"/d"', 'SHOAL_DATA_ROOT includes its quotes; remove them'],
+    ['~/d', 'SHOAL_DATA_ROOT "~/d" was not expanded by a shell; give an absolute path'],
+    ['/d\r/e', 'SHOAL_DATA_ROOT contains the invisible character U+000D; remove it'],
+  ])('the data root %j is refused', (SHOAL_DATA_ROOT, message) => {
+    expect(messageOf([], { SHOAL_DATA_ROOT })).toBe(message);
+  });
+
   test('each option is taken as a flag with a blank, a flag with "=" and a variable', () => {
     const expected = {
       dataRoot: '/d',
+      warnings: [],
       hostSocket: '/h.sock',
       engineSocket: '/e.sock',
       hostname: 'n1',

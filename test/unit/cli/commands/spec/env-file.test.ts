@@ -1,7 +1,10 @@
 /** Shows that `--env-file` reads files as editors save them, and that its errors name the line without quoting it. */
 import { expect, test } from 'vitest';
 
-import { parseEnvFile } from '../../../../../cli/commands/spec/env-file.ts';
+import { parseEnvFile as parseText } from '../../../../../cli/commands/spec/env-file.ts';
+import { decodeText } from '../../../../../common/pure/text.ts';
+
+const parseEnvFile = (path: string, bytes: Uint8Array) => parseText(path, decodeText(bytes));
 
 const clean = '# database\nHOST=db\n\n  GREETING=grüß dich#1\nQUERY=a="b"\nEMPTY=\nBARE\n';
 const words = ['HOST=db', 'GREETING=grüß dich#1', 'QUERY=a="b"', 'EMPTY=', 'BARE'];
@@ -41,8 +44,6 @@ test.each([
   ['KEY = hunter2', 'the name contains white space; write NAME=VALUE'],
   ['KEY: hunter2', 'the name contains white space; write NAME=VALUE'],
   ['export KEY=hunter2', 'remove "export"; write NAME=VALUE'],
-  ['KEY=hunter2\u00E4', 'the text is not UTF-8; save the file as UTF-8'],
-  ['K\0E\0Y\0=\0', 'the text is not UTF-8; save the file as UTF-8'],
 ])('the line %j is refused', (line, reason) => {
   expect(() => parseEnvFile('app.env', Buffer.from(`A=1\r\n\r\n${line}`, 'latin1'))).toThrow(
     expect.objectContaining({ message: `--env-file app.env, line 3: ${reason}`, exitCode: 2 }),
