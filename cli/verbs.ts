@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 
 import type { CommandContext } from './commands/context.ts';
-import type { ListPath } from './commands/resources.ts';
+import type { RemovalPath } from './commands/remove.ts';
 
 /** The action of a command, which runs after its arguments are parsed. */
 export type CommandBody = (context: CommandContext, signal: AbortSignal) => Promise<void>;
@@ -52,7 +52,7 @@ export function inspectFormatOption(): Option {
 }
 
 /** Adds `rm` to the verbs of the objects at `path`. */
-export function addRemoveVerb(group: Command, path: ListPath, run: RunBody): void {
+export function addRemoveVerb(group: Command, path: RemovalPath, run: RunBody): void {
   group
     .command('rm')
     .alias('remove')

@@ -1,5 +1,5 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
-import type { ListedImage, PushLine } from '../../proto/http/images.ts';
+import type { ListedImage, PushLine, PushProgress } from '../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../render/format.ts';
 import { printable, shortId } from '../render/text.ts';
 import { CliError, usageError, type CommandContext, type OutputFlags } from './context.ts';
@@ -43,7 +43,7 @@ export async function runPush(
     );
 }
 
-function progressText({ Node, State, Message }: Extract<PushLine, { Node: string }>): string {
+function progressText({ Node, State, Message }: PushProgress): string {
   return printable(`${Node}: ${State === 'skipped' ? 'skipped: ' : ''}${Message}`);
 }
 

@@ -1,8 +1,12 @@
+import type { RouteKey } from '../../proto/http/shoal-routes.ts';
 import { CliError, type CommandContext, DaemonError } from './context.ts';
 import { apiPath, type ListPath } from './resources.ts';
 
+type ParentOf<Key> = Key extends `DELETE ${infer Path}${'/:id' | '/**:name'}` ? Path : never;
+export type RemovalPath = ListPath | ParentOf<RouteKey>;
+
 interface Removal {
-  readonly path: ListPath;
+  readonly path: RemovalPath;
   readonly refs: readonly string[];
   readonly query?: Readonly<Record<string, string>>;
 }

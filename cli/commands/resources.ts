@@ -55,16 +55,7 @@ export async function getInfo(context: CommandContext, signal: AbortSignal): Pro
 }
 
 /** The API path of a list that the CLI can print. */
-export type ListPath =
-  | '/nodes'
-  | '/services'
-  | '/tasks'
-  | '/networks'
-  | '/secrets'
-  | '/configs'
-  | '/shoal/images'
-  | '/shoal/registries'
-  | '/shoal/tokens';
+export type ListPath = '/nodes' | '/services' | '/tasks' | '/networks' | '/secrets' | '/configs';
 
 /** Fetches a list of objects as raw JSON. Services include their task counts. */
 export async function askList(

@@ -1,6 +1,3 @@
-// The response of `GET /shoal/doctor`, which `shoal doctor --json` prints. docs/guides/doctor.md documents it: fields and checks may be
-// added, but none may change its meaning.
-
 /** The result of a check. `skipped` means that it could not run on some or all nodes. */
 export type DoctorStatus = 'ok' | 'skipped' | 'warn' | 'fail';
 

@@ -1,6 +1,3 @@
-// The response of `GET /shoal/services/:id/explain`, which `shoal explain --json` prints. docs/reference/openapi.json describes it: fields and values
-// may be added, but none may change its meaning.
-
 export interface ServiceExplanation {
   readonly ID: string;
   readonly Name: string;

@@ -8,15 +8,17 @@ export interface StoredLogin extends Omit<LoginRequest, 'Password'> {
   readonly UpdatedAt: string;
 }
 
+/** One version of a pushed tag. */
 export interface ListedImage {
   readonly Tag: string;
   readonly ID: string;
-  /** False for an older image of the tag. */
+  /** True for the version that the tag means now. */
   readonly Current: boolean;
   readonly Platform: Partial<Record<'OS' | 'Architecture', string | undefined>>;
   readonly Size: number;
   readonly PushedAt: string;
   readonly Nodes: readonly { readonly Hostname: string; readonly Down: boolean }[];
+  /** The services that run it or can roll back to it. */
   readonly Services: readonly string[];
 }
 
@@ -28,6 +30,10 @@ export interface ImagePush {
   readonly Copies?: number;
 }
 
-export type PushLine =
-  | { Node: string; State: 'copying' | 'done' | 'skipped' | 'failed'; Message: string }
-  | { Tag: string; ID: string };
+export interface PushProgress {
+  readonly Node: string;
+  readonly State: 'copying' | 'done' | 'skipped' | 'failed';
+  readonly Message: string;
+}
+
+export type PushLine = PushProgress | { readonly Tag: string; readonly ID: string };

@@ -10,7 +10,6 @@ export interface RebalanceMove {
   readonly Message: string;
 }
 
-/** The body of `GET /shoal/rebalance/plan` and `POST /shoal/rebalance`. */
 export interface RebalanceReport {
   readonly Moves: readonly RebalanceMove[];
   readonly NotMoved: readonly { readonly Service: string; readonly Reason: string }[];
@@ -22,7 +21,7 @@ export interface RebalanceReport {
   }[];
 }
 
-/** One entry of `GET /shoal/nodes/{id}/drain`: a task of the node, and what a drain does with it. */
+/** A task of the node, and what a drain does with it. */
 export interface DrainedTask {
   readonly ID: string;
   /** `web.2`, or only the service's name for a global task. */

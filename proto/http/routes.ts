@@ -1,4 +1,4 @@
-/** One entry of `GET /shoal/routes`: the HTTP route of a service. */
+/** The HTTP route of a service. */
 export interface RouteSummary {
   readonly ServiceID: string;
   readonly Service: string;
@@ -37,7 +37,7 @@ export interface RouteCertificate {
   readonly Failures?: number;
 }
 
-/** The body of `GET /shoal/routes/{service}`. Its `Problems` include those of each node. */
+/** A route whose `Problems` include those of each node. */
 export interface RouteDetails extends RouteSummary {
   readonly URLs: readonly string[];
   readonly Traffic: RouteTraffic;

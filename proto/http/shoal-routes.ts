@@ -1,5 +1,6 @@
 // Every `/shoal/*` route. The server takes roles and handler types from here, the CLI and the dashboard take their types, and
-// docs/reference/api.md and openapi.json are generated from it. A field that a released daemon lacks must be optional.
+// docs/reference/api.md and openapi.json are generated from it. Fields and values may be added, but none may change its meaning,
+// and a field that a released daemon lacks must be optional.
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { ClusterSummary } from './cluster-summary.ts';
 import type { DoctorReport } from './doctor-report.ts';

@@ -1,6 +1,3 @@
-// The response of `GET /shoal/timeline?service=&since=&limit=`, which `shoal timeline --json` prints. docs/reference/openapi.json describes it:
-// fields and values may be added, but none may change its meaning.
-
 export interface TimelineReport {
   /** The time (RFC 3339) of the oldest record that the cluster still has. */
   readonly Start: string;

@@ -1,4 +1,4 @@
-/** The response of `GET /shoal/usage`: the CPU and memory that running tasks use. */
+/** The CPU and memory that running tasks use. */
 export interface ClusterUsage {
   /** The services that have a running task on one of `Nodes`. */
   readonly Services: readonly ServiceUsage[];

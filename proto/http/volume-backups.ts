@@ -1,4 +1,4 @@
-/** `GET /shoal/volumes/repository`. It has neither a password nor the values of the environment. */
+/** The backup repository, with neither a password nor the values of the environment. */
 export interface BackupRepositoryInfo {
   /** A password in the location is replaced by `***`. */
   readonly Location: string;
@@ -8,7 +8,7 @@ export interface BackupRepositoryInfo {
   readonly Cluster: BackupStatus;
 }
 
-/** The body of `POST /shoal/volumes/repository`. A field that is absent keeps its stored value. */
+/** A field that is absent keeps its stored value. */
 export interface SetRepositoryRequest {
   readonly Location: string;
   /** The master password. One is generated if none is stored. */
@@ -28,7 +28,7 @@ export interface SetRepositoryResponse {
   readonly Warnings: readonly string[];
 }
 
-/** `GET /shoal/volumes/backup`, and the response to a `POST` there. Times are RFC 3339. */
+/** Times are RFC 3339. */
 export interface BackupStatus {
   /** A cron pattern in UTC, or empty. */
   readonly Schedule: string;
@@ -49,7 +49,6 @@ export interface BackupStatus {
   readonly Error: string;
 }
 
-/** One entry of `GET /shoal/volumes/snapshots`, which lists the oldest first. */
 export interface VolumeSnapshot {
   readonly ID: string;
   readonly Time: string;
@@ -60,7 +59,6 @@ export interface VolumeSnapshot {
   readonly Content: 'files' | 'command';
 }
 
-/** The body of `POST /shoal/volumes/restore`. */
 export interface RestoreRequest {
   readonly Name: string;
   /** An id or a unique prefix. Empty or `latest` for the newest snapshot of files. */

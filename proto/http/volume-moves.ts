@@ -1,4 +1,3 @@
-/** The body of `POST /shoal/volumes/move`. */
 export interface VolumeMoveRequest {
   readonly Name: string;
   /** The destination's name or id. */
@@ -11,7 +10,6 @@ export interface VolumeMoveRequest {
   readonly Cancel?: boolean;
 }
 
-/** The response of `POST /shoal/volumes/move`. */
 export interface VolumeMove {
   /** Matches `Operation.ID` of each volume. Empty for a dry run. */
   readonly OperationID: string;

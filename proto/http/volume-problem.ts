@@ -1,6 +1,5 @@
 import type { VolumeCopyInfo } from './volumes.ts';
 
-/** One entry of `GET /shoal/volumes/problems`. */
 export interface VolumeProblem {
   readonly Kind:
     | 'home-unavailable'

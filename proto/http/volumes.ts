@@ -1,4 +1,4 @@
-/** One entry of `GET /shoal/volumes`, and the response of `GET /shoal/volumes/inspect`. Times are RFC 3339. */
+/** Times are RFC 3339. */
 export interface ClusterVolume {
   /** The volume's name, or an absolute host path. */
   readonly Name: string;
@@ -79,7 +79,7 @@ export interface ListedCopy extends VolumeCopyInfo {
   readonly Reason?: string | undefined;
 }
 
-/** The response of `POST /shoal/volumes/prune`. With `DryRun`, `Removed` lists what would be removed. */
+/** With `DryRun`, `Removed` lists what would be removed. */
 export interface CopyRemoval {
   readonly Removed: readonly ListedCopy[];
   readonly Kept: readonly ListedCopy[];
@@ -93,10 +93,8 @@ export interface VolumePlan {
   readonly Token: string;
 }
 
-/** The response of `POST /shoal/volumes/remove`. */
 export interface VolumeRemoval extends CopyRemoval, VolumePlan {}
 
-/** The response of `POST /shoal/volumes/adopt` and `/recover`. */
 export interface HomeChange extends VolumePlan {
   /** The new home. */
   readonly NodeID: string;
@@ -105,7 +103,7 @@ export interface HomeChange extends VolumePlan {
   readonly Tied: readonly string[];
 }
 
-/** One entry of `GET /shoal/nodes/{id}/volumes`: a volume of the node, and what a drain does with it. */
+/** A volume of the node, and what a drain does with it. */
 export interface DrainedVolume {
   readonly Name: string;
   readonly Services: readonly string[];

@@ -1,14 +1,10 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type {
-  ImageApi,
-  Push,
-  PushedImageView,
-  PushRequest,
-} from '../../../common/ports/image-api.ts';
+import type { ImageApi, Push, PushRequest } from '../../../common/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   newDescribeImageRequest,
   newDropImageRequest,
@@ -21,6 +17,7 @@ import {
   type ReportImageResponse,
 } from '../../../proto/gen/images.ts';
 import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
+import type { ListedImage } from '../../../proto/http/images.ts';
 import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -84,19 +81,25 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return { tag, imageId, progress: copyImage(this.#nodes, plan, signal) };
   }
 
-  async list(context: RequestContext): Promise<readonly PushedImageView[]> {
+  async list(context: RequestContext): Promise<readonly ListedImage[]> {
     const view = await this.#freshView(context.signal);
     const users = imageUsers(view);
     return view
       .rows(Table.pushedImages)
       .toSorted((left, right) => (left.spec.tag < right.spec.tag ? -1 : 1))
       .flatMap(({ spec: { tag, versions } }) =>
-        versions.map((version, index) => ({
-          ...version,
-          tag,
-          isCurrent: index === 0,
-          holders: holdersOf(view, version.imageId),
-          services: users.get(`${tag}@${version.imageId}`) ?? [],
+        versions.map(({ imageId, platform, sizeBytes, pushedAtMs }, index) => ({
+          Tag: tag,
+          ID: imageId,
+          Current: index === 0,
+          Platform: { OS: platform?.os, Architecture: platform?.architecture },
+          Size: sizeBytes,
+          PushedAt: formatRfc3339(pushedAtMs),
+          Nodes: holdersOf(view, imageId).map((one) => ({
+            Hostname: one.hostname,
+            Down: one.down,
+          })),
+          Services: users.get(`${tag}@${imageId}`) ?? [],
         })),
       );
   }

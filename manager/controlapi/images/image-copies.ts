@@ -1,5 +1,4 @@
 import { imageStreams } from '../../../common/ports/engine-images.ts';
-import type { PushProgress } from '../../../common/ports/image-api.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
@@ -8,6 +7,7 @@ import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Platform } from '../../../proto/gen/specs.ts';
+import type { PushProgress } from '../../../proto/http/images.ts';
 import { normaliseArchitecture } from '../../specs/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { holderOf } from './pushed-image.ts';
@@ -49,8 +49,8 @@ export async function* copyImage(
 ): AsyncGenerator<PushProgress> {
   const unread = new Map<string, PushProgress>();
   const wakeup = new Wakeup();
-  const note = (node: NodeRow, state: PushProgress['state'], message: string): void => {
-    unread.set(node.id, { hostname: holderOf(node).hostname, state, message });
+  const note = (node: NodeRow, state: PushProgress['State'], message: string): void => {
+    unread.set(node.id, { Node: holderOf(node).hostname, State: state, Message: message });
     wakeup.notify();
   };
   const able = plan.others.filter((node) => {

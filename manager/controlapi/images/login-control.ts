@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { Login, LoginApi, LoginView } from '../../../common/ports/image-api.ts';
+import type { Login, LoginApi } from '../../../common/ports/image-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {
@@ -7,6 +7,7 @@ import {
   encodeRegistryAuth,
   loginRegistryOf,
 } from '../../../common/pure/registry-auth.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   Facet,
   newRegistryLogin,
@@ -14,6 +15,7 @@ import {
   Table,
   type RegistryLoginSpec,
 } from '../../../proto/gen/objects.ts';
+import type { StoredLogin } from '../../../proto/http/images.ts';
 import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
@@ -39,13 +41,17 @@ export class LoginControl implements LoginApi {
     return await submitChange(this.#parts, context, (view) => loginChange(view, id, spec));
   }
 
-  async list(context: RequestContext): Promise<readonly LoginView[]> {
+  async list(context: RequestContext): Promise<readonly StoredLogin[]> {
     const { proposer } = this.#parts;
     await proposer.barrier(context.signal);
     return proposer.view
       .rows(Table.registryLogins)
-      .map(({ spec: { registry, username }, updatedAtMs }) => ({ registry, username, updatedAtMs }))
-      .toSorted((left, right) => (left.registry < right.registry ? -1 : 1));
+      .map(({ spec, updatedAtMs }) => ({
+        Registry: spec.registry,
+        Username: spec.username,
+        UpdatedAt: formatRfc3339(updatedAtMs),
+      }))
+      .toSorted((left, right) => (left.Registry < right.Registry ? -1 : 1));
   }
 
   remove(context: RequestContext, given: string): Promise<void> {

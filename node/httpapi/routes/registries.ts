@@ -1,4 +1,3 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
@@ -6,13 +5,7 @@ import { shoalRoute } from '../shoal-route.ts';
 /** `/shoal/registries`: the cluster's registry logins. No route returns a password. */
 export function registryRoutes({ control }: ApiParts): readonly Route[] {
   return [
-    shoalRoute('GET /shoal/registries', async ({ context }) =>
-      (await control.cluster().logins.list(context)).map(({ registry, username, updatedAtMs }) => ({
-        Registry: registry,
-        Username: username,
-        UpdatedAt: formatRfc3339(updatedAtMs),
-      })),
-    ),
+    shoalRoute('GET /shoal/registries', ({ context }) => control.cluster().logins.list(context)),
     shoalRoute('POST /shoal/registries', async ({ context, body }) => {
       const fields = await body();
       const registry = await control.cluster().logins.put(context, {

@@ -110,7 +110,7 @@ describe('pushed images', () => {
     await push(1);
     await rig.create(running('app'));
     for (const digit of [2, 3, 4, 5]) await push(digit);
-    const kept = (await images.list(context)).map(({ imageId }) => imageId);
+    const kept = (await images.list(context)).map(({ ID }) => ID);
     expect([kept, dropped]).toEqual([[5, 4, 3, 1].map(idOf), [idOf(2)]]);
   });
 
@@ -182,7 +182,7 @@ describe('registry logins', () => {
     await rig.api.logins.put(context, { ...login, password: 'two' });
     expect(password()).toBe('two');
     expect(await rig.api.logins.list(context)).toEqual([
-      { registry: 'docker.io', username: 'ann', updatedAtMs: expect.any(Number) },
+      { Registry: 'docker.io', Username: 'ann', UpdatedAt: expect.stringMatching(/^\d{4}-.*Z$/) },
     ]);
     await rig.api.logins.remove(context, 'docker.io');
     expect(password()).toBeUndefined();
