@@ -29,8 +29,9 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
   program
     .command('status')
     .description('show this node, its swarm, the services and what is wrong')
+    .option('--check', 'exit with 1 if there is a problem')
     .addOption(jsonOption())
-    .action(async (flags: { json?: boolean }) => {
+    .action(async (flags: { check?: boolean; json?: boolean }) => {
       const { runStatus } = await import('./commands/status.ts');
       await run((context, signal) => runStatus(context, flags, signal));
     });

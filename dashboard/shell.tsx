@@ -2,14 +2,11 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 
-import type { ClusterSummary } from '../proto/http/cluster-summary.ts';
-import type { VolumeProblem } from '../proto/http/volume-problem.ts';
 import { useSession } from './api/session.ts';
-import { useLive } from './api/use-live.ts';
+import { useRoute } from './api/use-live.ts';
 import { Page } from './components/page.tsx';
 import { Sidebar } from './components/sidebar.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
-import { findProblems } from './model/problems.ts';
 import { parseRoute, type Route } from './model/route.ts';
 import { MapPage } from './pages/map.tsx';
 import { NodePage } from './pages/node.tsx';
@@ -19,14 +16,20 @@ import { ServicePage } from './pages/service/service.tsx';
 import { ServicesPage } from './pages/services.tsx';
 import { TimelinePage } from './pages/timeline.tsx';
 
+/** Some problems begin without an event, such as a certificate that is about to expire. */
+const problemsPollMs = 30_000;
+
 /** The frame around every page. It owns the event stream and the cluster's summary. */
 export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
   const { feed } = useSession();
-  const { data, error } = useLive<ClusterSummary>('/shoal/summary');
-  const { data: ofVolumes } = useLive<readonly VolumeProblem[]>(
-    '/shoal/volumes/problems?size=false',
+  const { data, error } = useRoute('GET /shoal/summary', {});
+  const { data: problems, error: problemsError } = useRoute(
+    'GET /shoal/problems',
+    {},
+    undefined,
+    problemsPollMs,
   );
-  const cluster = useMemo(() => data && indexCluster(data, ofVolumes ?? []), [data, ofVolumes]);
+  const cluster = useMemo(() => data && problems && indexCluster(data, problems), [data, problems]);
   const fragment = useSignal(location.hash);
   const main = useRef<HTMLElement>(null);
   useEffect(() => feed.start(), [feed]);
@@ -41,12 +44,12 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
   }, [fragment]);
   const route = parseRoute(fragment.value);
   const connection = feed.connection.value;
-  const trouble = connection.kind === 'lost' ? connection.reason : error;
+  const trouble = connection.kind === 'lost' ? connection.reason : (error ?? problemsError);
   return (
     <div class="shell">
       <Sidebar
         section={route.section}
-        problems={cluster === undefined ? 0 : findProblems(cluster).length}
+        problems={problems?.length ?? 0}
         onSkip={() => main.current?.focus()}
         onLogOut={onLogOut}
       />

@@ -1,4 +1,3 @@
-import type { ClusterApi } from '../common/ports/cluster-api.ts';
 import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
@@ -52,7 +51,7 @@ interface Lifecycle {
 
 /** Creates the components of a manager and connects them. `Manager` starts and stops them. */
 export class Components {
-  readonly api: ClusterApi;
+  readonly api: ControlApi;
   /** The RPC handlers that this manager serves to other nodes. */
   readonly handlers: readonly RpcHandler[];
   /** Serves the connections that nodes open for byte streams. */

@@ -149,6 +149,7 @@ export class Manager implements AsyncDisposable {
     this.#metrics = new ManagerMetrics({
       ...this.#parts,
       proposer: this.#components.proposer,
+      problems: () => this.#components.api.problems.ofLeader(),
       voters: () => this.#components.membership.voters,
       isAnswering: (id) => this.#components.others.isAnswering(id),
     });

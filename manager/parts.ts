@@ -13,13 +13,14 @@ import type { Bootstrap } from './bootstrap/bootstrap.ts';
 import type { NodeSigner } from './ca/port.ts';
 import type { UnlockKeyFile } from './ca/unlock-key.ts';
 import type { ConsensusPort } from './consensus/port.ts';
+import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
 import type { EventBroker } from './events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
 import type { Decider } from './store/decider.ts';
 
 /** The ports and settings that a manager is given. */
-export interface ManagerParts {
+export interface ManagerParts extends DaemonFacts {
   readonly nodeId: NodeId;
   /** This manager's Raft member id. */
   readonly raftId: number;

@@ -6,8 +6,6 @@ import type { CommandContext, OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
-export const volumesPath = '/shoal/volumes';
-
 /** Without `measure` the response comes sooner, and has no sizes. */
 export function getVolume(
   context: CommandContext,

@@ -1,21 +1,16 @@
+import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { Problem } from '../../proto/http/problems.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { humanAgo } from './age.ts';
 import { managerText, sortNodes } from './node-list.ts';
 import { portsText, replicasText, sortServices } from './service-list.ts';
 import { renderTable } from './table.ts';
-import { sortTasks, taskName, type TaskNames } from './task-list.ts';
 import { familiarImage, printable } from './text.ts';
-import { isJob, type InfoView, type NodeView, type ServiceView, type TaskView } from './views.ts';
+import type { InfoView, NodeView, ServiceView, TaskView } from './views.ts';
 import { copyFacts } from './volume-changes.ts';
 
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
-
-const blockingKinds: ReadonlySet<VolumeProblem['Kind']> = new Set([
-  'home-unavailable',
-  'needs-adoption',
-  'waiting',
-]);
 
 /**
  * The data that `status` fetches from the daemon. The lists are empty on a node that is not a
@@ -25,9 +20,12 @@ export interface StatusView {
   readonly info: InfoView;
   readonly nodes: readonly NodeView[];
   readonly services: readonly ServiceView[];
+  /** At least the tasks of the services whose update is unfinished. */
   readonly tasks: readonly TaskView[];
-  readonly volumeProblems?: readonly VolumeProblem[];
-  /** Whether the swarm responded, so that an empty list really means that there are no objects. */
+  readonly problems: readonly Problem[];
+  /** They have the sizes of the copies that a user has to choose from. */
+  readonly volumeProblems: readonly VolumeProblem[];
+  /** Whether a manager listed the problems, so that an empty list really means that there are none. */
   readonly isKnown: boolean;
   /** Wall time, in milliseconds since the Unix epoch. */
   readonly nowMs: number;
@@ -37,7 +35,7 @@ export interface StatusView {
 export function renderStatus(status: StatusView): string {
   const sections = [
     renderFacts(status),
-    status.services.length === 0 ? '' : renderServices(status.services),
+    status.services.length === 0 ? '' : renderServices(status),
     renderProblems(status),
   ];
   return sections.filter((section) => section !== '').join('\n');
@@ -78,106 +76,57 @@ function managerLines(info: InfoView, nodes: readonly NodeView[]): readonly stri
   });
 }
 
-function renderServices(services: readonly ServiceView[]): string {
+function renderServices({ services, nodes, tasks }: StatusView): string {
+  const down = new Set(nodes.filter(({ state }) => state === 'down').map(({ id }) => id));
+  const running = Map.groupBy(
+    tasks.filter(({ state, nodeId }) => state === 'running' && !down.has(nodeId)),
+    ({ serviceId }) => serviceId,
+  );
   return renderTable(
     ['SERVICE', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS'],
     sortServices(services).map((service) => [
       service.name,
       service.mode,
       replicasText(service),
-      familiarImage(service.image),
+      imageText(service, running.get(service.id) ?? []),
       portsText(service.ports),
     ]),
   );
 }
 
+/** The images that run. The image of an unfinished update is named as wanted. */
+function imageText(service: ServiceView, running: readonly TaskView[]): string {
+  const wanted = familiarImage(service.image);
+  const images = [...new Set(running.map(({ image }) => familiarImage(image)))].toSorted();
+  if (images.every((image) => image === wanted)) return wanted;
+  return `${images.join(', ')} (wanted: ${wanted})`;
+}
+
 function renderProblems(status: StatusView): string {
-  const problems = findProblems(status);
-  if (problems.length === 0) return status.isKnown ? 'No problems.\n' : '';
+  const { problems, isKnown } = status;
+  if (problems.length === 0) return isKnown ? 'No problems.\n' : '';
   const shown = problems
     .slice(0, problemsMax)
-    .map((lines) => `  ${lines.map(printable).join('\n    ')}\n`);
+    .map((problem) => `  ${problemLines(problem, status).map(printable).join('\n    ')}\n`);
   const hidden = problems.length - shown.length;
-  const rest = hidden === 0 ? '' : `  … and ${String(hidden)} more\n`;
+  const rest = hidden === 0 ? '' : `  … and ${String(hidden)} more: see "shoal status --json"\n`;
   return `Problems:\n${shown.join('')}${rest}`;
 }
 
-/**
- * Lists the lines of each problem: daemon errors, nodes that are not ready, volumes, services with
- * too few tasks, and task errors. Volume problems that stop no task come last, so they hide no outage.
- */
-function findProblems(status: StatusView): readonly (readonly string[])[] {
-  const { info, nodes, services, volumeProblems = [], nowMs } = status;
-  const own = [info.error, ...info.warnings].filter((text) => text !== '');
-  const broken = sortNodes(nodes).filter((node) => node.state !== 'ready');
-  const short = sortServices(services).filter(isShort);
-  const ofVolumes = (isBlocking: boolean): readonly (readonly string[])[] =>
-    volumeProblems
-      .filter(({ Kind }) => blockingKinds.has(Kind) === isBlocking)
-      .map((problem) => volumeProblemLines(problem, nowMs));
-  return [
-    ...[...own, ...broken.map((node) => nodeProblem(node, nodes))].map((line) => [line]),
-    ...ofVolumes(true),
-    ...short.map((service) => [`service ${service.name}: ${replicasText(service)} tasks run`]),
-    ...findTaskProblems(status).map((line) => [line]),
-    ...ofVolumes(false),
-  ];
-}
-
-function volumeProblemLines(
-  { Message, Copies = [], Remedy }: VolumeProblem,
-  nowMs: number,
+function problemLines(
+  { Kind, Subject, Cause, Since, Remedy }: Problem,
+  { volumeProblems, nowMs }: StatusView,
 ): readonly string[] {
-  const copies = Copies.map((copy) => {
+  const ofVolume = volumeProblems.find(
+    (one) => Kind === `volume-${one.Kind}` && one.Volume === Subject.Name,
+  );
+  const copies = (ofVolume?.Copies ?? []).map((copy) => {
     const state = copy.State === 'local' ? '' : ` (${copy.State})`;
     return `${copy.Node}${state}: ${copyFacts(copy, nowMs)}`;
   });
-  return [Message, ...copies, Remedy].filter((line) => line !== '');
-}
-
-function nodeProblem(node: NodeView, nodes: readonly NodeView[]): string {
-  const isOld = node.state === 'down' && node.manager === undefined;
-  if (isOld && nodes.some(({ hostname, state }) => hostname === node.hostname && state === 'ready'))
-    return `node ${node.hostname} has joined again: remove its old entry ${node.id} with "shoal node rm" and the node's name`;
-  const why = node.message === '' ? '' : `: ${node.message}`;
-  return `node ${node.hostname} is ${node.state || 'unknown'}${why}`;
-}
-
-function isShort(service: ServiceView): boolean {
-  return (
-    !isJob(service) &&
-    service.status !== undefined &&
-    service.status.running < service.status.desired
-  );
-}
-
-/**
- * For services with too few tasks, reports the newest task error of each slot that has no running
- * task.
- */
-function findTaskProblems(status: StatusView): readonly string[] {
-  const lacking = new Set(status.services.filter(isShort).map((service) => service.id));
-  const names: TaskNames = {
-    services: new Map(status.services.map((service) => [service.id, service.name])),
-    nodes: new Map(status.nodes.map((node) => [node.id, node.hostname])),
-  };
-  const known = status.tasks.filter((task) => lacking.has(task.serviceId));
-  const live = new Set(status.nodes.filter((node) => node.state !== 'down').map((node) => node.id));
-  const running = new Set(
-    known
-      .filter((task) => task.state === 'running' && live.has(task.nodeId))
-      .map((task) => taskName(task, names)),
-  );
-  const problems = new Map<string, string>();
-  for (const task of sortTasks(known, names)) {
-    const name = taskName(task, names);
-    if (task.error === '' || running.has(name) || problems.has(name)) continue;
-    const node = names.nodes.get(task.nodeId);
-    const where = node === undefined ? '' : ` on ${node}`;
-    const when = humanAgo(task.changedMs, status.nowMs);
-    problems.set(name, `task ${name}${where} ${task.state} ${when}: ${task.error}`);
-  }
-  return [...problems.values()];
+  const sinceMs = parseRfc3339(Since) ?? nowMs;
+  const since = nowMs - sinceMs < 1000 ? '' : ` (since ${humanAgo(sinceMs, nowMs)})`;
+  return [`${Cause}${since}`, ...copies, Remedy].filter((line) => line !== '');
 }
 
 function countText(count: number, word: string): string {

@@ -21,6 +21,7 @@ import type {
 import type { ServiceExplanation } from '../../proto/http/explanation.ts';
 import type { TimelineReport } from '../../proto/http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+import type { ProblemApi } from './problem-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
@@ -225,6 +226,7 @@ export interface ClusterApi {
   readonly images: ImageApi;
   readonly moves: MoveApi;
   readonly containers: TaskContainerApi;
+  readonly problems: ProblemApi;
   readonly routes: RouteApi;
   readonly usage: UsageApi;
   readonly volumes: VolumeApi;

@@ -1,4 +1,6 @@
 import type { NodeSummary, ServiceSummary } from '../../proto/http/cluster-summary.ts';
+import type { Problem } from '../../proto/http/problems.ts';
+import type { ShownService } from './cluster.ts';
 import { capitalize } from './format.ts';
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'idle';
@@ -18,7 +20,6 @@ const updates: Readonly<Record<string, Health>> = {
 const runs: Readonly<Record<string, Health>> = {
   active: { tone: 'busy', label: 'Running' },
   complete: { tone: 'good', label: 'Complete' },
-  failed: { tone: 'bad', label: 'Failed' },
 };
 
 const taskTones: Readonly<Record<string, Tone>> = {
@@ -41,17 +42,19 @@ export function rolloutHealth({ Update }: ServiceSummary): Health | undefined {
   return updates[Update?.State ?? ''];
 }
 
-export function serviceHealth(service: ServiceSummary): Health {
-  const { Running, Desired, LastRun, Error } = service;
-  if (isJob(service)) {
-    if (LastRun === 'active' && Running === 0 && Error !== undefined)
-      return { tone: 'warn', label: 'Waiting' };
-    return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
+export function problemHealth({ Severity }: Problem): Health {
+  return { tone: Severity === 'critical' ? 'bad' : 'warn', label: capitalize(Severity) };
+}
+
+/** The kind of the service's problem, or else what the service is doing. */
+export function serviceHealth(service: ShownService): Health {
+  const { Running, Desired, LastRun, problem } = service;
+  if (problem !== undefined) {
+    const words = problem.Kind.replace(/^(?:service|job)-/, '').replaceAll('-', ' ');
+    return { ...problemHealth(problem), label: capitalize(words) };
   }
+  if (isJob(service)) return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
   const rollout = rolloutHealth(service);
-  if (rollout?.tone === 'bad') return rollout;
-  if (Running < Desired && Error !== undefined)
-    return Running === 0 ? { tone: 'bad', label: 'Down' } : { tone: 'warn', label: 'Degraded' };
   if (rollout !== undefined) return rollout;
   if (Running < Desired) return { tone: 'busy', label: 'Starting' };
   if (Running > Desired) return { tone: 'busy', label: 'Stopping' };
@@ -68,8 +71,4 @@ export function nodeHealth({ State, Manager, Availability }: NodeSummary): Healt
 
 export function taskHealth(state: string): Health {
   return { tone: taskTones[state] ?? 'busy', label: capitalize(state) };
-}
-
-export function isProblem({ tone }: Health): boolean {
-  return tone === 'bad' || tone === 'warn';
 }

@@ -6,12 +6,13 @@ import { Icon } from '../components/icon.tsx';
 import { NodeTable } from '../components/node-table.tsx';
 import { Page } from '../components/page.tsx';
 import { Stat } from '../components/stat.tsx';
+import { TimeAgo } from '../components/time-ago.tsx';
 import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
-import type { Cluster } from '../model/cluster.ts';
-import { bytes, count, number, sum } from '../model/format.ts';
-import { isJob, isProblem, serviceHealth } from '../model/health.ts';
-import { findProblems } from '../model/problems.ts';
+import { type Cluster, imageOf } from '../model/cluster.ts';
+import { bytes, capitalize, count, number, sum } from '../model/format.ts';
+import { isJob, problemHealth, serviceHealth } from '../model/health.ts';
+import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
 
 interface Props {
@@ -47,27 +48,30 @@ export function OverviewPage({ cluster }: Props): VNode {
   );
 }
 
-function Problems({ cluster }: Props): VNode {
-  const problems = findProblems(cluster);
+function Problems({ cluster: { problems } }: Props): VNode {
   const [shown, more] = useFirst(problems, 6);
   if (problems.length === 0)
     return (
       <p class="notice good">
         <Icon name="check" />
         <span>
-          <strong>No problems.</strong> No node, service or volume needs attention.
+          <strong>No problems.</strong> Nothing needs attention.
         </span>
       </p>
     );
   return (
     <Card title="Problems" aside={<span class="muted">{number(problems.length)} open</span>}>
       <ul class="rows">
-        {shown.map(({ health, subject, href, what, why }) => (
-          <li key={href + why} class="problem">
-            <Badge health={health} />
+        {shown.map((problem) => (
+          <li key={problem.ID} class="problem">
+            <Badge health={problemHealth(problem)} />
             <div>
-              <a href={href}>{subject}</a> <span class="muted">{what}</span>
-              <div class="detail">{why}</div>
+              <a href={problemHref(problem)}>{problem.Subject.Name || 'Cluster'}</a>{' '}
+              <span class="muted">
+                {problem.Kind.replaceAll('-', ' ')} · began <TimeAgo time={problem.Since} />
+              </span>
+              <div>{problem.Cause}</div>
+              <div class="detail">{capitalize(problem.Remedy)}</div>
             </div>
           </li>
         ))}
@@ -84,7 +88,7 @@ function Totals({ cluster: { nodes, services } }: Props): VNode {
     ['Nodes ready', ready.length, nodes.length],
     [
       'Services healthy',
-      services.filter((each) => !isProblem(serviceHealth(each))).length,
+      services.filter(({ problem }) => problem === undefined).length,
       services.length,
     ],
     [
@@ -133,7 +137,7 @@ function InProgress({ cluster }: Props): VNode | null {
             <a href={hrefOf('services', service.ID)}>{service.Name}</a>
             <Badge health={serviceHealth(service)} />
             <span class="detail">
-              {service.Running} of {service.Desired} running · {service.Image}
+              {service.Running} of {service.Desired} running · {imageOf(service)}
             </span>
           </li>
         ))}

@@ -1,16 +1,15 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import type { ServiceSummary } from '../../proto/http/cluster-summary.ts';
 import { Badge } from '../components/badge.tsx';
 import { Card, Empty } from '../components/card.tsx';
 import { Bar } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { useFirst } from '../components/use-first.tsx';
-import type { Cluster } from '../model/cluster.ts';
+import { type Cluster, imageOf, type ShownService } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
-import { isJob, isProblem, serviceHealth } from '../model/health.ts';
+import { isJob, serviceHealth } from '../model/health.ts';
 import { hrefOf } from '../model/route.ts';
 
 /** All services, grouped by stack. */
@@ -51,10 +50,10 @@ function Stack({
   services,
 }: {
   readonly name: string;
-  readonly services: readonly ServiceSummary[];
+  readonly services: readonly ShownService[];
 }): VNode {
   const [shown, more] = useFirst(services, 50);
-  const problems = services.map(serviceHealth).filter(isProblem).length;
+  const problems = services.filter(({ problem }) => problem !== undefined).length;
   const aside = (
     <>
       {problems > 0 && <Badge health={{ tone: 'warn', label: count(problems, 'problem') }} />}
@@ -84,8 +83,8 @@ function Stack({
   );
 }
 
-function ServiceRow({ service }: { readonly service: ServiceSummary }): VNode {
-  const { ID, Name, Mode, Running, Desired, Image, Ports } = service;
+function ServiceRow({ service }: { readonly service: ShownService }): VNode {
+  const { ID, Name, Mode, Running, Desired, Ports } = service;
   const health = serviceHealth(service);
   return (
     <tr>
@@ -106,7 +105,7 @@ function ServiceRow({ service }: { readonly service: ServiceSummary }): VNode {
           </span>
         )}
       </td>
-      <td class="wide mono muted">{Image}</td>
+      <td class="wide mono muted">{imageOf(service)}</td>
       <td class="wide mono muted">{Ports.join(' ')}</td>
     </tr>
   );

@@ -45,6 +45,7 @@ import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
+import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import {
   allNetworks,
@@ -88,7 +89,7 @@ import { runJobChange } from './services/job.ts';
 import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 
-export interface ControlApiParts extends ManagersSeen {
+export interface ControlApiParts extends ManagersSeen, DaemonFacts {
   /** This manager's node. */
   readonly nodeId?: string;
   readonly proposer: ProposerPort;
@@ -129,6 +130,7 @@ export class ControlApi implements ClusterApi {
   readonly images: ImageControl;
   readonly moves: MoveControl;
   readonly containers: TaskContainers;
+  readonly problems: ProblemControl;
   readonly routes: RouteControl;
   readonly usage: UsageControl;
   readonly volumes: VolumeControl;
@@ -147,6 +149,7 @@ export class ControlApi implements ClusterApi {
     };
     this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
+    this.problems = new ProblemControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });

@@ -8,7 +8,7 @@ import type {
 import { NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
-import { shownStatus } from './nodes/node-status.ts';
+import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from './services/update.ts';
 import { cronOf } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';

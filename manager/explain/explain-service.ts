@@ -24,8 +24,10 @@ import {
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
-interface Waiting {
+export interface Waiting {
   readonly task: TaskRow;
+  /** All tasks of its slot, oldest first. */
+  readonly slot: readonly TaskRow[];
   readonly wait: Wait | undefined;
 }
 
@@ -70,6 +72,11 @@ export function explainService(
   };
 }
 
+/** The service's tasks that should run and do not. Unlike `explainService`, it judges no node. */
+export function waitingTasks(scope: WaitScope): readonly Waiting[] {
+  return currentSlots(scope).flatMap((slot) => waitingIn(scope, slot));
+}
+
 /** The slots that should have a running task. For a job, they are those of the newest run. */
 function currentSlots({ view, service }: WaitScope): readonly Slot[] {
   const iteration = latestRun(service)?.iteration ?? 0;
@@ -91,13 +98,13 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
   if (tasks.some(isWanted)) {
     return tasks.filter(isWanted).flatMap((task) => {
       if (isComplete(task) && isJobSpec(task.revision.spec)) return [];
-      if (!isRunning(task)) return [{ task, wait: waitOf(scope, task, tasks) }];
+      if (!isRunning(task)) return [{ task, slot: tasks, wait: waitOf(scope, task, tasks) }];
       const wait = volumeWait(scope.view, task) ?? crashLoopWait(scope, task, tasks);
-      return wait === undefined ? [] : [{ task, wait }];
+      return wait === undefined ? [] : [{ task, slot: tasks, wait }];
     });
   }
   const isDone = isJobSpec(last.revision.spec) && tasks.some(isComplete);
-  return isDone ? [] : [{ task: last, wait: endedWait(scope.view, last) }];
+  return isDone ? [] : [{ task: last, slot: tasks, wait: endedWait(scope.view, last) }];
 }
 
 /** Groups tasks with the same wait. Tasks of one spec that wait for a node share one verdict. */

@@ -114,7 +114,8 @@ function lastEnd(view: StoreView, slot: readonly TaskRow[]): string {
   return last === undefined ? '' : `; the last task ${endOf(view, last)}`;
 }
 
-function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {
+/** Says how a task ended, such as `failed on n1: ...`. */
+export function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {
   const verbs: Partial<Record<TaskState, string>> = {
     [TaskState.complete]: 'exited with 0',
     [TaskState.failed]: 'failed',

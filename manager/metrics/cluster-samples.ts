@@ -1,7 +1,7 @@
 import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
 import { JobRunState, NodeState, UpdateState, type ServiceJob } from '../../proto/gen/objects.ts';
 import { nodeAvailabilityName, nodeRoleName } from '../../proto/gen/specs.ts';
-import { shownStatus } from '../controlapi/nodes/node-status.ts';
+import { shownStatus } from '../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../controlapi/views.ts';
 import { isActiveRun } from '../store/job.ts';
 import type { NodeRow } from '../store/rows.ts';

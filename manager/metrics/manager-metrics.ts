@@ -1,9 +1,10 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import { noMetrics, type Metrics, type MetricSpec } from '../../common/ports/metrics.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
+import type { Problem } from '../../proto/http/problems.ts';
 import type { Leadership } from '../consensus/port.ts';
 import type { Proposer } from '../proposer/proposer.ts';
 import { clusterSamples } from './cluster-samples.ts';
+import { problemSamples } from './problem-samples.ts';
 import { volumeSamples } from './volume-samples.ts';
 
 const isLeader: MetricSpec = {
@@ -28,7 +29,7 @@ const leaderChanges: MetricSpec = {
 export interface ManagerMetricsParts {
   readonly metrics?: Metrics;
   readonly nodeId: NodeId;
-  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly problems: () => readonly Problem[];
   readonly proposer: Pick<Proposer, 'view' | 'onLeadership'>;
   /** Returns the Raft ids of the voters. */
   readonly voters: () => readonly number[];
@@ -64,7 +65,8 @@ export class ManagerMetrics implements Disposable {
         this.#leadership.self
           ? [
               ...clusterSamples(proposer.view),
-              ...volumeSamples(proposer.view, parts.clock.wallMs()),
+              ...volumeSamples(proposer.view),
+              ...problemSamples(proposer.view, parts.problems()),
             ]
           : [],
       ),

@@ -16,6 +16,7 @@ import type { EventBroker } from '../../manager/events/port.ts';
 import { nodeHttpsPlatform } from '../../manager/https/platform/node-https-platform.ts';
 import { Manager } from '../../manager/manager.ts';
 import type { Identity } from '../roles/identity.ts';
+import { issuingRoot } from '../identity/certificate.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
 import { bindAddress, consensusHostPort, hostPortText, readHostPort } from './addresses.ts';
 import type { ClusterNet } from './cluster-net.ts';
@@ -34,6 +35,7 @@ export interface ManagerRoleParts extends ManagerLaunch {
   readonly entropy: Entropy;
   readonly log: Log;
   readonly metrics?: Metrics;
+  readonly warnings: () => readonly string[];
   readonly noteEvent: (event: ClusterEvent) => void;
   readonly eventBroker?: EventBroker | undefined;
 }
@@ -202,6 +204,8 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     turn: () => new Promise((resolve) => setImmediate(resolve)),
     loopOptions: { fixedBudgetRows: undefined },
     refusal: () => parts.room.refusal(),
+    warnings: parts.warnings,
+    rootExpiresMs: (pem) => issuingRoot(pem).validToDate.getTime(),
     noteEvent: parts.noteEvent,
     eventBroker: parts.eventBroker,
     failed: parts.failed,

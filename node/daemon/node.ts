@@ -49,7 +49,10 @@ const proxyLeaveGraceMs = 1_000;
 /** How long `unlock` waits for the manager, which may need peers that are still locked. */
 const unlockWaitMs = 5_000;
 
-export interface NodeParts extends Omit<RoleHostParts, 'identity' | 'net' | 'noteEvent'> {
+export interface NodeParts extends Omit<
+  RoleHostParts,
+  'identity' | 'net' | 'noteEvent' | 'warnings'
+> {
   /** `--default-advertise-addr` of the daemon; empty when it was not given. */
   readonly defaultAdvertise: string;
   /** Reports a fatal error: the process must exit. */
@@ -484,7 +487,14 @@ export class Node implements NodeControl, AsyncDisposable {
       ...parts,
       identity,
       net,
-      host: roleHost({ ...parts, identity, nets, net, noteEvent }),
+      host: roleHost({
+        ...parts,
+        identity,
+        nets,
+        net,
+        noteEvent,
+        warnings: () => this.facts().warnings,
+      }),
       bootstrap,
       degraded: (message) => {
         if (this.#roles === roles) this.#step({ kind: 'failed', message });

@@ -75,6 +75,8 @@ export interface RoleHostParts {
   readonly metrics?: Metrics;
   /** Receives the cluster's events for `docker events`. */
   readonly noteEvent: (event: ClusterEvent) => void;
+  /** Returns the node's current warnings. */
+  readonly warnings: () => readonly string[];
   /** Set with `--nats-url`. */
   readonly eventBroker?: EventBroker | undefined;
 }
@@ -96,7 +98,9 @@ export function roleHost(parts: RoleHostParts): RoleHost {
 
 /** Implements `RoleHost.startWorker`. It uses no secret key, so a locked node can call it. */
 export async function startHostWorker(
-  parts: Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent'> & { readonly net?: ClusterNet },
+  parts: Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent' | 'warnings'> & {
+    readonly net?: ClusterNet;
+  },
   session: WorkerSession,
   group: TaskGroup,
 ): Promise<Agent> {

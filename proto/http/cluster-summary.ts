@@ -40,6 +40,8 @@ export interface ServiceSummary {
   readonly Stack: string;
   readonly Mode: 'replicated' | 'global' | 'replicated job' | 'global job';
   readonly Image: string;
+  /** The images of the running tasks. Absent unless one differs from `Image`, as during an update. */
+  readonly RunningImages?: readonly string[] | undefined;
   /** Published ports, such as `8080:80/tcp`. */
   readonly Ports: readonly string[];
   /** True when the service has an HTTP route. */

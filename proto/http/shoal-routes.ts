@@ -8,6 +8,7 @@ import type { ServiceExplanation } from './explanation.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
+import type { Problem } from './problems.ts';
 import type * as routes from './routes.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
@@ -46,6 +47,8 @@ const admin: ShoalRoute = { role: 'admin' };
 export const shoalRoutes = {
   /** Every node and service, with counts instead of tasks. */
   'GET /shoal/summary': reader as Route<ClusterSummary>,
+  /** What is wrong in the cluster, most urgent first. It needs no leader. */
+  'GET /shoal/problems': reader as Route<readonly Problem[]>,
   /** Runs the checks of `shoal doctor`. The status is 200 whatever they find. */
   'GET /shoal/doctor': operator as Route<DoctorReport>,
   /** Why a service has not converged. */

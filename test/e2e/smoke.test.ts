@@ -17,6 +17,7 @@ import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
+import { problemSteps } from './smoke/problem-steps.ts';
 import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
@@ -44,6 +45,9 @@ describe('a pushed image', () => {
 });
 describe('jobs', () => {
   jobSteps(cluster);
+});
+describe('shoal status', () => {
+  problemSteps(cluster);
 });
 describe('shoal explain and shoal timeline', () => {
   explainSteps(cluster);

@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 
-import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
 import { filters } from '../../api/client.ts';
 import type { Service, Task } from '../../api/docker-objects.ts';
 import { useLive } from '../../api/use-live.ts';
@@ -9,7 +8,7 @@ import { Page } from '../../components/page.tsx';
 import { TasksCard } from '../../components/tasks-card.tsx';
 import { TimelineCard } from '../../components/timeline-card.tsx';
 import { UsageCard } from '../../components/usage-card.tsx';
-import type { Cluster } from '../../model/cluster.ts';
+import { type Cluster, imageOf, type ShownService } from '../../model/cluster.ts';
 import { isJob, rolloutHealth, serviceHealth } from '../../model/health.ts';
 import { ServiceActions } from './actions.tsx';
 import { DetailsCard } from './details.tsx';
@@ -24,7 +23,7 @@ export function ServicePage({
   service,
 }: {
   readonly cluster: Cluster;
-  readonly service: ServiceSummary;
+  readonly service: ShownService;
 }): VNode {
   const { ID } = service;
   const { data: details } = useLive<Service>(`/services/${ID}`, ID);
@@ -37,7 +36,7 @@ export function ServicePage({
     <Page
       title={service.Name}
       health={health}
-      subtitle={`${replicas} · ${service.Image}`}
+      subtitle={`${replicas} · ${imageOf(service)}`}
       actions={details && <ServiceActions name={service.Name} service={details} />}
     >
       {health.tone !== 'good' && <ExplanationCard serviceId={ID} />}

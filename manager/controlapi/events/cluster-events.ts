@@ -12,7 +12,7 @@ import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskState } from '../../store/task-state.ts';
-import { shownStatus } from '../nodes/node-status.ts';
+import { shownStatus } from '../../store/node-status.ts';
 import { taskName } from '../tasks/task.ts';
 
 const actions = { create: 'create', update: 'update', delete: 'remove' } as const;

@@ -16,7 +16,7 @@ import type { StoreView } from '../../store/view.ts';
 import { releaseAttachments } from '../networks/attachment.ts';
 import { anyOf, checkFilters, labelsMatch } from '../filters.ts';
 import { lookUp } from '../lookup.ts';
-import { shownStatus } from './node-status.ts';
+import { shownStatus } from '../../store/node-status.ts';
 import { checkSuperseded, rejoinedOf } from './old-entries.ts';
 import type { Change } from '../submit.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';

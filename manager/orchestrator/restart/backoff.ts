@@ -38,7 +38,7 @@ export function isInCrashLoop(task: TaskRow, clusterMs: number): boolean {
 }
 
 /** A task that exits with 0 has not crashed: some services use the restart delay as a timer. */
-function hasCrashed({ reportedState, runningSinceMs, appliedAtMs }: TaskRow): boolean {
+export function hasCrashed({ reportedState, runningSinceMs, appliedAtMs }: TaskRow): boolean {
   if (reportedState !== TaskState.failed && reportedState !== TaskState.rejected) return false;
   return runningSinceMs === 0 || appliedAtMs - runningSinceMs < stableMs;
 }

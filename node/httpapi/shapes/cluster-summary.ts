@@ -50,16 +50,20 @@ export function summarize({ warnings, nodes, services, tasks }: SummarySources):
   const lacking = new Map(
     services.filter(lacksTasks).map(({ meta }) => [meta.id, [] as TaskView[]]),
   );
+  const images = services.map(() => new Set<string>());
   for (const task of tasks) {
     lacking.get(task.serviceId)?.push(task);
     const [load, index] = [loads.get(task.nodeId), indexes.get(task.serviceId)];
-    if (load !== undefined && index !== undefined) addTask(load, index, task);
+    if (load === undefined || index === undefined) continue;
+    addTask(load, index, task);
+    if (task.status.state === TaskState.running)
+      images[index]?.add(task.spec.container?.image ?? '');
   }
   return {
     Warnings: warnings,
     Nodes: nodes.map((node) => writeNode(node, loads.get(node.meta.id) ?? emptyLoad())),
-    Services: services.map((service) =>
-      writeService(service, newestError(lacking.get(service.meta.id) ?? [], loads)),
+    Services: services.map((service, index) =>
+      writeService(service, newestError(lacking.get(service.meta.id) ?? [], loads), images[index]),
     ),
   };
 }
@@ -122,15 +126,22 @@ function writeNode({ meta, spec, status, manager }: NodeView, load: NodeLoad): N
   };
 }
 
-function writeService(service: ServiceView, error: string | undefined): ServiceSummary {
+function writeService(
+  service: ServiceView,
+  error: string | undefined,
+  images: Iterable<string> = [],
+): ServiceSummary {
   const { meta, spec, status, lifecycle, endpoint } = service;
   const run = service.job?.runs.at(-1);
+  const Image = shortImage(spec.task?.container?.image ?? '');
+  const running = [...new Set([...images].map(shortImage))].toSorted();
   return {
     ID: meta.id,
     Name: spec.name,
     Stack: spec.labels.get('com.docker.stack.namespace') ?? '',
     Mode: modeNames[spec.mode?.mode?.kind ?? 'replicated'],
-    Image: (spec.task?.container?.image ?? '').replace(/(:[\w.-]+)@sha256:\w+$/, '$1'),
+    Image,
+    RunningImages: running.some((image) => image !== Image) ? running : undefined,
     HasRoute: spec.route !== undefined,
     Ports: (endpoint?.ports ?? []).map(
       (port) =>
@@ -145,4 +156,9 @@ function writeService(service: ServiceView, error: string | undefined): ServiceS
     LastRun: run && runNames[run.state],
     Error: error,
   };
+}
+
+/** Drops the digest of an image that has a tag. */
+function shortImage(image: string): string {
+  return image.replace(/(:[\w.-]+)@sha256:\w+$/, '$1');
 }

@@ -152,5 +152,6 @@ test('--json prints lists as the daemon gave them', async () => {
     Services: [service],
     Tasks: [taskJson({ id: 't1' })],
     VolumeProblems: [],
+    Problems: [],
   });
 });

@@ -116,35 +116,63 @@ describe('swarm verbs', () => {
     daemon.answer('GET /shoal/node-versions', { json: [{ ID: id, Version: '0.2.0' }] });
     expect(await list()).toMatchObject({ code: 0, out: 'box=0.2.0\n' });
   });
+});
 
-  test('status of a manager shows services and problems', async () => {
+describe('status', () => {
+  const listed = (Kind, Cause) => ({ json: [{ Kind, Subject: {}, Cause, Since: '', Remedy: '' }] });
+  const answerLists = () =>
     daemon
       .answer('GET /info', { json: infoJson() })
       .answer('GET /nodes', { json: [] })
       .answer('GET /services', {
         json: [serviceJson({ id: 's1', name: 'web', replicas: 2, running: 1 })],
-      })
-      .answer('GET /tasks', {
-        json: [taskJson({ id: 't', slot: 2, state: 'pending', error: 'no room' })],
       });
-    const { code, out } = await shoal('status');
-    expect(code).toBe(0);
-    expect(out).toContain('service web: 1/2 tasks run');
-    expect(out).toMatch(/task web\.2 pending .* ago: no room/);
-  });
-});
 
-describe('status', () => {
+  test("shows the manager's problems, which fail only --check", async () => {
+    answerLists().answer('GET /shoal/problems', listed('service-degraded', 'no room'));
+    const out = expect.stringMatching(/web .*1\/2[^]*Problems:\n {2}no room\n$/);
+    expect(await shoal('status')).toMatchObject({ code: 0, out });
+    expect(await shoal('status', '--check')).toMatchObject({ code: 1, out, err: '1 problem\n' });
+  });
+
+  test('does not judge a service itself', async () => {
+    answerLists().answer('GET /shoal/problems', { json: [] });
+    const out = expect.stringMatching(/No problems.\n$/);
+    expect(await shoal('status', '--check')).toMatchObject({ code: 0, out });
+  });
+
+  test('shows the services of an older daemon, and does not call them fine', async () => {
+    answerLists();
+    const shown = {
+      out: expect.stringMatching(/web .*1\/2.*\n$/),
+      err: expect.stringContaining('too old to list the problems'),
+    };
+    expect(await shoal('status')).toMatchObject({ code: 0, ...shown });
+    expect(await shoal('status', '--check')).toMatchObject({ code: 1, ...shown });
+  });
+
+  test.each([
+    [{}, 0, ''],
+    [{ Warnings: ['the disk is full'] }, 1, 'Problems:\n  the disk is full'],
+    [{ LocalNodeState: 'locked' }, 1, 'locked'],
+  ])('--check judges a node that is no manager by its own state: %j', async (swarm, code, text) => {
+    daemon.answer('GET /info', { json: infoJson({ ControlAvailable: false, ...swarm }) });
+    expect(await shoal('status', '--check')).toMatchObject({
+      code,
+      out: expect.stringContaining(text),
+    });
+  });
+
   test('shows the node where the swarm cannot be asked, and fails', async () => {
     const message = 'The swarm does not have a leader.';
     daemon.answer('GET /info', { json: infoJson() });
     for (const route of ['GET /nodes', 'GET /services', 'GET /tasks']) {
       daemon.answer(route, { status: 500, json: { message } });
     }
+    daemon.answer('GET /shoal/problems', listed('no-leader', 'the cluster has no leader'));
     const { code, out, err } = await shoal('status');
     expect({ code, err }).toEqual({ code: 1, err: `Error response from daemon: ${message}\n` });
-    expect(out).toContain('box-1');
-    expect(out).not.toContain('No problems');
+    expect(out).toMatch(/box-1[^]*Problems:\n {2}the cluster has no leader/);
   });
 });
 

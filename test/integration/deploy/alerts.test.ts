@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 
+import { problemKinds } from '../../../proto/http/problems.ts';
 import { runCommand } from '../../e2e/lib/clients.ts';
 
 const pathOf = (name) => resolve(import.meta.dirname, '../../../deploy/monitoring', name);
@@ -21,4 +22,13 @@ test.each([
 test('every alert has a case', () => {
   const alerts = /Shoal[A-Z]\w+/g;
   expect(wordsIn('alerts.test.yml', alerts)).toEqual(wordsIn('alerts.yml', alerts));
+});
+
+test('every kind of problem has an alert', () => {
+  const selected = [...wordsIn('alerts.yml', /(?<=kind=~?")[^"]+/g)].flatMap((one) =>
+    one.split('|'),
+  );
+  // The daemons' own series alert for the first three. A drained node may be down for maintenance.
+  const others = ['no-leader', 'node-error', 'node-warning', 'drained-node-down'];
+  expect([...selected, ...others].toSorted()).toEqual(Object.keys(problemKinds).toSorted());
 });

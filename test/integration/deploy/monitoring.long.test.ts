@@ -120,6 +120,8 @@ test('services, jobs and nodes have one series each, although three managers are
   await expectValues('shoal_service_update_state{stack="shop"}', 'state', { completed: 1 });
   await expectValues('shoal_job_last_run_failed', 'service', { good: 0, bad: 1 });
   await expectValues('ALERTS{alertname="ShoalJobFailed"}', 'service', { bad: 1 });
+  await expectValues('ALERTS{alertname="ShoalServiceDown"}', 'service', { stuck: 1 });
+  await expectValues('shoal_problems{kind=~"job-.*"}', 'kind', { 'job-failed': 1, 'job-stuck': 1 });
   const activeFor = '(time() - shoal_job_active_since_timestamp_seconds)';
   await expectValues(`${activeFor} < bool 300`, 'service', { endless: 1 });
   await shoal('node update --availability pause w1');
@@ -203,4 +205,9 @@ test('the last manager reports that it has no leader', async () => {
   await daemons.find(({ name }) => name === leader).end('SIGKILL');
   await expectValues('shoal_raft_has_leader', 'host', { [follower]: 0 });
   await expectValues('ALERTS{alertname="ShoalNoLeader"}', 'job', { shoal: 1 });
+  const { code, stdout } = await daemons.find(({ name }) => name === follower).shoal('status');
+  expect([code, stdout]).toEqual([
+    1,
+    expect.stringMatching(/Problems:\n {2}the cluster has no leader[^]*node m. is down/),
+  ]);
 });

@@ -256,12 +256,14 @@ test('volumes are named in the problems, on the service page and in the drain di
   const Services = ['db'];
   const Copies = [{ Node: 'two', State: 'stale' }];
   const answers = {
-    'volumes/problems?*': [
+    problems: [
       {
-        Kind: 'home-unavailable',
-        Volume: 'pgdata',
-        Services,
-        Message: markup,
+        ID: 'pgdata',
+        Kind: 'volume-home-unavailable',
+        Severity: 'critical',
+        Subject: { Type: 'volume', ID: 'pgdata', Name: 'pgdata' },
+        Cause: markup,
+        Since: '2026-01-01T00:00:00Z',
         Remedy: 'bring it back',
       },
     ],
@@ -280,7 +282,7 @@ test('volumes are named in the problems, on the service page and in the drain di
     { ContainerSpec: { Image: 'web:1', Mounts } },
     { Mode: { Replicated: { Replicas: 0 } } },
   );
-  await card('Problems').getByText(`${markup}: bring it back`).waitFor();
+  await card('Problems').getByText('Bring it back').waitFor();
   await follow(page, 'Services', 'db');
   await card('Volumes').getByText('home on three, which is down · stale copy on two').waitFor();
   expect(await axeViolations(page)).toEqual([]);

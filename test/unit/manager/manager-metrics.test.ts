@@ -7,7 +7,7 @@ import { JobRunState, newJobRun, newServiceJob } from '../../../proto/gen/object
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { StoreFixture } from '../../lib/manager/store-fixture.ts';
 
-function setUp() {
+function setUp(problems = []) {
   const fixture = new StoreFixture();
   const metrics = new PrometheusMetrics();
   let notify;
@@ -20,7 +20,7 @@ function setUp() {
     metrics,
     proposer,
     nodeId: 'n1',
-    clock: { wallMs: () => fixture.wallMs },
+    problems: () => problems,
     voters: () => [1],
     isAnswering: () => false,
   });
@@ -70,5 +70,24 @@ test('a job stays failed while its next run is active', async () => {
     'shoal_job_skipped_runs_total 4',
     'shoal_job_last_run_failed 1',
     'shoal_job_last_success_timestamp_seconds 5',
+  ]);
+});
+
+test('problems are counted by kind, and each has a series that names its subject', async () => {
+  const Since = '1970-01-01T00:01:00Z';
+  const { fixture, scrape, elect } = setUp([
+    { Kind: 'service-down', Subject: { Type: 'service', ID: 'web', Name: 'shop_web' }, Since },
+    { Kind: 'root-expiring', Subject: { Type: 'cluster', ID: '', Name: '' }, Since },
+  ]);
+  const labels = new Map([['com.docker.stack.namespace', 'shop']]);
+  fixture.service('web', { spec: newServiceSpec({ name: 'shop_web', labels }) });
+  elect(1, 1);
+  expect(await scrape('shoal_problems{kind="service')).toEqual([
+    'shoal_problems{kind="service-down",severity="critical"} 1',
+    'shoal_problems{kind="service-degraded",severity="warning"} 0',
+  ]);
+  expect(await scrape('shoal_problem_since')).toEqual([
+    'shoal_problem_since_timestamp_seconds{kind="service-down",service="shop_web",stack="shop"} 60',
+    'shoal_problem_since_timestamp_seconds{kind="root-expiring"} 60',
   ]);
 });

@@ -228,9 +228,9 @@ test.each([
 
 test('status lists the problems of volumes with their copies and remedies', async () => {
   const problems = [
-    { Kind: 'unprotected', Message: 'service old may lose its data', Remedy: 'label it' },
     {
       Kind: 'needs-adoption',
+      Volume: 'pg',
       Message: 'volume pg has data on n1, n2',
       Remedy: 'adopt one',
       Copies: [copy('n1', 'local', '10'), copy('n2', 'local', '07')],
@@ -242,6 +242,15 @@ test('status lists the problems of volumes with their copies and remedies', asyn
     '/services': [[]],
     '/tasks': [[]],
     '/shoal/volumes/problems': [problems],
+    '/shoal/problems': [
+      problems.map(({ Kind, Volume, Message, Remedy }) => ({
+        Kind: `volume-${Kind}`,
+        Subject: { Name: Volume },
+        Cause: Message,
+        Since: '',
+        Remedy,
+      })),
+    ],
   };
   const { out } = await run((context) => runStatus(context, {}, signal), routes);
   expect(out.slice(out.indexOf('Problems:'))).toMatchInlineSnapshot(`
@@ -250,8 +259,6 @@ test('status lists the problems of volumes with their copies and remedies', asyn
         n1: 1GiB, last changed 2 hours ago
         n2: 1GiB, last changed 5 hours ago
         adopt one
-      service old may lose its data
-        label it
     "
   `);
   const json = await run((context) => runStatus(context, { json: true }, signal), routes);

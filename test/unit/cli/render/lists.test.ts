@@ -130,7 +130,9 @@ const healthy: StatusView = {
   info: readInfo(infoJson()),
   nodes: nodes.slice(1, 2).map(readNode),
   services: services.slice(1).map(readService),
-  tasks: tasks.map(readTask),
+  tasks: [],
+  problems: [],
+  volumeProblems: [],
   isKnown: true,
   nowMs,
 };
@@ -139,22 +141,25 @@ test('status of a healthy swarm', async () => {
   await expectGolden(renderStatus(healthy), 'cli/status.txt');
 });
 
-test('status names each problem once, and stays one screen', async () => {
-  const lacking = serviceJson({ id: 's1', name: 'web', replicas: 3, running: 1 });
-  const failing = Array.from({ length: 25 }, (_, index) =>
-    taskJson({
-      id: `f${String(index)}`,
-      slot: index + 20,
-      state: 'rejected',
-      error: `No such image: nope:${String(index)}`,
-    }),
-  );
+const problem = (Cause, Remedy = '', ageMs = 0) => ({
+  Subject: { Name: '' },
+  Cause,
+  Remedy,
+  Since: new Date(nowMs - ageMs).toISOString(),
+});
+
+test('status shows the images that run and the problems, and stays one screen', async () => {
+  const web = readService(serviceJson({ id: 's1', name: 'web', replicas: 3, running: 1 }));
+  const old = { ...readTask(taskJson({ id: 't' })), image: 'nginx:1.26' };
   const text = renderStatus({
     ...healthy,
-    info: readInfo(infoJson({ Warnings: ['Running Swarm in a two-manager configuration.'] })),
     nodes: nodes.map(readNode),
-    services: [lacking, ...services.slice(2)].map(readService),
-    tasks: [...tasks, ...failing].map(readTask),
+    services: [web, ...services.slice(2).map(readService)],
+    tasks: [old, { ...old, image: web.image, state: 'pending' }],
+    problems: [
+      problem('web.1 is pending: no suitable node\u001b[2J', 'see "shoal explain web"', 300_000),
+      ...Array.from({ length: 25 }, (_, index) => problem(`node box-${index} is down`)),
+    ],
   });
   await expectGolden(text, 'cli/status-problems.txt');
 });
@@ -166,9 +171,9 @@ test.each(['inactive', 'locked', 'error', 'worker'])(
       state === 'worker'
         ? { ControlAvailable: false, Cluster: undefined }
         : { LocalNodeState: state, ControlAvailable: false, RemoteManagers: null };
-    const error = state === 'error' ? { Error: 'certificate has expired' } : {};
-    const view = { ...healthy, nodes: [], services: [], tasks: [], isKnown: false };
-    const info = readInfo(infoJson({ ...swarm, ...error }));
+    const problems = state === 'error' ? [problem('certificate has expired')] : [];
+    const view = { ...healthy, nodes: [], services: [], problems, isKnown: false };
+    const info = readInfo(infoJson(swarm));
     await expectGolden(renderStatus({ ...view, info }), `cli/status-${state}.txt`);
   },
 );

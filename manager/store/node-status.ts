@@ -1,5 +1,5 @@
-import { newNodeStatus, NodeState } from '../../../proto/gen/objects.ts';
-import type { NodeStatus } from '../../../proto/gen/objects.ts';
+import { newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
+import type { NodeStatus } from '../../proto/gen/objects.ts';
 
 /**
  * Returns a node's status as the API shows it. A connected node whose engine is unavailable cannot

@@ -1,0 +1,7 @@
+import type { Problem } from '../../proto/http/problems.ts';
+import type { RequestContext } from './api-call.ts';
+
+export interface ProblemApi {
+  /** The cluster's problems, most urgent first. Without a leader, they come from this manager's own store. */
+  list(context: RequestContext): Promise<readonly Problem[]>;
+}

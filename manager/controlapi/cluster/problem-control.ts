@@ -1,0 +1,67 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { ProblemApi } from '../../../common/ports/problem-api.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { Problem } from '../../../proto/http/problems.ts';
+import type { RouteCertificates } from '../../https/route-certificates.ts';
+import type { ProblemSources } from '../../problems/finding.ts';
+import { ProblemList } from '../../problems/problem-list.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+
+/** What the daemon adds to the store's contents. */
+export interface DaemonFacts {
+  /** Returns the warnings of this manager's node. */
+  readonly warnings?: () => readonly string[];
+  /** Returns when the issuing root of a bundle expires. */
+  readonly rootExpiresMs?: (trustRootPem: string) => number;
+}
+
+interface ProblemParts extends DaemonFacts, Pick<ProblemSources, 'isReachable'> {
+  readonly nodeId?: string;
+  readonly proposer: ProposerPort;
+  readonly certificates?: RouteCertificates | undefined;
+  readonly leaderNodeId: () => string;
+  readonly wallMs: () => number;
+}
+
+/** Gathers the sources of the problem list on one manager. */
+export class ProblemControl implements ProblemApi {
+  readonly #parts: ProblemParts;
+  readonly #list = new ProblemList();
+
+  constructor(parts: ProblemParts) {
+    this.#parts = parts;
+  }
+
+  async list({ signal }: RequestContext): Promise<readonly Problem[]> {
+    let hasLeader = true;
+    try {
+      await this.#parts.proposer.barrier(signal);
+    } catch (error) {
+      if (!isShoalError(error, 'lostQuorum')) throw error;
+      hasLeader = false;
+    }
+    return this.#list.compute(this.#sources(hasLeader), { suggests: true });
+  }
+
+  /** The list for the leader's metrics, without a read barrier or suggested changes. */
+  ofLeader(): readonly Problem[] {
+    return this.#list.compute(this.#sources(true), { suggests: false });
+  }
+
+  #sources(hasLeader: boolean): ProblemSources {
+    const { proposer, nodeId = '', certificates, warnings, rootExpiresMs } = this.#parts;
+    const { view } = proposer;
+    const leaderId = this.#parts.leaderNodeId();
+    const rootPem = view.cluster()?.lifecycle.trustRootPem;
+    return {
+      view,
+      nowMs: Math.max(view.clusterMs, this.#parts.wallMs()),
+      hasLeader,
+      isReachable: (node) => node.id === leaderId || this.#parts.isReachable(node),
+      nodeId,
+      warnings: warnings?.() ?? [],
+      rootExpiresMs: rootPem ? rootExpiresMs?.(rootPem) : undefined,
+      certificates: [...(certificates?.statuses().values() ?? [])],
+    };
+  }
+}

@@ -1,0 +1,88 @@
+import { asId } from '../../common/pure/ids.ts';
+import { NodeState } from '../../proto/gen/objects.ts';
+import { NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import { reviveNode } from '../explain/remedies.ts';
+import { isDown, nodeName } from '../homes/copies.ts';
+import { shownStatus } from '../store/node-status.ts';
+import type { NodeRow } from '../store/rows.ts';
+import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** How long a node may take to connect after it joined or was promoted. */
+const connectingMs = 30_000;
+
+/** A missing leader, and managers that this one cannot reach. */
+export function quorumFindings(sources: ProblemSources): readonly Finding[] {
+  const { view, nowMs, hasLeader, isReachable } = sources;
+  const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  const lost = managers.filter(
+    (node) => !isReachable(node) && !(hasLeader && isConnecting(node, nowMs)),
+  );
+  const names = shortList(lost.map(nodeName).toSorted());
+  if (!hasLeader) {
+    const why = lost.length === 0 ? '' : `: this manager cannot reach ${names}`;
+    const cause = `the cluster has no leader, so it accepts no changes and this list may be out of date${why}`;
+    const remedy =
+      'bring back a majority of the managers, or, if they are lost for good, run "shoal init --force-new-cluster" on one that remains';
+    return [{ kind: 'no-leader', subject: clusterSubject, cause, remedy }];
+  }
+  if (lost.length === 0) return [];
+  const spare = Math.floor((managers.length - 1) / 2) - lost.length;
+  const risk = spare > 0 ? `can lose ${spare} more` : 'loses its quorum if another one fails';
+  const down = lost.filter(({ status }) => status.state === NodeState.nodeDown);
+  return [
+    {
+      kind: 'quorum-at-risk',
+      subject: clusterSubject,
+      cause: `${lost.length} of ${managers.length} managers cannot be reached (${names}), and the cluster ${risk}`,
+      remedy: `bring back ${names}, or run "shoal node demote NODE" and promote another node`,
+      sinceMs: down[0]?.updatedAtMs,
+    },
+  ];
+}
+
+/** Nodes that are not ready, and the warnings of this manager's own node. */
+export function nodeFindings(sources: ProblemSources): readonly Finding[] {
+  const { view, nowMs, nodeId, warnings } = sources;
+  const nodes = view.nodes();
+  const readyNames = new Set(
+    nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
+  );
+  const findings = nodes.flatMap((node) => notReady(node, nowMs, readyNames));
+  const own = view.node(asId<'node'>(nodeId));
+  if (own === undefined) return findings;
+  const about = { kind: 'node-warning', subject: nodeSubject(own), remedy: '' } as const;
+  return [...findings, ...warnings.map((cause) => ({ ...about, cause }))];
+}
+
+function notReady(
+  node: NodeRow,
+  nowMs: number,
+  readyNames: ReadonlySet<string>,
+): readonly Finding[] {
+  const { state, message } = shownStatus(node.status);
+  if (state === NodeState.nodeReady) return [];
+  if (state !== NodeState.nodeDown && isConnecting(node, nowMs)) return [];
+  const name = nodeName(node);
+  const isDrained = node.spec.availability === NodeAvailability.drain;
+  const what = state === NodeState.nodeDown ? 'down' : 'not connected';
+  const kind = isDrained ? 'drained-node-down' : 'node-down';
+  const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
+  if (isDown(node) && node.lifecycle.role === NodeRole.worker && readyNames.has(name)) {
+    const cause = `node ${name} has joined again, and its old entry ${node.id} is down`;
+    return [
+      {
+        ...about,
+        cause,
+        remedy: 'remove the old entry with "shoal node rm" and the name of the node',
+      },
+    ];
+  }
+  const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"`;
+  return [{ ...about, cause, remedy }];
+}
+
+function isConnecting({ status, updatedAtMs }: NodeRow, nowMs: number): boolean {
+  return status.state !== NodeState.nodeDown && nowMs - updatedAtMs < connectingMs;
+}

@@ -1,0 +1,65 @@
+/**
+ * The kinds of problems, with their severity. `critical` means that a service or the cluster does not
+ * work now. Lists are sorted by severity and then in this order, so causes come before their effects.
+ */
+export const problemKinds = {
+  'no-leader': 'critical',
+  'node-error': 'critical',
+  'volume-home-unavailable': 'critical',
+  'volume-needs-adoption': 'critical',
+  'volume-waiting': 'critical',
+  'service-down': 'critical',
+  'quorum-at-risk': 'warning',
+  'node-down': 'warning',
+  'node-warning': 'warning',
+  'allocation-failed': 'warning',
+  'service-degraded': 'warning',
+  'global-service-empty': 'warning',
+  'job-failed': 'warning',
+  'job-stuck': 'warning',
+  'update-paused': 'warning',
+  'update-held': 'warning',
+  'update-slow': 'warning',
+  'update-rolled-back': 'warning',
+  'route-certificate': 'warning',
+  'node-certificate': 'warning',
+  'root-expiring': 'warning',
+  'network-nearly-full': 'warning',
+  'volume-operation-failed': 'warning',
+  'volume-diverged': 'warning',
+  'volume-unprotected': 'warning',
+  'backup-failed': 'warning',
+  'backup-overdue': 'warning',
+  'drained-node-down': 'warning',
+} as const;
+
+export type ProblemKind = keyof typeof problemKinds;
+
+/** The object that has a problem. */
+export interface ProblemSubject {
+  readonly Type: 'cluster' | 'node' | 'service' | 'network' | 'volume' | 'domain';
+  /** The name, for a volume or a domain. Empty for the cluster. */
+  readonly ID: string;
+  /** Empty for the cluster. */
+  readonly Name: string;
+}
+
+/** One entry of `GET /shoal/problems`. A subject has at most one problem of each kind. */
+export interface Problem {
+  /** The same on every manager, for as long as the problem lasts. */
+  readonly ID: string;
+  /** Later releases add kinds. */
+  readonly Kind: ProblemKind;
+  readonly Severity: 'critical' | 'warning';
+  readonly Subject: ProblemSubject;
+  /** What is wrong and why. It names the subject. */
+  readonly Cause: string;
+  /** RFC 3339. If the store does not record the start, this is when the manager first saw the problem. */
+  readonly Since: string;
+  /** What to do, with its commands. May be empty. */
+  readonly Remedy: string;
+}
+
+export function problemId(kind: ProblemKind, { Type, ID }: ProblemSubject): string {
+  return `${kind}/${Type}/${ID}`;
+}
