@@ -1,3 +1,4 @@
+import { editDistance } from './edit-distance.ts';
 import { serviceLabels } from './labels.ts';
 
 /** Bound the work and the response for a spec with many or long labels. */
@@ -42,18 +43,4 @@ function nearestLabel(name: string): string {
 
 function lastPart(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1);
-}
-
-/** Levenshtein distance. */
-function editDistance(left: string, right: string): number {
-  let above = Array.from({ length: right.length + 1 }, (_, column) => column);
-  for (let line = 0; line < left.length; line += 1) {
-    const row = [line + 1];
-    for (let column = 0; column < right.length; column += 1) {
-      const replace = (above[column] ?? 0) + (left[line] === right[column] ? 0 : 1);
-      row.push(Math.min(replace, (above[column + 1] ?? 0) + 1, (row[column] ?? 0) + 1));
-    }
-    above = row;
-  }
-  return above[right.length] ?? 0;
 }

@@ -222,10 +222,13 @@ function nodeAndClient(): Folder[] {
     ),
     folder('edge', 'node/daemon', wholeNode),
     folder('pure', 'cli/render', shapes),
-    folder('shell', 'cli/commands', [...shared, 'cli/render'], {
+    folder('pure', 'cli/compose', shapes, { packages: ['yaml'] }),
+    folder('shell', 'cli/commands', [...shared, 'cli/render', 'cli/compose'], {
       packages: ['commander', 'age-encryption'],
     }),
-    folder('edge', 'cli', [...edgeBase, 'cli/commands', 'cli/render'], { packages: ['commander'] }),
+    folder('edge', 'cli', [...edgeBase, 'cli/commands', 'cli/render', 'cli/compose'], {
+      packages: ['commander'],
+    }),
     folder('edge', 'deploy', [...edgeBase, 'cli', 'cli/render'], { packages: ['rolldown'] }),
   ];
 }

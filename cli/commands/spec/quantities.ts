@@ -1,15 +1,6 @@
 import { parseByteSize } from '../../../common/pure/byte-size.ts';
+import { parseDuration } from '../../../common/pure/duration.ts';
 import { usageError } from '../context.ts';
-
-const nanosecondsPerUnit: Readonly<Record<string, number>> = {
-  ns: 1,
-  us: 1e3,
-  µs: 1e3,
-  ms: 1e6,
-  s: 1e9,
-  m: 60e9,
-  h: 3600e9,
-};
 
 /**
  * Parses a non-negative Go duration, such as `1m30s` or `500ms`, into nanoseconds, the API's unit.
@@ -19,16 +10,12 @@ export function parseDurationNanoseconds(
   text: string,
   maxNs: number = Number.MAX_SAFE_INTEGER,
 ): number {
-  const isDuration = /^(?:0|(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/.test(text);
-  if (!isDuration) {
+  const total = parseDuration(text);
+  if (total === undefined) {
     throw usageError(`${flag} "${text}" is not a duration; give one such as 500ms, 10s or 1m30s`);
   }
-  let total = 0;
-  for (const [, amount, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)) {
-    total += Number(amount) * (nanosecondsPerUnit[unit ?? ''] ?? 0);
-  }
-  if (Math.round(total) > maxNs) throw usageError(`${flag} "${text}" is too long`);
-  return Math.round(total);
+  if (total > maxNs) throw usageError(`${flag} "${text}" is too long`);
+  return total;
 }
 
 /** Parses `--cert-expiry` into nanoseconds. It is the only duration that may exceed 2^53 ns. */

@@ -1,0 +1,60 @@
+import { nearestWord } from '../../../common/pure/edit-distance.ts';
+import { serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
+import type { Place } from './findings.ts';
+
+/** A service's `x-shoal`. */
+export interface Extension {
+  readonly labels: ReadonlyMap<string, string>;
+  /** Go templates in variables are expanded, as in a stack file. */
+  readonly hasTemplates: boolean;
+}
+
+/** The label of each key: `shoal.http.strip-path` is `route.strip_path`. */
+const labelOfKey: ReadonlyMap<string, string> = new Map([
+  ...[...serviceLabels.keys()].map((label): [string, string] => [
+    label
+      .replace(/^shoal\./, '')
+      .replace(/^http\./, 'route.')
+      .replaceAll('-', '_'),
+    label,
+  ]),
+  ['volumes.policy', VolumeLabel.policy],
+  ['route', 'shoal.http.host'],
+]);
+
+/** Keys that are no labels. `mounts` belongs to the classification of the project's paths. */
+const otherKeys = ['templates', 'mounts'];
+
+/** Reads `x-shoal`, the typed form of the `shoal.*` labels. The manager checks the values. */
+export function readExtension(given: unknown, place: Place): Extension {
+  const labels = new Map<string, string>();
+  if (!isMapping(given)) {
+    if (given !== undefined && given !== null) place.refused('it must be a mapping');
+    return { labels, hasTemplates: false };
+  }
+  const visit = (value: unknown, keys: readonly string[]): void => {
+    const key = keys.join('.').replaceAll('-', '_');
+    if (otherKeys.includes(key) || value === null) return;
+    if (isMapping(value)) {
+      for (const [child, inner] of Object.entries(value)) visit(inner, [...keys, child]);
+      return;
+    }
+    const label = labelOfKey.get(key);
+    const items: unknown[] = [value].flat();
+    if (label === undefined) {
+      const nearest = nearestWord(key.slice(0, 100), [...labelOfKey.keys(), ...otherKeys]);
+      place.at(...keys).refused(`unknown key: did you mean ${nearest}?`);
+    } else if (items.some((item) => typeof item === 'object')) {
+      place.at(...keys).refused('it must be a value or a list of values');
+    } else labels.set(label, items.join(','));
+  };
+  visit(given, []);
+  const { templates = false } = given;
+  if (!['true', 'false'].includes(JSON.stringify(templates).replaceAll('"', '')))
+    place.at('templates').refused('it must be true or false');
+  return { labels, hasTemplates: templates === true || templates === 'true' };
+}
+
+function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,47 @@
+import { encodeBase64 } from '../../../common/pure/base64.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { ReleaseFile } from '../../../proto/http/release-request.ts';
+import type { ComposeFile } from '../model.ts';
+import type { Place } from './findings.ts';
+import type { ProjectFacts, ServiceScope } from './scope.ts';
+
+export type FileKind = 'secrets' | 'configs';
+
+/** Translates a top-level secret or config. */
+export function translateFile(file: ComposeFile, facts: ProjectFacts, place: Place): ReleaseFile {
+  if (file.external === true) return { Name: file.name };
+  if ('driver' in file) place.at('driver').refused('drivers of secrets are not supported');
+  return {
+    Name: file.name,
+    Data: encodeBase64(contentOf(file, facts, place)),
+    ...(file.labels && { Labels: file.labels }),
+    ...(file.template_driver !== undefined && { Templating: file.template_driver }),
+  };
+}
+
+function contentOf(file: ComposeFile, facts: ProjectFacts, place: Place): Uint8Array {
+  if (file.file !== undefined) {
+    const read = facts.readFile(file.file);
+    if (read instanceof Uint8Array) return read;
+    place.at('file').refused(read.error);
+  } else if (file.environment !== undefined) {
+    const value = facts.variable(file.environment);
+    if (value !== undefined) return encodeUtf8(value);
+    place.at('environment').refused(`the variable ${file.environment} is not set`);
+  }
+  return encodeUtf8(file.content ?? '');
+}
+
+/** Translates a service's `secrets` or `configs`. */
+export function translateFileUses({ model, service }: ServiceScope, kind: FileKind): JsonRecord[] {
+  return (service[kind] ?? []).map(({ source, target, uid = '0', gid = '0', mode = 0o444 }) => ({
+    [kind === 'secrets' ? 'SecretName' : 'ConfigName']: model[kind]?.[source]?.name ?? source,
+    File: {
+      Name: target ?? (kind === 'secrets' ? source : `/${source}`),
+      UID: uid,
+      GID: gid,
+      Mode: typeof mode === 'string' ? Number.parseInt(mode, 8) : mode,
+    },
+  }));
+}

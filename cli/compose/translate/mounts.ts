@@ -1,0 +1,148 @@
+import { VolumeLabel } from '../../../common/pure/labels.ts';
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type { ComposeMount } from '../model.ts';
+import type { Place } from './findings.ts';
+import { anonymousVolumeName, literal } from './names.ts';
+import { ComposeLabel } from './labels.ts';
+import type { ServiceScope } from './scope.ts';
+
+/** Paths that every node has, and that hold no data of the service. */
+const systemPath =
+  /^\/(?:$|(?:proc|sys|run|var\/run|(?:usr\/)?lib\/modules|var\/lib\/docker)(?:\/|$)|dev\/(?:null|zero|u?random|shm|log|kmsg|net\/tun|fuse)$|dev$|etc\/(?:localtime|timezone)$)|\.sock$/;
+/** Paths that are the system's if a service only reads them. */
+const readSystemPath =
+  /^\/(?:(?:usr|bin|sbin|lib|lib64|var\/log|etc\/ssl\/certs)(?:\/|$)|etc(?:\/(?:hosts|hostname|passwd|group|machine-id|os-release|resolv\.conf))?$)/;
+
+export interface Mounts {
+  readonly mounts: readonly JsonRecord[];
+  /** Some mount ties the service to a node. */
+  readonly hasHome: boolean;
+  /** The service writes to a mount that outlives its tasks. */
+  readonly hasData: boolean;
+}
+
+interface Translated {
+  readonly mount?: JsonRecord | undefined;
+  readonly hasHome: boolean;
+  readonly hasData?: boolean;
+}
+
+/** Translates `volumes` and `tmpfs`. */
+export function translateMounts(scope: ServiceScope): Mounts {
+  const { service, place } = scope;
+  const all = (service.volumes ?? []).map((mount, index) => {
+    const one = translateMount(scope, mount, place.at('volumes', index));
+    return { ...one, hasData: (one.hasData ?? one.hasHome) && mount.read_only !== true };
+  });
+  const tmpfs = (service.tmpfs ?? []).map((text, index) =>
+    shortTmpfs(text, place.at('tmpfs', index)),
+  );
+  return {
+    mounts: [...all.flatMap(({ mount }) => (mount ? [mount] : [])), ...tmpfs],
+    hasHome: all.some(({ hasHome }) => hasHome),
+    hasData: all.some(({ hasData }) => hasData),
+  };
+}
+
+function translateMount(scope: ServiceScope, mount: ComposeMount, place: Place): Translated {
+  place.ignoreOthers(mount, 'type source target read_only bind volume tmpfs consistency');
+  const base = { Type: mount.type, Target: literal(mount.target), ReadOnly: mount.read_only };
+  switch (mount.type) {
+    case 'volume':
+      return volumeMount(scope, mount, place, base);
+    case 'bind':
+      return bindMount(scope, mount, place, base);
+    case 'tmpfs': {
+      const SizeBytes = place.at('tmpfs', 'size').bytes(mount.tmpfs?.size);
+      const TmpfsOptions = { SizeBytes, Mode: mount.tmpfs?.mode };
+      return { mount: { ...base, TmpfsOptions }, hasHome: false };
+    }
+    default:
+      place.at('type').refused(`mounts of the type ${mount.type} are not supported`);
+      return { hasHome: false };
+  }
+}
+
+function volumeMount(
+  { model, name, labels }: ServiceScope,
+  mount: ComposeMount,
+  place: Place,
+  base: JsonRecord,
+): Translated {
+  place.at('volume').ignoreOthers(mount.volume, 'nocopy subpath');
+  const volume = model.volumes?.[mount.source ?? ''];
+  const Source = volume?.name ?? anonymousVolumeName(model.name, name, mount.target);
+  if (volume === undefined) place.changed(`the anonymous volume is kept as the volume ${Source}`);
+  const { driver = 'local', driver_opts: options = {} } = volume ?? {};
+  const isPlain = driver === 'local' && Object.keys(options).length === 0;
+  const VolumeOptions = {
+    NoCopy: mount.volume?.nocopy,
+    Subpath: mount.volume?.subpath,
+    Labels: volume?.external ? undefined : { ...volume?.labels, [stackNamespaceLabel]: model.name },
+    DriverConfig: isPlain ? undefined : { Name: driver, Options: options },
+  };
+  const hasHome = driver === 'local' && options['device'] === undefined;
+  // A device that is a directory or a disk of the node, unlike a network share, is data of that node.
+  if (driver === 'local' && /^\/(?!\/)/.test(options['device'] ?? ''))
+    labels.set(ComposeLabel.sticky, 'true');
+  return { mount: { ...base, Source, VolumeOptions }, hasHome, hasData: true };
+}
+
+function bindMount(
+  scope: ServiceScope,
+  mount: ComposeMount,
+  place: Place,
+  base: JsonRecord,
+): Translated {
+  place.at('bind').ignoreOthers(mount.bind, 'propagation create_host_path');
+  const own = scope.facts.projectMount(scope.name, mount);
+  if (own !== undefined) {
+    for (const [label, value] of Object.entries(own.labels ?? {}))
+      append(scope.containerLabels, label, value);
+    return own;
+  }
+  const path = (mount.source ?? '').replace(/(?<=.)\/+$/, '');
+  const isSystem = systemPath.test(path) || (mount.read_only === true && readSystemPath.test(path));
+  if (path.endsWith('/docker.sock'))
+    place.changed("the socket is that of the task's node, and shows only that node's containers");
+  if (!isSystem && /,|\{\{/.test(path)) place.refused('a host path cannot contain a comma or {{');
+  else if (!isSystem) append(scope.labels, VolumeLabel.paths, path);
+  const BindOptions = {
+    Propagation: mount.bind?.propagation,
+    CreateMountpoint: mount.bind?.create_host_path !== false && !path.endsWith('.sock'),
+  };
+  return { mount: { ...base, Source: literal(path), BindOptions }, hasHome: !isSystem };
+}
+
+function append(labels: Map<string, string>, name: string, item: string): void {
+  const before = labels.get(name);
+  if (before?.split(',').includes(item) === true) return;
+  labels.set(name, before === undefined ? item : `${before},${item}`);
+}
+
+/** Translates `PATH[:OPTIONS]`. */
+function shortTmpfs(text: string, place: Place): JsonRecord {
+  const [path = '', rest = ''] = text.split(/:(.*)/s);
+  const options = new Map(
+    rest.split(',').map((option): [string, string] => {
+      const [name = '', value = ''] = option.split('=');
+      return [name, value];
+    }),
+  );
+  const defaults = ['', 'size', 'mode', 'ro', 'rw', 'noexec', 'nosuid', 'nodev'];
+  const others = [...options.keys()].filter((name) => !defaults.includes(name));
+  if (others.length > 0) place.ignored(`these options are not supported: ${others.join(', ')}`);
+  // Without its owner, a restrictive mode would lock the container's user out.
+  const mode = options.has('uid') || options.has('gid') ? undefined : options.get('mode');
+  if (mode !== undefined && !/^[0-7]{1,5}$/.test(mode)) place.refused('the mode must be octal');
+  return {
+    Type: 'tmpfs',
+    Target: literal(path),
+    ReadOnly: options.has('ro'),
+    TmpfsOptions: {
+      SizeBytes: place.bytes(options.get('size')),
+      Mode: mode === undefined ? undefined : Number.parseInt(mode, 8),
+    },
+  };
+}

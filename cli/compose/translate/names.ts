@@ -1,0 +1,33 @@
+import { crc32 } from '../../../common/pure/crc.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+
+const maxNameLength = 63;
+
+/**
+ * Returns `name` if a service, network, secret or config may have it. Otherwise returns a valid
+ * name that ends in a checksum of it. Clusters store these names: never change the rule.
+ */
+export function objectName(name: string): string {
+  const isValid = name.length <= maxNameLength && /^[a-z\d](?:[\w-]*[a-z\d])?$/i.test(name);
+  if (isValid) return name;
+  const stem = name.replace(/[^\w-]/g, '-').replace(/^[-_]+/, '');
+  return `${stem.slice(0, maxNameLength - 9) || 'x'}-${checksum(name)}`;
+}
+
+/** The name of the volume that keeps a service's anonymous volume from one release to the next. */
+export function anonymousVolumeName(stack: string, service: string, target: string): string {
+  const last = target
+    .replace(/\/+$/, '')
+    .replace(/.*\//, '')
+    .replace(/[^\w.-]/g, '-');
+  return `${stack}_${service}_${last}-${checksum(target)}`;
+}
+
+/** Escapes a value for a field in which the cluster expands Go templates. */
+export function literal(text: string): string {
+  return text.replaceAll('{{', '{{"{{"}}');
+}
+
+function checksum(text: string): string {
+  return crc32(encodeUtf8(text)).toString(16).padStart(8, '0');
+}

@@ -1,0 +1,134 @@
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import { stackNamespaceLabel, type ReleaseNetwork } from '../../../proto/http/release-request.ts';
+import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
+import type { Place } from './findings.ts';
+import { ComposeLabel } from './labels.ts';
+import { objectName } from './names.ts';
+import type { ServiceScope } from './scope.ts';
+
+/** Translates a top-level network. */
+export function translateNetwork(
+  stack: string,
+  network: ComposeNetwork,
+  place: Place,
+): ReleaseNetwork {
+  const Name = objectName(network.name);
+  if (Name !== network.name) place.changed(`the network is named ${Name}`);
+  if (network.external === true) return { Name };
+  place.ignoreOthers(network, 'name driver driver_opts internal attachable labels ipam');
+  place.at('ipam').ignoreOthers(network.ipam, 'driver config');
+  const { driver = 'bridge', driver_opts: given = {}, ipam = {} } = network;
+  if (!['bridge', 'overlay', 'default'].includes(driver))
+    place.at('driver').refused(`create the ${driver} network first, and declare it as external`);
+  if ((ipam.driver ?? 'default') !== 'default')
+    place.at('ipam', 'driver').refused('only the default driver is supported');
+  const isKept = (key: string): boolean =>
+    driver === 'overlay' || key === 'encrypted' || key === 'com.docker.network.driver.mtu';
+  const Options = Object.fromEntries(Object.entries(given).filter(([key]) => isKept(key)));
+  place.at('driver_opts').ignoreOthers(given, Object.keys(Options).join(' '));
+  const Config = (ipam.config ?? []).flatMap((pool, index) => {
+    const here = place.at('ipam', 'config', index);
+    if (pool.subnet?.includes(':') === true) {
+      here.ignored('overlay networks have no IPv6 addresses');
+      return [];
+    }
+    here.ignoreOthers(pool, 'subnet gateway ip_range');
+    return { Subnet: pool.subnet, Gateway: pool.gateway, IPRange: pool.ip_range };
+  });
+  const Spec = {
+    Name,
+    Driver: 'overlay',
+    Scope: 'swarm',
+    // `docker run --network` works on a network of Compose.
+    Attachable: true,
+    Internal: network.internal,
+    Labels: { ...network.labels, [stackNamespaceLabel]: stack },
+    Options,
+    IPAM: Config.length === 0 ? undefined : { Config },
+  };
+  return { Name, Spec };
+}
+
+/** Translates a service's `networks` and `network_mode`, with the names that Compose gives it there. */
+export function translateAttachments(scope: ServiceScope): JsonRecord[] {
+  const { model, service, place, labels } = scope;
+  const mode = service.network_mode;
+  if (mode === 'host') {
+    labels.set(ComposeLabel.sticky, 'true');
+    return [{ Target: 'host' }];
+  }
+  if (mode === 'bridge' || mode === 'default') return [];
+  if (mode !== undefined) {
+    const kind = mode.replace(/:.*/s, ':');
+    place.at('network_mode').refused(`the mode ${kind} is not supported: use networks, or host`);
+    return [];
+  }
+  const vips: string[] = [];
+  const attachments = Object.entries(service.networks ?? {}).map(([key, attachment]) => {
+    const here = place.at('networks', key);
+    here.ignoreOthers(attachment, 'aliases ipv4_address');
+    const Target = objectName(model.networks?.[key]?.name ?? key);
+    if (attachment?.ipv4_address !== undefined) {
+      vips.push(`${Target}=${attachment.ipv4_address}`);
+      here.at('ipv4_address').changed("the address is the service's VIP, not that of a container");
+    }
+    return { Target, Aliases: [...new Set([...namesOf(scope), ...(attachment?.aliases ?? [])])] };
+  });
+  if (vips.length > 0) labels.set(ComposeLabel.vip, vips.join(','));
+  return attachments;
+}
+
+function namesOf({ model, name, service }: ServiceScope): string[] {
+  const { hostname } = service;
+  return [
+    name,
+    service.container_name ?? `${model.name}-${name}-1`,
+    ...(hostname === undefined || hostname === '' || hostname.includes('{{') ? [] : [hostname]),
+    ...linkNames(model, name),
+  ];
+}
+
+/** The names that other services' `links` give to the service `name`. */
+function linkNames(model: ComposeModel, name: string): string[] {
+  return Object.values(model.services)
+    .flatMap(({ links = [] }) => links)
+    .filter((link) => link.startsWith(`${name}:`))
+    .map((link) => link.slice(name.length + 1));
+}
+
+/** Translates `ports`. A host address is never widened. */
+export function translatePorts({ service, place, labels }: ServiceScope): JsonRecord[] {
+  if (service.network_mode === 'host') {
+    if (service.ports?.length) place.at('ports').ignored('the service uses the host network');
+    return [];
+  }
+  const ports = new Map<string, { readonly port: ComposePort; readonly address: string }>();
+  for (const [index, given] of (service.ports ?? []).entries()) {
+    const here = place.at('ports', index);
+    const [published = '', last] = (given.published ?? '').split('-');
+    if (last !== undefined) here.changed(`the port is ${published}, the first of the range`);
+    const port = { ...given, published: published === '0' ? '' : published };
+    const key = `${port.published}:${port.target}/${port.protocol ?? 'tcp'}`;
+    const address = addressOf(given.host_ip);
+    if ((ports.get(key)?.address ?? address) !== address)
+      here.refused('a port can be bound to only one address');
+    ports.set(key, { port, address });
+  }
+  const bound = [...ports].flatMap(([key, { address }]) => (address ? `${address}:${key}` : []));
+  if (bound.length > 0) labels.set(ComposeLabel.portAddresses, bound.join(','));
+  return [...ports.values()].map(({ port }) => ({
+    Name: port.name,
+    Protocol: port.protocol ?? 'tcp',
+    TargetPort: port.target,
+    PublishedPort: port.published ? Number(port.published) : undefined,
+    PublishMode: port.mode ?? 'ingress',
+  }));
+}
+
+/** The address as the label has it; empty for all addresses. */
+function addressOf(hostIp = ''): string {
+  const address = hostIp.replace(/^\[|\]$/g, '');
+  if (address === '0.0.0.0' || address === '::') return '';
+  if (address === '::1') return '127.0.0.1';
+  return address.includes(':') ? `[${address}]` : address;
+}

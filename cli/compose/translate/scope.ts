@@ -1,0 +1,34 @@
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { ComposeModel, ComposeMount, ComposeService, Labels } from '../model.ts';
+import type { Place } from './findings.ts';
+
+/** What the translation reads besides the model. */
+export interface ProjectFacts {
+  /** Returns a file's content, or why it cannot be read. */
+  readonly readFile: (path: string) => Uint8Array | { readonly error: string };
+  readonly variable: (name: string) => string | undefined;
+  /** Returns what becomes of a bind mount of the project's own files, or undefined for a path of the host. */
+  readonly projectMount: (service: string, mount: ComposeMount) => ProjectMount | undefined;
+}
+
+/** A bind mount of a file or directory of the project, as the cluster provides it. */
+export interface ProjectMount {
+  /** A mount of the Docker API. */
+  readonly mount?: JsonRecord;
+  /** Container labels. The values of several mounts are joined with commas. */
+  readonly labels?: Labels;
+  /** True if the mount ties the service to a node. */
+  readonly hasHome: boolean;
+}
+
+/** One service while it is translated. */
+export interface ServiceScope {
+  readonly model: ComposeModel;
+  readonly facts: ProjectFacts;
+  readonly name: string;
+  readonly service: ComposeService;
+  readonly place: Place;
+  /** The service labels that the translation adds. The user's labels win over them. */
+  readonly labels: Map<string, string>;
+  readonly containerLabels: Map<string, string>;
+}

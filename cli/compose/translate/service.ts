@@ -1,0 +1,158 @@
+import { RouteLabel, serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
+import type { JsonRecord } from '../../../proto/http/json.ts';
+import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
+import { translateContainer } from './container.ts';
+import { readExtension } from './extension.ts';
+import { isSet } from './findings.ts';
+import { translateHostOptions, translateResources } from './host-options.ts';
+import { ComposeLabel } from './labels.ts';
+import {
+  translateDependencies,
+  translateMode,
+  translateRestart,
+  translateRollouts,
+  type Mode,
+} from './lifecycle.ts';
+import { translateMounts, type Mounts } from './mounts.ts';
+import { objectName } from './names.ts';
+import { translateAttachments, translatePorts } from './networks.ts';
+import type { ServiceScope } from './scope.ts';
+
+const translatedKeys = `image build platform pull_policy entrypoint command environment labels
+  container_name hostname user group_add working_dir init tty stdin_open read_only stop_signal
+  stop_grace_period healthcheck logging restart scale deploy depends_on network_mode networks ports
+  links extra_hosts dns dns_search dns_opt volumes tmpfs secrets configs privileged cap_add cap_drop
+  security_opt sysctls ulimits pid shm_size devices gpus cpus mem_limit mem_reservation
+  mem_swappiness memswap_limit pids_limit oom_score_adj`;
+
+/** Keys that change nothing in a running container, or that the loader has applied. */
+const harmlessKeys = 'attach develop expose profiles env_file label_file';
+
+/** Keys without which a service would not work, and the values of each that are the default. */
+const refusedKeys: Readonly<Record<string, readonly unknown[]>> = {
+  ipc: ['private', 'shareable'],
+  runtime: ['runc'],
+  uts: [],
+  cgroup: ['private'],
+  userns_mode: [],
+  volumes_from: [],
+  provider: [],
+  models: [],
+  credential_spec: [],
+  use_api_socket: [],
+  pre_start: [],
+  post_start: [],
+};
+
+/** The tag that a service runs, and that its build gets. */
+export function imageOf(stack: string, name: string, image: string | undefined): string {
+  return image ?? `${stack}-${name}`.toLowerCase();
+}
+
+export function translateService(scope: ServiceScope): ReleaseService {
+  const { model, name, service, place, labels, containerLabels } = scope;
+  checkKeys(scope);
+  const { deploy = {} } = service;
+  const extension = readExtension(service['x-shoal'], place.at('x-shoal'));
+  const given = Object.entries(service.labels ?? {});
+  const own = new Map([
+    ...given.filter(([label]) => serviceLabels.has(label)),
+    ...Object.entries(deploy.labels ?? {}),
+    ...extension.labels,
+  ]);
+  const mode = translateMode(scope, own);
+  const { mounts, hasHome, hasData } = translateMounts(scope);
+  const ports = translatePorts(scope);
+  const Image = imageOf(model.name, name, service.image);
+  const TaskTemplate = {
+    ContainerSpec: {
+      ...translateContainer(scope, extension.hasTemplates),
+      Image,
+      Mounts: mounts,
+      Labels: Object.fromEntries([
+        ...given.filter(([label]) => !serviceLabels.has(label)),
+        ...containerLabels,
+        [stackNamespaceLabel, model.name],
+      ]),
+    },
+    Networks: translateAttachments(scope),
+    Resources: translateResources(scope),
+    RestartPolicy: translateRestart(scope, mode),
+    Placement: placementOf(scope),
+    LogDriver: service.logging && {
+      Name: service.logging.driver,
+      Options: service.logging.options,
+    },
+  };
+  translateHostOptions(scope);
+  addLabels(scope, own, mode, { hasHome, hasData });
+  const usesHost =
+    service.network_mode === 'host' ||
+    labels.has(ComposeLabel.sticky) ||
+    ports.some((port) => port['PublishMode'] === 'host');
+  const order =
+    hasData || usesHost || deploy.placement?.max_replicas_per_node ? 'stop-first' : 'start-first';
+  const Spec = {
+    Name: objectName(`${model.name}_${name}`),
+    Labels: Object.fromEntries([
+      ...labels,
+      ...own,
+      [stackNamespaceLabel, model.name],
+      ['com.docker.stack.image', Image],
+    ]),
+    TaskTemplate,
+    Mode: mode.json,
+    ...(mode.isJob ? {} : translateRollouts(scope, order)),
+    EndpointSpec: { Mode: deploy.endpoint_mode, Ports: ports },
+  };
+  return {
+    Name: name,
+    Spec,
+    DependsOn: translateDependencies(scope),
+    Pull: service.pull_policy === 'always',
+  };
+}
+
+/** Adds the labels that depend on the service as a whole. `own` has the user's labels. */
+function addLabels(
+  { service, labels }: ServiceScope,
+  own: ReadonlyMap<string, string>,
+  mode: Mode,
+  { hasHome, hasData }: Omit<Mounts, 'mounts'>,
+): void {
+  if (mode.replicas === undefined) labels.delete(ComposeLabel.sticky);
+  if (hasHome && mode.replicas !== undefined)
+    labels.set(VolumeLabel.policy, hasData && mode.replicas <= 1 ? 'exclusive' : 'shared');
+  if (mode.replicas === undefined) labels.delete(VolumeLabel.paths);
+  if (service.container_name !== undefined)
+    labels.set(ComposeLabel.containerName, service.container_name);
+  if (!mode.isJob) labels.set(ComposeLabel.healthStartup, 'wait').set(ComposeLabel.ownName, 'true');
+  const [onlyPort, ...morePorts] = new Set([
+    ...(service.ports ?? []).map(({ target }) => String(target)),
+    ...(service.expose ?? []),
+  ]);
+  if (own.has(RouteLabel.host) && /^\d+$/.test(onlyPort ?? '') && morePorts.length === 0)
+    labels.set(RouteLabel.port, onlyPort ?? '');
+}
+
+function checkKeys({ service, place }: ServiceScope): void {
+  const refused = Object.keys(refusedKeys);
+  place.ignoreOthers(service, `${translatedKeys} ${harmlessKeys} ${refused.join(' ')}`);
+  for (const [key, value] of Object.entries(service)) {
+    if (refused.includes(key) && isSet(value) && refusedKeys[key]?.includes(value) !== true)
+      place.at(key).refused('it is not supported on a cluster');
+  }
+  if (/^(?:daily|weekly|every_|refresh)/.test(service.pull_policy ?? ''))
+    place.at('pull_policy').changed('the tag is looked up again only with --pull');
+}
+
+function placementOf({ service }: ServiceScope): JsonRecord {
+  const { constraints, preferences, max_replicas_per_node } = service.deploy?.placement ?? {};
+  const [OS, Architecture] = service.platform?.split('/') ?? [];
+  return {
+    Constraints: constraints,
+    Preferences: preferences?.map(({ spread }) => ({ Spread: { SpreadDescriptor: spread } })),
+    MaxReplicas: max_replicas_per_node,
+    Platforms: OS ? [{ OS, Architecture }] : undefined,
+  };
+}

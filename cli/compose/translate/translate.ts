@@ -1,0 +1,67 @@
+import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
+import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
+import { translateFile, type FileKind } from './files.ts';
+import { Place, type Finding } from './findings.ts';
+import { translateNetwork } from './networks.ts';
+import type { ProjectFacts } from './scope.ts';
+import { imageOf, translateService } from './service.ts';
+
+/** An image that must be built before the release. */
+export interface ImageBuild {
+  readonly service: string;
+  /** The tag that the service's spec names. */
+  readonly tag: string;
+  readonly platform: string | undefined;
+  readonly build: ComposeBuild;
+}
+
+export interface Translation {
+  /** It must not be sent if a key was refused. */
+  readonly request: ReleaseRequest;
+  readonly builds: readonly ImageBuild[];
+  readonly findings: readonly Finding[];
+}
+
+/** Translates a Compose model to a release. Every key that loses or changes its meaning has a finding. */
+export function translateProject(model: ComposeModel, facts: ProjectFacts): Translation {
+  const findings: Finding[] = [];
+  const root = new Place(findings);
+  const services = Object.entries(model.services);
+  /** The top-level objects that some service uses. Compose creates no others. */
+  const used = <Value>(
+    all: Readonly<Record<string, Value>> | undefined,
+    keysOf: (service: ComposeService) => readonly (string | undefined)[],
+  ): [string, Value][] => {
+    const keys = new Set(services.flatMap(([, service]) => keysOf(service)));
+    return Object.entries(all ?? {}).filter(([key]) => keys.has(key));
+  };
+  const files = (kind: FileKind): ReleaseFile[] =>
+    used(model[kind], (service) => (service[kind] ?? []).map(({ source }) => source)).map(
+      ([key, file]) => translateFile(file, facts, root.at(kind, key)),
+    );
+  const request: ReleaseRequest = {
+    Services: services.map(([name, service]) =>
+      translateService({
+        model,
+        facts,
+        name,
+        service,
+        place: root.at('services', name),
+        labels: new Map(),
+        containerLabels: new Map(),
+      }),
+    ),
+    Networks: used(model.networks, ({ networks = {} }) => Object.keys(networks)).map(
+      ([key, network]) => translateNetwork(model.name, network, root.at('networks', key)),
+    ),
+    Secrets: files('secrets'),
+    Configs: files('configs'),
+    ExternalVolumes: used(model.volumes, ({ volumes = [] }) =>
+      volumes.map(({ source }) => source),
+    ).flatMap(([, { name, external }]) => (external === true ? name : [])),
+  };
+  const builds = services.flatMap(([service, { build, image, platform }]) =>
+    build ? { service, tag: imageOf(model.name, service, image), platform, build } : [],
+  );
+  return { request, builds, findings };
+}

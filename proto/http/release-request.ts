@@ -1,0 +1,52 @@
+import type { JsonRecord } from './json.ts';
+
+/** The label with which Docker's clients find the objects of a stack. */
+export const stackNamespaceLabel = 'com.docker.stack.namespace';
+
+/** Everything that one release of a stack runs. A plan takes the same body. */
+export interface ReleaseRequest {
+  readonly Services: readonly ReleaseService[];
+  readonly Networks: readonly ReleaseNetwork[];
+  readonly Secrets: readonly ReleaseFile[];
+  readonly Configs: readonly ReleaseFile[];
+  /** Volumes that the project expects to exist. */
+  readonly ExternalVolumes: readonly string[];
+}
+
+export interface ReleaseService {
+  /** The service's name in the Compose file. */
+  readonly Name: string;
+  /**
+   * A ServiceSpec of the Docker API. It refers to networks, secrets and configs by their `Name` in
+   * this request, and has no ids.
+   */
+  readonly Spec: JsonRecord;
+  readonly DependsOn: readonly ReleaseDependency[];
+  /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
+  readonly Pull?: boolean;
+}
+
+export interface ReleaseDependency {
+  /** The `Name` of another service of the request. */
+  readonly Service: string;
+  readonly Condition: 'started' | 'healthy' | 'completed';
+  /** If false, the service is also released when the condition fails. */
+  readonly Required: boolean;
+  /** Restarts the service when the release changes the dependency. */
+  readonly Restart: boolean;
+}
+
+export interface ReleaseNetwork {
+  readonly Name: string;
+  /** The body of `POST /networks/create`. Absent if the network is external. */
+  readonly Spec?: JsonRecord;
+}
+
+/** A secret or config. The stored object is named after `Name` and the content. */
+export interface ReleaseFile {
+  readonly Name: string;
+  /** The content in base64. Absent if the object is external: it then has exactly that name. */
+  readonly Data?: string;
+  readonly Labels?: Readonly<Record<string, string>>;
+  readonly Templating?: string;
+}

@@ -1,0 +1,258 @@
+import { describe, expect, test } from 'vitest';
+import { objectName } from '../../../../cli/compose/translate/names.ts';
+import { translateProject } from '../../../../cli/compose/translate/translate.ts';
+import { SpecTemplates } from '../../../../common/pure/template/spec-templates.ts';
+import { checkServiceSpec } from '../../../../manager/controlapi/validate/service-spec.ts';
+import { readServiceSpec } from '../../../../node/httpapi/shapes/service-spec-reader.ts';
+import { JsonFields } from '../../../../proto/http/json-fields.ts';
+
+const facts = {
+  readFile: (path) => (path === '/p/key' ? Buffer.from('s3cret') : { error: `${path} is missing` }),
+  variable: (name) => (name === 'TOKEN' ? 'abc' : undefined),
+  projectMount: (_, { source }) =>
+    source.startsWith('/p/') ? { labels: { own: source }, hasHome: false } : undefined,
+};
+
+/** Translates a project with the service `app`. Its spec is read as the API reads it. */
+function translate(app, rest = {}) {
+  const { request, findings, builds } = translateProject(
+    { name: 'shop', ...rest, services: { app: { image: 'app:1', ...app }, ...rest.services } },
+    facts,
+  );
+  const spec = readServiceSpec(
+    new JsonFields(JSON.parse(JSON.stringify(request.Services[0].Spec))),
+  );
+  return {
+    request,
+    builds,
+    spec,
+    container: spec.task.container,
+    label: (name) => spec.labels.get(`shoal.${name}`),
+    order: request.Services[0].Spec.UpdateConfig?.Order,
+    findings: findings.map(({ kind, path }) => `${kind} ${path.join('.')}`),
+    messages: findings.map(({ message }) => message),
+  };
+}
+
+const volumes = { data: { name: 'shop_data' } };
+const data = { type: 'volume', source: 'data', target: '/data' };
+const bind = (source, more = {}) => ({ type: 'bind', source, target: source, ...more });
+
+test('a plain service is valid, starts first, and has the labels of a stack', () => {
+  const { spec, container, order, findings } = translate({ labels: { a: 'b' } });
+  checkServiceSpec(spec);
+  expect([spec.name, order, findings]).toEqual(['shop_app', 'start-first', []]);
+  expect(Object.fromEntries(container.labels)).toEqual({
+    a: 'b',
+    'com.docker.stack.namespace': 'shop',
+  });
+});
+
+describe('data', () => {
+  test.for([
+    ['a named volume', { volumes: [data] }, 'exclusive', 'stop-first'],
+    ['several replicas', { volumes: [data], scale: 3 }, 'shared', 'stop-first'],
+    ['a read-only volume', { volumes: [{ ...data, read_only: true }] }, 'shared', 'start-first'],
+    ['a global service', { volumes: [data], deploy: { mode: 'global' } }, undefined, 'stop-first'],
+    ['a host path', { volumes: [bind('/srv/pg')] }, 'exclusive', 'stop-first'],
+    ['a system path', { volumes: [bind('/etc/localtime')] }, undefined, 'start-first'],
+    ['a file of the project', { volumes: [bind('/p/a.conf')] }, undefined, 'start-first'],
+  ])('%s', ([, app, policy, expected]) => {
+    const { label, order } = translate(app, { volumes });
+    expect([label('volumes'), order]).toEqual([policy, expected]);
+  });
+
+  test('only data paths get a home', () => {
+    const paths = ['/srv/pg/', '/var/run/docker.sock', '/proc', '/var/log', '/dev/dri', '/running'];
+    const { label, findings } = translate({ volumes: paths.map((path) => bind(path)) });
+    expect(label('volumes.paths')).toBe('/srv/pg,/var/log,/dev/dri,/running');
+    expect(findings).toEqual(['changed services.app.volumes.1']);
+  });
+
+  test('an anonymous volume gets a stable name, because Compose keeps its data', () => {
+    const { container } = translate({ volumes: [{ type: 'volume', target: '/var/lib/mysql' }] });
+    expect(container.mounts[0].source).toMatchInlineSnapshot(`"shop_app_mysql-37974990"`);
+  });
+});
+
+describe('ports', () => {
+  test('a host address is kept', () => {
+    const { label, spec } = translate({
+      ports: [
+        { target: 80, published: '80' },
+        { target: 5432, published: '15432', host_ip: '127.0.0.1' },
+        { target: 5432, published: '15432', host_ip: '::1' },
+        { target: 53, protocol: 'udp', host_ip: '10.0.0.5' },
+      ],
+    });
+    expect(label('ports.address')).toBe('127.0.0.1:15432:5432/tcp,10.0.0.5::53/udp');
+    expect(spec.endpoint.ports.map((port) => port.publishedPort)).toEqual([80, 15432, 0]);
+  });
+
+  test('two addresses of one port are refused', () => {
+    const ports = ['127.0.0.1', '10.0.0.5'].map((ip) => ({
+      target: 1,
+      published: '1',
+      host_ip: ip,
+    }));
+    expect(translate({ ports }).findings).toEqual(['refused services.app.ports.1']);
+  });
+});
+
+test('a network becomes an overlay, on which the service has all its names', () => {
+  const { request, spec, label, findings } = translate(
+    {
+      container_name: 'main',
+      hostname: 'box',
+      networks: { back: { aliases: ['api'], ipv4_address: '10.5.0.9' } },
+    },
+    {
+      services: { other: { image: 'o', links: ['app:legacy'] } },
+      networks: {
+        back: {
+          name: 'shop_meet.example',
+          internal: true,
+          ipam: { config: [{ subnet: '10.5.0.0/24' }, { subnet: 'fd00::/64' }] },
+        },
+        unused: { name: 'shop_unused' },
+      },
+    },
+  );
+  const name = objectName('shop_meet.example');
+  expect(name).toMatchInlineSnapshot(`"shop_meet-example-74339f09"`);
+  expect(request.Networks).toMatchObject([
+    { Name: name, Spec: { Internal: true, IPAM: { Config: [{ Subnet: '10.5.0.0/24' }] } } },
+  ]);
+  expect(spec.task.networks).toMatchObject([
+    { target: name, aliases: ['app', 'main', 'box', 'legacy', 'api'] },
+  ]);
+  expect(label('vip')).toBe(`${name}=10.5.0.9`);
+  expect(findings).toContain('ignored networks.back.ipam.config.1');
+});
+
+test('long names stay distinct', () => {
+  const [one, two] = ['a', 'b'].map((end) => objectName('n'.repeat(70) + end));
+  expect([one.length, one === two]).toEqual([63, false]);
+});
+
+test('a variable stays text, and one without a value is left out', () => {
+  const value = 'a {{.Node.ID}} {{{ }} {{"{{"}}';
+  const { container, messages } = translate({ environment: { A: value, B: null } });
+  const templates = new SpecTemplates(
+    { taskId: 't', slot: 1, serviceId: 's', serviceName: 's', serviceLabels: new Map() },
+    { nodeId: 'n', hostname: 'h', platform: { os: 'linux', architecture: 'amd64' } },
+  );
+  expect(container.env.map((one) => templates.expand(one, 'env'))).toEqual([`A=${value}`]);
+  expect(messages).toEqual(['the template stays text without x-shoal.templates']);
+});
+
+test.for([
+  [undefined, 'on-failure', undefined],
+  ['unless-stopped', 'any', undefined],
+  ['on-failure:3', 'on-failure', 3],
+  ['no', 'none', undefined],
+])('restart: %s', ([restart, Condition, MaxAttempts]) => {
+  const policy = translate({ restart }).request.Services[0].Spec.TaskTemplate.RestartPolicy;
+  expect([policy.Condition, policy.MaxAttempts]).toEqual([Condition, MaxAttempts]);
+});
+
+test('a service that another awaits is a job, which fails at once', () => {
+  const awaited = {
+    app: { condition: 'service_completed_successfully' },
+    off: { required: false },
+  };
+  const { request, spec } = translate(
+    {},
+    { services: { web: { image: 'w', depends_on: awaited } } },
+  );
+  checkServiceSpec(spec);
+  expect(spec.mode.mode.kind).toBe('replicatedJob');
+  expect(request.Services[0].Spec.TaskTemplate.RestartPolicy).toEqual({ Condition: 'none' });
+  expect(request.Services[1].DependsOn).toEqual([
+    { Service: 'app', Condition: 'completed', Required: true, Restart: false },
+  ]);
+});
+
+test('secrets come from files and variables, and only those in use are read', () => {
+  const secrets = {
+    key: { name: 'shop_key', file: '/p/key' },
+    token: { name: 'shop_token', environment: 'TOKEN' },
+    theirs: { name: 'theirs', external: true },
+    gone: { name: 'shop_gone', file: '/p/gone' },
+    unused: { name: 'shop_unused', file: '/p/unused' },
+  };
+  const uses = ['key', 'token', 'theirs', 'gone'].map((source) => ({ source, mode: '0400' }));
+  const { request, container, findings } = translate({ secrets: uses }, { secrets });
+  expect(request.Secrets.map(({ Data }) => Data && atob(Data))).toEqual([
+    's3cret',
+    'abc',
+    undefined,
+    '',
+  ]);
+  expect(container.secrets[0].mode).toBe(0o400);
+  expect(findings).toEqual(['refused secrets.gone.file']);
+});
+
+test('options of docker run become labels and privileges', () => {
+  const { label, container, spec } = translate({
+    privileged: true,
+    shm_size: '268435456',
+    devices: [{ source: '/dev/ttyUSB0', target: '/dev/z', permissions: 'rw' }],
+    security_opt: ['no-new-privileges:true', 'seccomp=unconfined', 'label:type:a_t'],
+    mem_limit: '1000000000',
+    memswap_limit: '1500000000',
+    cpus: 0.5,
+  });
+  expect(['privileged', 'shm-size', 'devices'].map((name) => label(`container.${name}`))).toEqual([
+    'true',
+    '268435456',
+    '/dev/ttyUSB0:/dev/z:rw',
+  ]);
+  expect(label('placement.sticky')).toBe('true');
+  expect(container.privileges).toMatchObject({
+    noNewPrivileges: true,
+    seccompMode: 'unconfined',
+    selinuxType: 'a_t',
+  });
+  expect(spec.task).toMatchObject({ limits: { nanoCpus: 5e8, memoryBytes: 1e9 }, swapBytes: 5e8 });
+});
+
+test('x-shoal is the typed form of the labels', () => {
+  const { label, findings, messages } = translate({
+    expose: ['3000'],
+    'x-shoal': {
+      route: { host: ['a.test', 'b.test'], strip_path: true },
+      backup: { shedule: '@daily' },
+    },
+  });
+  expect(['host', 'strip-path', 'port'].map((name) => label(`http.${name}`))).toEqual([
+    'a.test,b.test',
+    'true',
+    '3000',
+  ]);
+  expect(findings).toEqual(['refused services.app.x-shoal.backup.shedule']);
+  expect(messages).toEqual(['unknown key: did you mean backup.schedule?']);
+});
+
+test('no key is dropped silently', () => {
+  const { findings } = translate({
+    runtime: 'io.containerd.wasmedge.v1',
+    ipc: 'private',
+    cpu_shares: 512,
+    network_mode: 'service:vpn',
+    security_opt: ['apparmor=mine'],
+    tmpfs: ['/run:size=1m,exec'],
+  });
+  expect(findings.sort()).toEqual([
+    'ignored services.app.cpu_shares',
+    'ignored services.app.tmpfs.0',
+    'refused services.app.network_mode',
+    'refused services.app.runtime',
+    'refused services.app.security_opt.0',
+  ]);
+});
+
+test('a build without an image name gets the tag that Compose gives it', () => {
+  const { builds, container } = translate({ image: undefined, build: { context: '/p' } });
+  expect([builds[0].tag, container.image]).toEqual(['shop-app', 'shop-app']);
+});
