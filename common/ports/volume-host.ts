@@ -45,12 +45,20 @@ export interface TreeUsage {
   readonly fingerprint: string;
 }
 
+export interface DeviceVolume {
+  readonly name: string;
+  /** The volume gives a container a path or a device of the host, unlike a network file system. */
+  readonly mapsHostPath: boolean;
+}
+
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
 export interface VolumeHost {
   /** The engine's volumes except anonymous ones, and the host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
-  /** The names of the volumes that have a `device` option or another driver, which `list` leaves out. */
-  deviceVolumes(signal: AbortSignal): Promise<readonly string[]>;
+  /** The volumes that have a `device` option or another driver, which `list` leaves out. */
+  deviceVolumes(signal: AbortSignal): Promise<readonly DeviceVolume[]>;
+  /** See `DeviceVolume`. False if there is no such volume. */
+  mapsHostPath(name: string, signal: AbortSignal): Promise<boolean>;
   /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */
   find(name: string, signal: AbortSignal): Promise<HostVolume | undefined>;
   /** Creates a volume unless it exists. Never creates a host path. `options` are the driver's. */

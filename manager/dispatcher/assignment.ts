@@ -33,6 +33,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     hostPorts: (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === PublishMode.host),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
+    operatorVolumes: spec.operatorVolumes,
   });
 }
 

@@ -949,6 +949,8 @@ export interface Assignment {
   readonly genericResources: readonly GenericResource[];
   /** The task's volumes whose home is this node. Empty once the task is to stop. */
   readonly volumes: readonly AssignedVolume[];
+  /** See `ServiceSpec.operator_volumes`. The node rejects the task if one of them maps a host path. */
+  readonly operatorVolumes: readonly string[];
   /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
   readonly incomplete: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -971,6 +973,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     specVersion: fields.specVersion ?? 0,
     genericResources: fields.genericResources ?? noItems,
     volumes: fields.volumes ?? noItems,
+    operatorVolumes: fields.operatorVolumes ?? noItems,
     incomplete: fields.incomplete ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1026,11 +1029,12 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeAssignedVolume(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.operatorVolumes) writer.string(114, item);
   if (value.incomplete) writer.bool(160, value.incomplete);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 20];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1047,6 +1051,7 @@ export function readAssignment(reader: Reader): Assignment {
     specVersion: 0,
     genericResources: noItems,
     volumes: noItems,
+    operatorVolumes: noItems,
     incomplete: false,
   };
   let unknown: number[] | undefined;
@@ -1110,6 +1115,9 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 114:
+        value.operatorVolumes = reader.added('operatorVolumes', value.operatorVolumes, reader.string('operatorVolumes'));
+        break;
       case 160:
         value.incomplete = reader.bool('incomplete');
         break;

@@ -1420,6 +1420,8 @@ export interface VolumeInventory {
   readonly truncated: boolean;
   /** The node's volumes that mount a device, such as an NFS export. They get no home. */
   readonly deviceVolumes: readonly string[];
+  /** Those of them that give a container a path or a device of the host. */
+  readonly hostPathVolumes: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1430,6 +1432,7 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
     copies: fields.copies ?? noItems,
     truncated: fields.truncated ?? false,
     deviceVolumes: fields.deviceVolumes ?? noItems,
+    hostPathVolumes: fields.hostPathVolumes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1454,16 +1457,18 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
   }
   if (value.truncated) writer.bool(16, value.truncated);
   for (const item of value.deviceVolumes) writer.string(26, item);
+  for (const item of value.hostPathVolumes) writer.string(34, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2, 3];
+const volumeInventoryFields: readonly number[] = [1, 2, 3, 4];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
     copies: noItems,
     truncated: false,
     deviceVolumes: noItems,
+    hostPathVolumes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1480,6 +1485,9 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
         break;
       case 26:
         value.deviceVolumes = reader.added('deviceVolumes', value.deviceVolumes, reader.string('deviceVolumes'));
+        break;
+      case 34:
+        value.hostPathVolumes = reader.added('hostPathVolumes', value.hostPathVolumes, reader.string('hostPathVolumes'));
         break;
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);

@@ -1125,6 +1125,8 @@ export interface ServiceSpec {
    * release stored.
    */
   readonly volumes: VolumeSettings | undefined;
+  /** The sources of the volume mounts that an operator has chosen. Only the control API sets it, and clients never see it. */
+  readonly operatorVolumes: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1141,6 +1143,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     endpoint: fields.endpoint,
     route: fields.route,
     volumes: fields.volumes,
+    operatorVolumes: fields.operatorVolumes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1195,10 +1198,11 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeVolumeSettings(writer, value.volumes);
     writer.finish(mark);
   }
+  for (const item of value.operatorVolumes) writer.string(82, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1211,6 +1215,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     endpoint: undefined,
     route: undefined,
     volumes: undefined,
+    operatorVolumes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1264,6 +1269,9 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 82:
+        value.operatorVolumes = reader.added('operatorVolumes', value.operatorVolumes, reader.string('operatorVolumes'));
+        break;
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
     }

@@ -94,8 +94,17 @@ export class Inventory {
       const copies = await describeCopies(this.#parts, await this.#parts.host.list(signal), signal);
       const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes);
       const devices = await this.#parts.host.deviceVolumes(signal);
-      const deviceVolumes = devices.toSorted().slice(0, deviceVolumesMax);
-      this.#current = newVolumeInventory({ copies: kept, truncated, deviceVolumes });
+      const namesOf = (volumes: typeof devices): string[] =>
+        volumes
+          .map(({ name }) => name)
+          .toSorted()
+          .slice(0, deviceVolumesMax);
+      this.#current = newVolumeInventory({
+        copies: kept,
+        truncated,
+        deviceVolumes: namesOf(devices),
+        hostPathVolumes: namesOf(devices.filter(({ mapsHostPath }) => mapsHostPath)),
+      });
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       if ((before !== undefined || !this.#hasTried) && error.code !== 'engineUnavailable')

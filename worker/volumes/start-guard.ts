@@ -1,6 +1,6 @@
 import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume, VolumeUser } from '../../common/ports/volume-host.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
@@ -53,6 +53,7 @@ export class StartGuard {
       if (obstacle !== undefined) return obstacle;
     }
     try {
+      await this.#checkOperatorVolumes(assignment, signal);
       for (const volume of volumes) {
         scope.use(this.#parts.copies.noteLaunch(volume.name));
         const obstacle = await this.#makeLive(volume, assignment, signal);
@@ -68,6 +69,19 @@ export class StartGuard {
     }
     await work();
     return undefined;
+  }
+
+  /** @throws ShoalError `permissionDenied` if a volume that an operator has chosen maps a host path on this node */
+  async #checkOperatorVolumes(assignment: Assignment, signal: AbortSignal): Promise<void> {
+    const { copies, node } = this.#parts;
+    for (const source of assignment.operatorVolumes) {
+      const name = new SpecTemplates(assignment, node()).expand(source, 'mounts');
+      if (!(await copies.host.mapsHostPath(name, signal))) continue;
+      throw new ShoalError(
+        'permissionDenied',
+        `volume ${name} maps a host path on this node, and an operator has mounted it: an admin may give the mount the volume's options`,
+      );
+    }
   }
 
   /**

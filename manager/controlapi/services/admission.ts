@@ -15,6 +15,7 @@ import { withBackups } from './backups.ts';
 import { isPushed, withPushedImage } from './image.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
+import { withOperatorVolumes } from './operator-volumes.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { guardRoute, withRoute } from './route.ts';
 import { previousSpec, updateWrite } from './update.ts';
@@ -94,17 +95,15 @@ export function admitService(
 function subjectOf(
   view: StoreView,
   request: ServiceRequest,
-  { calendar }: AdmissionParts,
+  parts: AdmissionParts,
 ): { readonly id: ServiceId; readonly row?: ServiceRow; readonly given: ServiceSpec } {
   if (request.kind === 'create')
-    return { id: request.id, given: completeSpec(view, request.spec, calendar) };
+    return { id: request.id, given: completeSpec(view, request.spec, parts) };
   const row = findService(view, request.ref);
   if (row.current.version !== request.version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   const given =
-    request.kind === 'rollback'
-      ? previousSpec(row)
-      : completeSpec(view, request.spec, calendar, row);
+    request.kind === 'rollback' ? previousSpec(row) : completeSpec(view, request.spec, parts, row);
   return { id: row.id, row, given };
 }
 
@@ -115,7 +114,7 @@ function subjectOf(
 function completeSpec(
   view: StoreView,
   spec: ServiceSpec,
-  calendar: Calendar,
+  { calendar, role }: AdmissionParts,
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
@@ -124,6 +123,6 @@ function completeSpec(
   checkRunnable(view, spec, current);
   checkLabels(spec, { level: view.level, current });
   checkCron(spec, { calendar, nowMs: view.clusterMs, current });
-  const pinned = withPushedImage(view, spec);
+  const pinned = withPushedImage(view, withOperatorVolumes(view, spec, role, current));
   return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
 }

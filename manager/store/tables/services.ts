@@ -167,7 +167,7 @@ function specLevel(spec: ServiceSpec): number {
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routes: spec.route !== undefined,
-    volumes: spec.volumes !== undefined,
+    volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
     wideIntegers: hasWideInteger(spec),
   });
 }

@@ -142,6 +142,7 @@ const serviceRules: Rules<ServiceSpec> = {
   endpoint: true,
   route: true,
   volumes: true,
+  operatorVolumes: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -3,7 +3,10 @@ import type { ClusterApi, RequestContext, ServiceView } from '../../../common/po
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isPrivilegedMount, privilegedSetting } from './operator-spec.ts';
 
-/** Names a volume of `spec` that belongs to a privileged service. Undefined if there is none. */
+/**
+ * Names a volume of `spec` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.
+ * The nodes' reports may lag, so the task's node checks for a host path again.
+ */
 export async function borrowedVolume(
   api: ClusterApi,
   context: RequestContext,
@@ -18,6 +21,11 @@ export async function borrowedVolume(
     );
     if (shared !== undefined)
       return `the volume ${shared} of the privileged service ${other.spec.name}`;
+  }
+  for (const { meta, status } of await api.listNodes(context, new Map())) {
+    const { hostname = meta.id, volumes } = status.description ?? {};
+    const mapped = volumes?.hostPathVolumes.find((name) => wanted.includes(name));
+    if (mapped !== undefined) return `the volume ${mapped}, which maps a host path on ${hostname},`;
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type {
+  DeviceVolume,
   HostVolume,
   StoredRecord,
   TreeUsage,
@@ -98,8 +99,12 @@ export class MemoryVolumeHost implements VolumeHost {
       .map(([name, copy]) => hostVolume(name, copy));
   }
 
-  async deviceVolumes(): Promise<readonly string[]> {
-    return this.devices;
+  async deviceVolumes(): Promise<readonly DeviceVolume[]> {
+    return this.devices.map((name) => ({ name, mapsHostPath: true }));
+  }
+
+  async mapsHostPath(name: string): Promise<boolean> {
+    return this.devices.includes(name);
   }
 
   async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {

@@ -12,6 +12,7 @@ import type {
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi, StringMap } from '../../../common/ports/engine-api.ts';
 import type {
+  DeviceVolume,
   HostVolume,
   StoredRecord,
   TreeUsage,
@@ -32,6 +33,8 @@ import {
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 const anonymousName = /^[0-9a-f]{64}$/;
+/** The file systems that show nothing of the host. */
+const hostlessTypes = /^(nfs4?|cifs|smb3|ceph|tmpfs)$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
 const outOfReach = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'];
 const reconnectBackoff = { firstMs: 250, maxMs: 2_000 };
@@ -77,13 +80,21 @@ export class EngineVolumeHost implements VolumeHost {
     return found;
   }
 
-  async deviceVolumes(signal: AbortSignal): Promise<readonly string[]> {
+  async deviceVolumes(signal: AbortSignal): Promise<readonly DeviceVolume[]> {
     const client = this.#parts.volumes;
     const volumes = await client.listAll(pluginsMs, signal).catch((error: unknown) => {
       if (signal.aborted || !isShoalError(error)) throw error;
       return client.listLocal(signal);
     });
-    return volumes.filter((volume) => !isPlain(volume)).map(({ name }) => name);
+    return volumes
+      .filter((volume) => !isPlain(volume))
+      .map((volume) => ({ name: volume.name, mapsHostPath: mapsHostPath(volume) }));
+  }
+
+  async mapsHostPath(name: string, signal: AbortSignal): Promise<boolean> {
+    if (!volumeName.test(name)) return isHostPath(name);
+    const volume = await this.#parts.volumes.find(name, signal);
+    return volume !== undefined && mapsHostPath(volume);
   }
 
   async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
@@ -211,6 +222,14 @@ export class EngineVolumeHost implements VolumeHost {
 
 function isPlain({ driver, options }: EngineVolume): boolean {
   return driver === 'local' && options['device'] === undefined;
+}
+
+/** A plugin's options have no fixed meaning, so any absolute path among them counts. */
+function mapsHostPath({ driver, options }: EngineVolume): boolean {
+  if (driver !== 'local') return Object.values(options).some(isHostPath);
+  const { device, type = '', o: flags = '' } = options;
+  // With `bind`, the kernel ignores the type.
+  return device !== undefined && (!hostlessTypes.test(type) || /\br?bind\b/.test(flags));
 }
 
 async function describe(volume: EngineVolume): Promise<HostVolume> {

@@ -245,3 +245,16 @@ test('tasks overlap in other slots and on a shared volume', async () => {
   await rig.assign(dbTask('c', { volumes: shared }));
   expect(rig.engine.containers().map(({ status }) => status)).toEqual(Array(3).fill('running'));
 });
+
+test('rejects a task whose volume maps a host path only if an operator has chosen the volume', async () => {
+  await using rig = new Rig();
+  rig.host.devices = ['web-1'];
+  const operatorVolumes = ['{{.Service.Name}}-{{.Task.Slot}}'];
+  await rig.assign({ ...dbTask('a'), operatorVolumes });
+  expect(rig.statuses.get('a')).toMatchObject({
+    state: TaskState.rejected,
+    error: expect.stringContaining('volume web-1 maps a host path on this node'),
+  });
+  await rig.assign({ ...dbTask('b'), operatorVolumes: ['db'] });
+  expect(rig.state('b')).toBe(TaskState.running);
+});
