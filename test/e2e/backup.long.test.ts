@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Host } from '../integration/testbed/host.ts';
+import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 
 const patiently = { timeout: 60_000, interval: 250 };
@@ -66,5 +67,47 @@ test(
     const pid = await worker.mustDocker('inspect', '-f', '{{.State.Pid}}', added.id);
     const { stdout } = await worker.engine.exec('cat', [`/proc/${pid}/root/run/secrets/db`]);
     expect(stdout).toBe('the password');
+  },
+);
+
+test(
+  'a manager that joins again after a restore brings its images and its data, and its old entry can go',
+  { timeout: 240_000 },
+  async () => {
+    const [first, , second] = bed.hosts;
+    const [keyFile, file] = ['key.txt', 'backup.age'].map((name) =>
+      join(first.node.directory, name),
+    );
+    const recipient = execFileSync('age-keygen', ['-y', keyFile]).toString().trim();
+    await loadBusyboxImage(second.engine.socketPath);
+    await second.mustDocker('tag', busyboxImage, 'app:1');
+    await shoal(second, 'push --copies 1 app:1');
+    await shoal(second, `node update --label-add tier=db ${second.name}`);
+    const create = 'service create --stop-signal KILL --update-monitor 100ms --name';
+    const db = 'db --mount src=rows,dst=/data --constraint node.labels.tier==db app:1 sh -c';
+    const script = 'echo row >>/data/rows; echo rows: $(cat /data/rows); exec sleep 3600';
+    expect(await second.shoal(...`${create} ${db}`.split(' '), script)).toMatchObject({ code: 0 });
+    await shoal(second, `backup --recipient ${recipient} ${file}`);
+    await shoal(second, 'leave --force');
+
+    await first.powerOn();
+    await shoal(first, 'leave --force');
+    await shoal(first, `restore --advertise-addr ${first.address} --identity ${keyFile} ${file}`);
+    const token = await shoal(first, 'join-token -q worker');
+    await shoal(second, `join --token ${token} ${first.address}:2377`);
+    await expect.poll(() => shoal(first, 'status'), patiently).toContain('n3 has joined again');
+    expect(await first.docker('node', 'rm', 'n3')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('has the labels tier=db'),
+    });
+    await shoal(first, 'node update --label-add tier=db n3');
+    const logs = async () => (await first.docker('service', 'logs', '--raw', 'db')).stdout;
+    await expect.poll(logs, patiently).toBe('rows: row row\n');
+    await first.mustDocker('node', 'rm', 'n3');
+    const nodes = await first.mustDocker('node', 'ls', '--format', '{{.Hostname}} {{.Status}}');
+    expect(nodes.match(/^n3 .*/gm)).toEqual(['n3 Ready']);
+    expect(await first.mustDocker('service', 'logs', '--raw', 'db')).toBe('rows: row row');
+    expect(await shoal(first, 'volume ls')).toMatch(/^rows +n3 +exclusive/m);
+    await shoal(first, `${create} app --constraint node.hostname==n1 app:1 sleep 3600`);
   },
 );

@@ -1,3 +1,4 @@
+import { runLine } from '../lib/shell-service.ts';
 import { createHash } from 'node:crypto';
 
 import { expect, test } from 'vitest';
@@ -57,6 +58,10 @@ export function secretSteps(cluster: Cluster): void {
       await worker.startDaemon();
     }
     expect(await runIn(worker, 'cat /run/secrets/db/key')).toBe(password);
+  });
+
+  test('leave empty files when their task has ended, so that docker cp works', async () => {
+    await copyFromEnded(cluster);
   });
 
   test('are in no file, log or answer, and neither are the credentials', async () => {
@@ -120,6 +125,20 @@ async function createVault(via: Host): Promise<void> {
       {},
     ),
   );
+}
+
+async function copyFromEnded({ bed }: Cluster): Promise<void> {
+  const [manager, worker] = [bed.host(1), bed.host(4)];
+  const old = await running(worker);
+  const name = outputOf(await worker.dockerOfEngine('inspect', '-f', '{{.Name}}', old)).slice(1);
+  outputOf(await worker.dockerOfEngine('kill', old));
+  await eventually('another task runs', async () => (await running(worker)) !== old || undefined);
+  expect(await filesWith(worker, [password], secretsFolder)).toHaveLength(1);
+  for (const via of [worker, manager]) {
+    const copy = `docker cp ${name}:/etc/hostname name; docker cp ${name}:/run/secrets/db/key key`;
+    const { stdout, stderr } = await runLine(via, `${copy}; cat name key; rm -f name key`);
+    expect(stdout + stderr).toBe(`${old.slice(0, 12)}\n`);
+  }
 }
 
 async function expectHidden({ bed }: Cluster): Promise<void> {

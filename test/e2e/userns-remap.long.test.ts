@@ -1,0 +1,48 @@
+/** One real host whose engine is restarted with `userns-remap` while the daemon runs. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { Testbed } from '../integration/testbed/testbed.ts';
+import { runLine, startShellService } from './lib/shell-service.ts';
+
+let bed: Testbed;
+
+beforeAll(async () => {
+  bed = await Testbed.start({ hosts: 1 });
+  const host = bed.host(1);
+  await host.mustDocker('swarm', 'init', '--advertise-addr', host.address);
+  await host.engine.halt('SIGTERM');
+  // The files in /etc change only in the host's mount namespace. The mapped root must reach the engine's directory.
+  const script = `cd "$0"
+    printf 'daemon:300000:1\\ndaemon:400000:65535\\n' >subuid
+    printf 'daemon:500000:65536\\n' >subgid
+    for file in subuid subgid; do mount --bind $file /etc/$file; done
+    echo '{"userns-remap": "daemon"}' >/etc/docker/daemon.json
+    chmod o+x .. . engine`;
+  await host.engine.exec('sh', ['-ec', script, host.node.directory]);
+  await host.engine.start();
+}, 120_000);
+
+afterAll(async () => {
+  await bed[Symbol.asyncDispose]();
+}, 60_000);
+
+test(
+  'secrets and configs belong to the users that the spec names',
+  { timeout: 90_000 },
+  async () => {
+    const host = bed.host(1);
+    for (const kind of ['secrets', 'configs'])
+      await host.api('POST', `/${kind}/create`, { Name: 'key', Data: btoa(`in ${kind}\n`) });
+    const flags = '--secret source=key,mode=0400 --config source=key,uid=7,gid=8,mode=0400';
+    await startShellService(host, host, 'vault', ...flags.split(' '));
+    const { stdout, stderr } = await runLine(
+      host,
+      `id=$(docker ps -q)
+    docker exec $id busybox stat -c %u:%g /run/secrets/key /key
+    docker exec $id cat /run/secrets/key
+    docker exec -u 7 $id cat /key
+    stat -c %u /proc/$(docker inspect -f {{.State.Pid}} $id)`,
+    );
+    expect(stdout + stderr).toBe('0:0\n7:8\nin secrets\nin configs\n300000\n');
+  },
+);
