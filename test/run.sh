@@ -87,14 +87,14 @@ prepare_compose() {
     loud 'docker-compose (version 2 or newer) is missing and micromamba could not install it: the Compose tests will fail'
 }
 
-# Puts Traefik on the PATH for the HTTP benchmark, from conda-forge if it is missing.
+# Puts Traefik on the PATH for the HTTP benchmark and the test of service discovery, from conda-forge if it is missing.
 prepare_traefik() {
   traefik_root="$PWD/node_modules/.cache/traefik"
   PATH="$PATH:$traefik_root/bin"
   command -v traefik >/dev/null 2>&1 && return
   say "Installing what the tests need: traefik"
   micromamba create -y -q -p "$traefik_root" -c conda-forge traefik >&2 ||
-    loud 'traefik is missing and micromamba could not install it: the HTTP benchmark will fail'
+    loud 'traefik is missing and micromamba could not install it: the tests that use it will fail'
 }
 
 # left_out TEXT: says it now, and again in the summary.
@@ -192,7 +192,7 @@ fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
   case $files in *e2e/attachable-networks*) prepare_compose ;; esac
-  case $files in *bench/http/*) prepare_traefik ;; esac
+  case $files in *bench/http/* | *deploy/monitoring*) prepare_traefik ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
   [ "$tier" = quick ] || run_on_current_engine "$@"
 else

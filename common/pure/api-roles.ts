@@ -1,5 +1,5 @@
 /** The roles of API callers, from least to most privileged. Each role may do all that the roles before it may. */
-export const apiRoles = ['read-only', 'operator', 'admin'] as const;
+export const apiRoles = ['monitor', 'read-only', 'operator', 'admin'] as const;
 
 export type ApiRole = (typeof apiRoles)[number];
 

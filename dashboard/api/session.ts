@@ -11,6 +11,7 @@ export interface Session {
   readonly role: ApiRole;
   /** Whether the role may scale, roll back and drain. The server decides; this only hides buttons. */
   readonly mayOperate: boolean;
+  readonly mayReadLogs: boolean;
   readonly client: Client;
   readonly feed: EventFeed;
 }
@@ -38,7 +39,8 @@ export async function logIn(token: string, onRejected: () => void): Promise<Sess
   return {
     name: Name,
     role: Role,
-    mayOperate: Role !== 'read-only',
+    mayOperate: Role === 'operator' || Role === 'admin',
+    mayReadLogs: Role !== 'monitor',
     client,
     feed: new EventFeed(client),
   };

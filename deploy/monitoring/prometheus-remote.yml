@@ -1,6 +1,6 @@
-# For a Prometheus on any machine. It finds the nodes through the remote API with a read-only token.
+# For a Prometheus on any machine. It finds the nodes through the remote API with a monitor token.
 # Put these two files next to this one:
-#   shoal token create -q --role read-only prometheus > shoal-token
+#   shoal token create -q --role monitor prometheus > shoal-token
 #   shoal ca > shoal-ca.pem
 global:
   scrape_interval: 15s

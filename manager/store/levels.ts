@@ -29,7 +29,8 @@ const levels: readonly Level[] = [
   {
     level: 3,
     release: '0.3.0',
-    story: "Volumes with their homes, operations and backups; a service's volume settings.",
+    story:
+      "Volumes with their homes, operations and backups; a service's volume settings; the monitor role.",
   },
 ];
 
@@ -63,6 +64,8 @@ export const featureLevel = {
   startOrder: 2,
   /** Numbers above 2^53 - 1 in a service's spec. */
   wideIntegers: 2,
+  /** Tokens with the role `monitor`, which an older manager would take for `read-only`. */
+  monitorRole: 3,
   volumes: 3,
 } as const;
 

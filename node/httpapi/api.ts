@@ -1,5 +1,6 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { responseFor } from './access/hidden-env.ts';
 import { requireRole } from './access/require-role.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';
@@ -71,7 +72,7 @@ async function answer(
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
       if (response === undefined) requireRole(caller, 'admin', engineAction);
-      return response;
+      return response && responseFor(caller.role, response);
     });
   } catch (error) {
     if (!isShoalError(error)) throw error;

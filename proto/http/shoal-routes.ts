@@ -39,7 +39,7 @@ type RestoreQuery = Partial<
   Record<'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability', string>
 >;
 
-const reader: ShoalRoute = { role: 'read-only' };
+const reader: ShoalRoute = { role: 'monitor' };
 const operator: ShoalRoute = { role: 'operator' };
 const admin: ShoalRoute = { role: 'admin' };
 

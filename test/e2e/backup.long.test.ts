@@ -102,7 +102,7 @@ test(
     });
     await shoal(first, 'node update --label-add tier=db n3');
     const logs = async () => (await first.docker('service', 'logs', '--raw', 'db')).stdout;
-    await expect.poll(logs, patiently).toBe('rows: row row\n');
+    await expect.poll(logs, patiently).toBe('rows: row row');
     await first.mustDocker('node', 'rm', 'n3');
     const nodes = await first.mustDocker('node', 'ls', '--format', '{{.Hostname}} {{.Status}}');
     expect(nodes.match(/^n3 .*/gm)).toEqual(['n3 Ready']);

@@ -18,6 +18,7 @@ import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
 import { problemSteps } from './smoke/problem-steps.ts';
+import { roleSteps } from './smoke/role-steps.ts';
 import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
@@ -76,6 +77,7 @@ describe('the copies of a volume', () => {
 describe('secrets and configs', () => {
   secretSteps(cluster);
 });
-describe('the dashboard', () => {
+describe('the dashboard and the remote API', () => {
   dashboardSteps(cluster);
+  roleSteps(cluster);
 });

@@ -43,6 +43,6 @@ test(
     docker exec -u 7 $id cat /key
     stat -c %u /proc/$(docker inspect -f {{.State.Pid}} $id)`,
     );
-    expect(stdout + stderr).toBe('0:0\n7:8\nin secrets\nin configs\n300000\n');
+    expect(stdout + stderr).toBe('0:0\n7:8\nin secrets\nin configs\n300000');
   },
 );

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 
 import { filters } from '../../api/client.ts';
 import type { Service, Task } from '../../api/docker-objects.ts';
+import { useSession } from '../../api/session.ts';
 import { useLive } from '../../api/use-live.ts';
 import { LabelsCard } from '../../components/facts.tsx';
 import { Page } from '../../components/page.tsx';
@@ -26,6 +27,7 @@ export function ServicePage({
   readonly service: ShownService;
 }): VNode {
   const { ID } = service;
+  const { mayReadLogs } = useSession();
   const { data: details } = useLive<Service>(`/services/${ID}`, ID);
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ service: [ID] })}`, ID);
   const [health, rollout] = [serviceHealth(service), rolloutHealth(service)];
@@ -45,7 +47,7 @@ export function ServicePage({
         <div>
           <UsageCard key={ID} of="service" id={ID} />
           <TasksCard cluster={cluster} tasks={tasks} of="service" />
-          {details && (
+          {details && mayReadLogs && (
             <LogsCard
               cluster={cluster}
               service={details}

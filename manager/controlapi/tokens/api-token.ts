@@ -1,4 +1,4 @@
-import { isApiRole } from '../../../common/pure/api-roles.ts';
+import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { TokenView } from '../../../common/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
@@ -68,7 +68,7 @@ export function tokenView({ id, createdAtMs, spec }: ApiTokenRow): TokenView {
   return {
     id,
     name: spec.name,
-    role: isApiRole(spec.role) ? spec.role : 'read-only',
+    role: isApiRole(spec.role) ? spec.role : apiRoles[0],
     kind: spec.isCertificate ? 'certificate' : 'bearer',
     createdAtMs,
     expiresAtMs: spec.expiresAtMs,

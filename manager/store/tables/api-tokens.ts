@@ -1,7 +1,7 @@
 import { Facet, type ApiToken } from '../../../proto/gen/objects.ts';
 import { newApiTokenSpec, type ApiTokenSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -32,6 +32,7 @@ export const apiTokens: TableDescription<ApiTokenRow, ApiToken> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newApiTokenSpec,
+      levelOf: (spec: ApiTokenSpec) => levelNeeded({ monitorRole: spec.role === 'monitor' }),
     },
   ],
   keys: ({ spec }) => [nameKey(spec.name), digestKey(spec.digest)],

@@ -33,7 +33,7 @@ export type OperationName =
 /** The Engine API routes that reach a task on any node. A node serves no others. The keys travel between nodes: never rename one. */
 export const containerOperations: Readonly<Record<OperationName, ContainerOperation>> = {
   // Below admin, the response has only the three fields that `docker logs` needs.
-  inspect: { method: 'GET', path: '/containers/:id/json', role: 'read-only', worksOnEnded: true },
+  inspect: { method: 'GET', path: '/containers/:id/json', role: 'monitor', worksOnEnded: true },
   logs: {
     method: 'GET',
     path: '/containers/:id/logs',
@@ -41,7 +41,7 @@ export const containerOperations: Readonly<Record<OperationName, ContainerOperat
     worksOnEnded: true,
     isStreamed: true,
   },
-  stats: { method: 'GET', path: '/containers/:id/stats', role: 'read-only', isStreamed: true },
+  stats: { method: 'GET', path: '/containers/:id/stats', role: 'monitor', isStreamed: true },
   top: { method: 'GET', path: '/containers/:id/top', role: 'admin' },
   kill: { method: 'POST', path: '/containers/:id/kill', role: 'admin' },
   statPath: { method: 'HEAD', path: '/containers/:id/archive', role: 'admin', worksOnEnded: true },

@@ -56,7 +56,7 @@ export function eventRoutes(parts: ApiParts, engine: EngineCalls): readonly Rout
   return [
     {
       method: 'GET',
-      role: 'read-only',
+      role: 'monitor',
       path: '/events',
       deadlineMs: undefined,
       handle: async (call) => await streamEvents(parts, engine, call),

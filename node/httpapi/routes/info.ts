@@ -21,7 +21,7 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
   return [
     {
       method: 'GET',
-      role: 'read-only',
+      role: 'monitor',
       path: '/info',
       deadlineMs: undefined,
       handle: async (call) => {

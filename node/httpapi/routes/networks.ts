@@ -46,7 +46,7 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
   ): Route => ({
     method,
     path,
-    role: method === 'GET' ? 'read-only' : 'operator',
+    role: method === 'GET' ? 'monitor' : 'operator',
     handle: async (call) =>
       await handle({ parts, engine, local: new EngineNetworks(engine, call), call }),
     deadlineMs: apiEngineAnswerMs,

@@ -24,7 +24,7 @@ const filterKeys: ReadonlySet<string> = new Set([
 ]);
 
 const roles: Partial<Record<Route['method'], Route['role']>> = {
-  GET: 'read-only',
+  GET: 'monitor',
   POST: 'operator',
 };
 

@@ -14,8 +14,8 @@ export function pingRoutes(parts: ApiParts, probe: EngineProbe): readonly Route[
     return { status: 200, headers: pingHeaders(parts.control.facts(), probe), body };
   };
   return [
-    { method: 'GET', path: '/_ping', role: 'read-only', handle, deadlineMs: undefined },
-    { method: 'HEAD', path: '/_ping', role: 'read-only', handle, deadlineMs: undefined },
+    { method: 'GET', path: '/_ping', role: 'monitor', handle, deadlineMs: undefined },
+    { method: 'HEAD', path: '/_ping', role: 'monitor', handle, deadlineMs: undefined },
   ];
 }
 

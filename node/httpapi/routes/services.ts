@@ -7,6 +7,7 @@ import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
+import { serviceFor } from '../access/hidden-env.ts';
 import { authorizeRemoval, authorizeSpec, authorizeUpdate } from '../access/operator-services.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
@@ -35,17 +36,17 @@ export function serviceRoutes(
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
     method,
     path,
-    role: method === 'GET' ? 'read-only' : 'operator',
+    role: method === 'GET' ? 'monitor' : 'operator',
     handle,
     deadlineMs: apiRequestMs,
   });
   return [
     route('GET', '/services', async (call) => await listServices(parts, lists, call)),
     route('POST', '/services/create', async (call) => await createService(parts, images, call)),
-    route('GET', '/services/:id', async ({ request, params, context }) => {
+    route('GET', '/services/:id', async ({ request, params, context, caller }) => {
       const service = await control.cluster().getService(context, params['id'] ?? '');
       const insertDefaults = booleanParameter(request.query, 'insertDefaults');
-      return jsonReply(200, writeService(service, insertDefaults));
+      return jsonReply(200, writeService(serviceFor(caller.role, service), insertDefaults));
     }),
     route('POST', '/services/:id/update', async (call) => await updateService(parts, images, call)),
     route('DELETE', '/services/:id', async (call) => {
@@ -81,7 +82,8 @@ async function listServices(
   const withStatus = minor >= statusSinceMinor && booleanParameter(request.query, 'status');
   const filters = filtersParameter(request.query, filterKeys);
   const services = await control.cluster().listServices(context, filters, withStatus);
-  const render = (service: ServiceView): string => JSON.stringify(writeService(service));
+  const render = (service: ServiceView): string =>
+    JSON.stringify(writeService(serviceFor(call.caller.role, service)));
   return lists.reply(services, render, request.signal);
 }
 

@@ -40,7 +40,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
       await control.leave(context, flagParameter(request.query, 'force'));
       return emptyReply(200);
     }),
-    { ...route('GET', '/swarm', (call) => showSwarm(parts, call)), role: 'read-only' },
+    { ...route('GET', '/swarm', (call) => showSwarm(parts, call)), role: 'monitor' },
     route('POST', '/swarm/update', async (call) => await updateSwarm(parts, call)),
     route('GET', '/swarm/unlockkey', async ({ context }) => {
       return jsonReply(200, { UnlockKey: await control.cluster().getUnlockKey(context) });

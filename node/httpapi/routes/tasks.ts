@@ -1,3 +1,4 @@
+import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import type {
   ClusterApi,
   NetworkView,
@@ -8,6 +9,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import { writeTaskSpec } from '../shapes/service-spec-writer.ts';
 import { attachedNetworkJson, taskJson } from '../shapes/task.ts';
+import { seesEnv, taskWithoutEnv } from '../access/hidden-env.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ListReplies } from '../list-reply.ts';
@@ -39,9 +41,10 @@ const filterKeys: ReadonlySet<string> = new Set([
 /** The `/tasks` routes. */
 export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Route[] {
   const { control } = parts;
+  const [whole, withoutEnv] = [new TaskWriter((spec) => spec), new TaskWriter(taskWithoutEnv)];
   const lists: Lists = {
     replies,
-    writer: new TaskWriter(),
+    writerFor: (role) => (seesEnv(role) ? whole : withoutEnv),
     waiting: new RateLimiter({
       clock: parts.clock,
       perSecond: maxWaitingLooks,
@@ -51,17 +54,17 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
   const route = (path: string, handle: RouteHandler): Route => ({
     method: 'GET',
     path,
-    role: 'read-only',
+    role: 'monitor',
     handle,
     deadlineMs: apiRequestMs,
   });
   return [
     route('/tasks', async (call) => await listTasks(parts, lists, call)),
-    route('/tasks/:id', async ({ params, context }) => {
+    route('/tasks/:id', async ({ params, context, caller }) => {
       const api = control.cluster();
       const task = await api.getTask(context, params['id'] ?? '');
       const networkJson = await networkTexts(api, context, [task]);
-      return textReply(200, lists.writer.write(task, networkJson));
+      return textReply(200, lists.writerFor(caller.role).write(task, networkJson));
     }),
     {
       method: 'GET',
@@ -84,14 +87,14 @@ async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
 /** State shared by all task list requests. */
 interface Lists {
   readonly replies: ListReplies;
-  readonly writer: TaskWriter;
+  readonly writerFor: (role: ApiRole) => TaskWriter;
   readonly waiting: RateLimiter;
 }
 
 async function listTasks(
   { control }: ApiParts,
-  { replies, writer, waiting }: Lists,
-  { request, context }: Call,
+  { replies, writerFor, waiting }: Lists,
+  { request, context, caller }: Call,
 ): Promise<Response> {
   const given = filtersParameter(request.query, filterKeys);
   const filters = withFilterValues(given, 'desired-state', Object.keys(TaskState));
@@ -101,6 +104,7 @@ async function listTasks(
   const api = control.cluster();
   const tasks = await api.listTasks(context, filters);
   const networkJson = await networkTexts(api, context, tasks);
+  const writer = writerFor(caller.role);
   return replies.reply(tasks, (task) => writer.write(task, networkJson), request.signal);
 }
 
@@ -136,6 +140,11 @@ function hasAny<Item>(items: Iterable<Item>, isIt: (item: Item) => boolean): boo
  */
 class TaskWriter {
   readonly #specs = new WeakMap<TaskSpec, string>();
+  readonly #shown: (spec: TaskSpec) => TaskSpec;
+
+  constructor(shown: (spec: TaskSpec) => TaskSpec) {
+    this.#shown = shown;
+  }
 
   write(task: TaskView, networkJson: NetworkJson): string {
     return taskJson(task, this.#specJson(task.spec), networkJson);
@@ -144,7 +153,7 @@ class TaskWriter {
   #specJson(spec: TaskSpec): string {
     const known = this.#specs.get(spec);
     if (known !== undefined) return known;
-    const text = JSON.stringify(writeTaskSpec(spec));
+    const text = JSON.stringify(writeTaskSpec(this.#shown(spec)));
     this.#specs.set(spec, text);
     return text;
   }

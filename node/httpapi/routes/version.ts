@@ -14,7 +14,7 @@ export function versionRoutes({ product }: ApiParts, engine: EngineCalls): reado
   return [
     {
       method: 'GET',
-      role: 'read-only',
+      role: 'monitor',
       path: '/version',
       deadlineMs: undefined,
       handle: async (call) => {

@@ -137,7 +137,7 @@ async function copyFromEnded({ bed }: Cluster): Promise<void> {
   for (const via of [worker, manager]) {
     const copy = `docker cp ${name}:/etc/hostname name; docker cp ${name}:/run/secrets/db/key key`;
     const { stdout, stderr } = await runLine(via, `${copy}; cat name key; rm -f name key`);
-    expect(stdout + stderr).toBe(`${old.slice(0, 12)}\n`);
+    expect(stdout + stderr).toBe(old.slice(0, 12));
   }
 }
 

@@ -1,4 +1,5 @@
 // Runs the files of deploy/monitoring in a real Prometheus, which discovers and scrapes three managers and a worker. The steps build on each other.
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -71,7 +72,7 @@ beforeAll(async () => {
   await startCluster();
   const directory = join(daemons[0].directory, 'monitoring');
   await cp(shipped, directory, { recursive: true });
-  const token = await shoal('token create -q --role read-only prometheus');
+  const token = await shoal('token create -q --role monitor prometheus');
   await writeFile(join(directory, 'shoal-token'), token);
   await writeFile(join(directory, 'shoal-ca.pem'), await shoal('ca'));
   remote = await startPrometheus(join(directory, 'prometheus-remote.yml'), 24_930);
@@ -102,6 +103,37 @@ async function expectValues(query: string, label: string, expected, server = rem
 test('both configurations discover every node once', async () => {
   for (const server of [remote, local])
     await expectValues('up', 'host', { m1: 1, m2: 1, m3: 1, w1: 1 }, server);
+});
+
+test("Traefik discovers a service's tasks with a monitor's certificate", async () => {
+  const bundle = join(daemons[0].directory, 'traefik');
+  await shoal(`token create --role monitor --bundle ${bundle} traefik`);
+  const label = '--label traefik.http.services.site.loadbalancer.server.port=80';
+  await shoal(`service create -d --name site --replicas 2 -p 24934:80 ${label} web:1`);
+  const traefik = spawn(
+    'traefik',
+    [
+      '--global.checkNewVersion=false',
+      '--global.sendAnonymousUsage=false',
+      '--api.insecure',
+      '--entryPoints.traefik.address=127.0.0.1:24935',
+      '--entryPoints.web.address=127.0.0.1:24936',
+      `--providers.swarm.endpoint=tcp://${hostOf(0)}:${apiPort}`,
+      '--providers.swarm.refreshSeconds=1',
+      ...['ca', 'cert', 'key'].map((name) => `--providers.swarm.tls.${name}=${bundle}/${name}.pem`),
+    ],
+    { stdio: 'ignore' },
+  );
+  const servers = async () => {
+    const response = await fetch('http://127.0.0.1:24935/api/http/services/site@swarm');
+    return (await response.json()).loadBalancer?.servers;
+  };
+  try {
+    await expect.poll(servers, soon).toHaveLength(2);
+  } finally {
+    if (traefik.kill('SIGKILL')) await once(traefik, 'exit');
+    await shoal('service rm site');
+  }
 });
 
 test('services, jobs and nodes have one series each, although three managers are scraped', async () => {

@@ -332,17 +332,21 @@ test('a revoked token returns to the login page', async () => {
   expect(await page.evaluate('sessionStorage.length')).toBe(0);
 });
 
-test('a read-only user sees no button that changes anything, and can log out', async () => {
-  await submitToken(page, await newToken('read-only', 'bob'));
-  for (const links of [
-    ['Services', 'web'],
-    ['Nodes', 'one'],
-  ]) {
-    await follow(page, ...links);
-    await card('Details').waitFor();
-    expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
-  }
-  await page.getByRole('button', { name: 'Log out' }).click();
-  await page.getByLabel('API token').waitFor();
-  expect(await page.evaluate('sessionStorage.length')).toBe(0);
-});
+test.each(['read-only', 'monitor'])(
+  'a %s user sees no button that changes anything, and can log out',
+  async (role) => {
+    await submitToken(page, await newToken(role, role));
+    for (const links of [
+      ['Services', 'web'],
+      ['Nodes', 'one'],
+    ]) {
+      await follow(page, ...links);
+      await card('Details').waitFor();
+      expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
+      expect(await card('Logs').count()).toBe(role === 'read-only' && links[1] === 'web' ? 1 : 0);
+    }
+    await page.getByRole('button', { name: 'Log out' }).click();
+    await page.getByLabel('API token').waitFor();
+    expect(await page.evaluate('sessionStorage.length')).toBe(0);
+  },
+);

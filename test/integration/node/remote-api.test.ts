@@ -19,7 +19,7 @@ const [host, port] = ['127.0.0.71', 24_876];
 const remote = `tcp://${host}:${port}`;
 let daemon: MemberDaemon;
 let ca: string;
-const tokens = { admin: '', operator: '', 'read-only': '' };
+const tokens = { admin: '', operator: '', 'read-only': '', monitor: '' };
 
 const local = (line: string) => runShoal(`unix://${daemon.directory}/api.sock`, line.split(' '));
 
@@ -109,12 +109,13 @@ describe('every route of the route table', () => {
       expect([method, target, await statusOf(method, target)]).toEqual([method, target, 401]);
   });
 
-  test('lets a read-only token read the cluster and change nothing', async () => {
+  test.each(['read-only', 'monitor'])('lets a %s token read and change nothing', async (role) => {
+    const isWithheld = (path) => role === 'monitor' && /^\/(secrets|configs)|\/logs$/.test(path);
     const hidden =
       /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|registries|tokens|volumes\/repository))/;
     for (const { method, path, target } of routes) {
-      const status = await statusOf(method, target, { token: tokens['read-only'] });
-      const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path);
+      const status = await statusOf(method, target, { token: tokens[role] });
+      const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path) && !isWithheld(path);
       expect([method, path, status !== 403]).toEqual([method, path, mayRead]);
     }
   });
@@ -131,6 +132,45 @@ describe('every route of the route table', () => {
     expect(await statusOf('POST', '/exec/x/start', { token: tokens.operator, headers })).toBe(403);
     expect(await statusOf('POST', '/exec/x/start', { headers })).toBe(401);
   });
+});
+
+test('a monitor sees no environment value, not even in an error that quotes one', async () => {
+  daemon.engine.addImage({ reference: 'web:1' });
+  const failing = '{{if eq .Node.Hostname "one"}}{{index .Task.Slot 9}}{{end}}';
+  const task = { RestartPolicy: { Condition: 'none' } };
+  const spec = (Env, Replicas) =>
+    service('env', { Env }, task, { Mode: { Replicated: { Replicas } } });
+  await admin('POST', '/services/create', spec(['OLD=hunter1'], 0));
+  await update(admin, 'env', spec([`KEY=hunter2${failing}`], 1));
+  const firstTask = async () => (await reader('GET', '/tasks')).json[0];
+  await expect
+    .poll(async () => (await firstTask())?.Status.Err, { timeout: 10_000 })
+    .toContain('hunter2');
+  const { ID } = await firstTask();
+  const query = `name=x&insertDefaults=1&since=0&until=${Math.ceil(Date.now() / 1000)}`;
+  const paths = allRoutes({ clock: new VirtualClock(), doctor: {} }, {}, {})
+    .filter(({ method }) => method === 'GET')
+    .map(({ path }) =>
+      path.replaceAll(/(\*\*)?:\w+/g, /^\/(tasks|containers)/.test(path) ? ID : 'env'),
+    );
+  const showing = async (role) => {
+    const texts = paths.map(async (path) => {
+      const response = await open('GET', `${path}?${query}`, {
+        token: tokens[role],
+      });
+      return Buffer.concat(await response.toArray()).includes('hunter') ? [path] : [];
+    });
+    return (await Promise.all(texts)).flat();
+  };
+  expect(await showing('read-only')).toEqual(
+    expect.arrayContaining(['/services', '/tasks', '/shoal/summary', '/shoal/timeline']),
+  );
+  expect(await showing('monitor')).toEqual([]);
+  expect((await as('monitor')('GET', `/tasks/${ID}`)).json).toMatchObject({
+    Spec: { ContainerSpec: { Env: ['KEY'] } },
+    Status: { Err: 'expanding env failed (the details need the read-only role)' },
+  });
+  await admin('DELETE', '/services/env');
 });
 
 test('only an admin lowers the retention of backups, or reads and restores their data', async () => {
