@@ -1,10 +1,12 @@
 // HTTP routes in a real proxy process: its life cycle, TLS, and the protocols that need real sockets.
+import { execFile } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
 import { Agent, createServer } from 'node:http';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newProxyChallenge } from '../../../proto/gen/node.ts';
 import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
@@ -126,6 +128,18 @@ describe('TLS', () => {
     });
   });
 
+  it('negotiates ALPN after a HelloRetryRequest', async () => {
+    const client = `s_client -connect 127.0.0.1:${stage.httpsPort} -servername shop.test -groups ffdhe8192:X25519 -alpn h2 -msg`;
+    const running = promisify(execFile)('openssl', client.split(' '));
+    running.child.stdin?.end();
+    const { stdout } = await running;
+    expect(stdout.match(/ClientHello|ALPN protocol: h2/g)).toEqual([
+      'ClientHello',
+      'ClientHello',
+      'ALPN protocol: h2',
+    ]);
+  });
+
   it('redirects plain HTTP, except for a pending challenge', async () => {
     const redirect = await stage.ask('shop.test:8080', { path: '/a?b' });
     expect(redirect).toMatchObject({
@@ -179,6 +193,31 @@ describe('TLS', () => {
     expect((await askHttp2(before, { ':authority': 'shop.test' })).status).toBe(200);
   });
 });
+
+it.each(['Content-Length: 9\r\n', ''])(
+  'relays the refusal of an upload although the task resets the connection (%j)',
+  async (length) => {
+    await using group = await startBackends(1, (socket) => {
+      socket.once('data', () => {
+        socket
+          .pause()
+          .write(`HTTP/1.1 413 Too Large\r\n${length}\r\ntoo large`, () =>
+            socket.resetAndDestroy(),
+          );
+      });
+    });
+    await stage.route([routeTo('shop.test', group)]);
+    const body = 'x'.repeat(4_000_000);
+    const agent = new Agent({ keepAlive: true });
+    for (let round = 0; round < 10; round += 1) {
+      const reply = await (round % 2 === 0
+        ? stage.ask('shop.test', { method: 'POST', body, agent })
+        : askHttp2(stage.http2(), { ':authority': 'shop.test', ':method': 'POST' }, body));
+      expect(reply).toMatchObject({ status: 413, body: 'too large' });
+    }
+    expect(group.backends[0]?.accepted()).toBe(10);
+  },
+);
 
 it('carries the messages of a WebSocket client', async () => {
   const server = createServer().on('upgrade', ({ headers }, socket) => {

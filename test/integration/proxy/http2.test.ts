@@ -59,6 +59,26 @@ describe('an HTTP/2 client and an HTTP/1.1 task', () => {
     expect(JSON.parse((await stream.toArray()).join('')).trailers).toEqual({ checksum: '7' });
   });
 
+  it('let an upload send a mebibyte in each round trip', async () => {
+    await stage.route([routeTo('web.test', { port: 80, backends: [] })]);
+    const session = stage.http2();
+    await askHttp2(session, web);
+    expect(session.remoteSettings.initialWindowSize).toBe(2 ** 20);
+    expect(session.state.remoteWindowSize).toBeGreaterThan(2 ** 20);
+  });
+
+  it.each([
+    ['426 Upgrade Required\r\nConnection: Upgrade\r\nUpgrade: websocket', 426],
+    ['999 Denied', 500],
+    ['200 OK\nHost: a\nHost: b', 200],
+  ])('cope with the response %j', async (start, expected) => {
+    await using tasks = await startBackends(1, (socket) => {
+      socket.once('data', () => socket.end(`HTTP/1.1 ${start}\r\n\r\ntext`));
+    });
+    await stage.route([routeTo('web.test', tasks)]);
+    expect(await askHttp2(stage.http2(), web)).toMatchObject({ status: expected, body: 'text' });
+  });
+
   it('each see an abort by the other as an error, never as a complete message', async () => {
     const upload = Promise.withResolvers<IncomingMessage>();
     await using tasks = await startHttpTasks(1, (incoming, response) => {
@@ -77,9 +97,11 @@ describe('an HTTP/2 client and an HTTP/1.1 task', () => {
   });
 
   it.each([
-    [{ ...web, ':path': '/a/../b' }, 400],
+    [{ ...web, ':path': '/a%00' }, 400],
     [{ ...web, host: 'other.test' }, 400],
-    [{ ...web, ':method': 'BREW' }, 501],
+    [{ ...web, ':method': 'brew' }, 501],
+    [{ ...web, ':method': 'BREW' }, 503],
+    [{ ...web, ':method': 'OPTIONS', ':path': '*' }, 503],
     [{ ':authority': 'other.test' }, 404],
   ])('get the checks of HTTP/1.1: %j', async (headers, expected) => {
     await stage.route([routeTo('web.test', { port: 80, backends: [] })]);

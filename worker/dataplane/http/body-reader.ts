@@ -4,7 +4,7 @@ import { LocalResponse, refusal } from './local-response.ts';
 import { parseTrailers } from './trailers.ts';
 
 /** Size of the line that begins a chunk of a chunked body. */
-const maxHttpChunkLineBytes = 256;
+const maxHttpChunkLineBytes = 4_096;
 
 /** Receives the content of a body, without chunk framing. */
 export interface BodySink {
@@ -44,26 +44,27 @@ export class PlainBodyReader implements BodyReader {
   }
 }
 
-/** Twelve hexadecimal digits keep a chunk's size a safe integer. */
-const sizeLine = /^[\da-f]{1,12}\r\n$/i;
-const sizeLineWithExtension = /^[\da-f]{1,12}(?:;[\w.-]+(?:=(?:[\w.+-]+|"[ !#-[\]-~]*"))?)*\r\n$/i;
+const token = /[!#$%&'*+.^_`|~\w-]+/.source;
+const quoted = /"(?:[\t !#-[\]-~\x80-\xff]|\\[\t -~\x80-\xff])*"/.source;
+const blanks = '[ \\t]*';
+const extension = `;${blanks}(?:${token}${blanks}(?:=${blanks}(?:${token}|${quoted})${blanks})?)?`;
+/**
+ * RFC 9112, section 7.1.1. Parsers disagree about a bare LF and about an open quote, so both are refused. Twelve hexadecimal digits keep a chunk's
+ * size a safe integer.
+ */
+const sizeLine = new RegExp(`^0*[\\dA-Fa-f]{1,12}${blanks}(?:${extension})*\\r\\n$`);
 
-/** Reads a chunked body (RFC 9112, section 7.1). */
+/** Reads a chunked body (RFC 9112, section 7.1). It drops chunk extensions. */
 export class ChunkedBodyReader implements BodyReader {
   trailers = '';
   readonly #heads: HeadReader;
-  readonly #sizeLine: RegExp;
   #state: 'size' | 'content' | 'contentEnd' | 'trailers' | 'done' = 'size';
   #line = '';
   #left = 0;
 
-  /**
-   * @param heads the connection's head reader, which collects the trailers.
-   * @param extensions what to do with chunk extensions. Parsers disagree about them, so clients may send none.
-   */
-  constructor(heads: HeadReader, extensions: 'refuse' | 'ignore') {
+  /** @param heads the connection's head reader, which collects the trailers. */
+  constructor(heads: HeadReader) {
     this.#heads = heads;
-    this.#sizeLine = extensions === 'refuse' ? sizeLine : sizeLineWithExtension;
   }
 
   get isDone(): boolean {
@@ -100,7 +101,7 @@ export class ChunkedBodyReader implements BodyReader {
       return line === '\r' || line === '\r\n';
     }
     if (byte !== 0x0a) return line.length < maxHttpChunkLineBytes;
-    if (!this.#sizeLine.test(line)) return false;
+    if (!sizeLine.test(line)) return false;
     this.#left = Number.parseInt(line, 16);
     this.#state = this.#left === 0 ? 'trailers' : 'content';
     if (this.#left === 0) this.#heads.expectTrailers();

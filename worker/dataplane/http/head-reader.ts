@@ -6,7 +6,7 @@ export type DecodeLatin1 = (bytes: Uint8Array, length: number) => string;
 
 const cr = 0x0d;
 const lf = 0x0a;
-const tab = 0x09;
+const space = 0x20;
 
 /** Collects the bytes of an HTTP/1.x message head or trailer section, up to the empty line that ends it. It can be used repeatedly. */
 export class HeadReader {
@@ -14,8 +14,10 @@ export class HeadReader {
   /** Holds the first `#length` bytes of a head that spans several chunks. */
   #buffer: Uint8Array | undefined;
   #length = 0;
-  /** How many bytes of CR LF CR LF the input ended with. */
-  #matched = 0;
+  #isTrailers = false;
+  /** True while the current line has no byte other than a CR. */
+  #isLineEmpty = true;
+  #isAfterCr = false;
   #text: string | undefined;
 
   constructor(decode: DecodeLatin1) {
@@ -29,25 +31,32 @@ export class HeadReader {
 
   /** Declares that the next head has no start line, so that it may consist of the empty line alone. */
   expectTrailers(): void {
-    this.#matched = 2;
+    this.#isTrailers = true;
   }
 
-  /** Consumes bytes up to the end of the head and returns their number. A stray control character is refused without waiting for the rest. */
+  /** Consumes bytes up to the end of the head and returns their number. A NUL or a bare CR is refused without waiting for the rest. */
   push(chunk: Uint8Array): number | LocalResponse {
+    if (this.#length === 0 && !this.#isTrailers && (chunk[0] ?? space) < space)
+      return skipEmptyLines(chunk);
     const end = Math.min(chunk.length, limits.httpHeadBytes - this.#length);
-    let matched = this.#matched;
+    let isLineEmpty = this.#isLineEmpty;
+    let isAfterCr = this.#isAfterCr;
+    let isComplete = false;
     let used = 0;
-    while (used < end && matched < 4) {
+    while (used < end && !isComplete) {
       const byte = chunk[used] ?? 0;
       used += 1;
-      const isAfterCr = (matched & 1) === 1;
-      if (!isAfterCr && (byte >= 0x20 || byte === tab)) matched = 0;
-      else if (byte === (isAfterCr ? lf : cr)) matched += 1;
-      else return refusal(400, 'control character or bare line ending in the headers');
+      if (byte === lf) {
+        isComplete = isLineEmpty;
+        isLineEmpty = true;
+      } else if (isAfterCr || byte === 0) return refusal(400, 'NUL or bare CR in the headers');
+      else if (byte !== cr) isLineEmpty = false;
+      isAfterCr = byte === cr;
     }
-    if (matched < 4) {
+    this.#isLineEmpty = isLineEmpty;
+    this.#isAfterCr = isAfterCr;
+    if (!isComplete) {
       if (used < chunk.length) return refusal(431, 'headers are too large');
-      this.#matched = matched;
       this.#append(chunk);
       return used;
     }
@@ -57,11 +66,11 @@ export class HeadReader {
         : this.#decode(this.#append(chunk.subarray(0, used)), this.#length);
     this.#buffer = undefined;
     this.#length = 0;
-    this.#matched = 0;
+    this.#isTrailers = false;
     return used;
   }
 
-  /** Returns the head, including its empty line, once after the `push` that completed it. */
+  /** Returns the head with its own line endings, including its empty line, once after the `push` that completed it. */
   take(): string | undefined {
     const text = this.#text;
     this.#text = undefined;
@@ -80,4 +89,11 @@ export class HeadReader {
     this.#length = length;
     return buffer;
   }
+}
+
+/** Counts the line endings before a start line, which are ignored (RFC 9112, section 2.2). Refuses binary data, such as a TLS handshake. */
+function skipEmptyLines(chunk: Uint8Array): number | LocalResponse {
+  let used = 0;
+  while (chunk[used] === cr || chunk[used] === lf) used += 1;
+  return used === 0 ? refusal(400, 'control character before the request line') : used;
 }

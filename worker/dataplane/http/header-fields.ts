@@ -4,16 +4,18 @@ import { refusal, type LocalResponse } from './local-response.ts';
 /** The length of a body that ends with its last chunk, its HTTP/2 stream or its connection. */
 export const unknownLength = -1;
 
+type MessageKind = 'request' | 'response';
+
 /** The header fields of one message, split into those that the proxy passes on and those that it interprets. */
 export interface HeaderFields {
-  /** The end-to-end header lines as they arrived, each ending in CRLF. They include no framing, hop-by-hop or forwarding header. */
+  /** The end-to-end header lines as they arrived, each ending in CRLF. They include no framing or hop-by-hop header, and no forwarding header of a request. */
   passed: string;
   host: string | undefined;
   contentLength: number;
   isChunked: boolean;
   /** The lower-case options of the `Connection` header. */
   connection: readonly string[];
-  /** The lower-case value of `Upgrade`, or an empty string. */
+  /** The value of `Upgrade`, or an empty string. */
   upgrade: string;
   /** True for `TE: trailers`, which gRPC requires. */
   acceptsTrailers: boolean;
@@ -21,8 +23,8 @@ export interface HeaderFields {
   forwarding: Map<string, string> | undefined;
 }
 
-/** RFC 9110, section 5. This excludes folded lines, white space before the colon and control characters. */
-const fieldLines = /(?:[!#$%&'*+.^_`|~\w-]+:[\t -~\x80-\xff]*\r\n)*/y;
+/** RFC 9110, section 5. This excludes folded lines and white space before the colon. A value may hold any byte but NUL, CR and LF. */
+const fieldLines = /(?:[!#$%&'*+.^_`|~\w-]+:[^\0\r\n]*\r\n)*/y;
 /** CGI-style servers such as PHP read other punctuation in a name like a hyphen. */
 const forwardingName = /^(?:forwarded$|x[\W_]forwarded[\W_]|x[\W_]real[\W_]ip$)/;
 const plainName = /^[a-z\d-]+$/;
@@ -34,7 +36,11 @@ const keepAliveOption: readonly string[] = ['keep-alive'];
  *
  * @param text one character per byte. The lines begin at `start` and are followed by an empty line, which ends the text.
  */
-export function parseFields(text: string, start: number): HeaderFields | LocalResponse {
+export function parseFields(
+  text: string,
+  start: number,
+  kind: MessageKind,
+): HeaderFields | LocalResponse {
   const end = text.length - 2;
   fieldLines.lastIndex = start;
   fieldLines.test(text);
@@ -55,8 +61,8 @@ export function parseFields(text: string, start: number): HeaderFields | LocalRe
     const colon = text.indexOf(':', at);
     const next = text.indexOf('\n', colon) + 1;
     const name = text.slice(at, colon).toLowerCase();
-    if (isInterpreted(name)) {
-      const problem = interpret(fields, name, valueAt(text, colon + 1, next - 2));
+    if (isHopByHop(name) || (kind === 'request' && isSetByProxy(name))) {
+      const problem = interpret(fields, name, valueAt(text, colon + 1, next - 2), kind);
       if (problem !== undefined) return refusal(400, problem);
       fields.passed += text.slice(passedFrom, at);
       passedFrom = next;
@@ -76,16 +82,15 @@ export function fieldEntries(lines: string): [name: string, value: string][] {
   for (let at = 0; at < lines.length;) {
     const colon = lines.indexOf(':', at);
     const next = lines.indexOf('\n', colon) + 1;
-    const value = trimEnd(valueAt(lines, colon + 1, next - 2));
+    const value = valueAt(lines, colon + 1, next - 2);
     entries.push([lines.slice(at, colon).toLowerCase(), value]);
     at = next;
   }
   return entries;
 }
 
-function isInterpreted(name: string): boolean {
+function isHopByHop(name: string): boolean {
   switch (name) {
-    case 'host':
     case 'content-length':
     case 'connection':
     case 'transfer-encoding':
@@ -99,22 +104,29 @@ function isInterpreted(name: string): boolean {
     case 'transfer_encoding':
       return true;
     default:
-      return (name.startsWith('x') || name.startsWith('f')) && forwardingName.test(name);
+      return false;
   }
 }
 
+function isSetByProxy(name: string): boolean {
+  if (name === 'host') return true;
+  return (name.startsWith('x') || name.startsWith('f')) && forwardingName.test(name);
+}
+
 /** Records one interpreted header in `fields`. Returns why the message must be refused, if it must. */
-function interpret(fields: HeaderFields, name: string, value: string): string | undefined {
+function interpret(
+  fields: HeaderFields,
+  name: string,
+  value: string,
+  kind: MessageKind,
+): string | undefined {
   switch (name) {
     case 'host':
       if (fields.host !== undefined) return 'more than one Host header';
-      fields.host = trimEnd(value);
+      fields.host = value;
       return undefined;
     case 'content-length':
-      if (fields.contentLength !== unknownLength) return 'more than one Content-Length header';
-      if (!/^\d{1,15} *$/.test(value)) return 'malformed Content-Length';
-      fields.contentLength = Number(value);
-      return undefined;
+      return setLength(fields, value, kind);
     case 'transfer-encoding':
       if (fields.isChunked || value.toLowerCase() !== 'chunked')
         return 'Transfer-Encoding must be exactly "chunked"';
@@ -125,7 +137,7 @@ function interpret(fields: HeaderFields, name: string, value: string): string | 
       fields.connection = withOptions(fields.connection, value);
       return undefined;
     case 'upgrade':
-      fields.upgrade = trimEnd(value).toLowerCase();
+      fields.upgrade = fields.upgrade === '' ? value : `${fields.upgrade}, ${value}`;
       return undefined;
     case 'te':
       fields.acceptsTrailers ||= withOptions(noOptions, value).includes('trailers');
@@ -137,10 +149,23 @@ function interpret(fields: HeaderFields, name: string, value: string): string | 
   }
 }
 
+/** A response may repeat its length (RFC 9112, section 6.3). A request may not, because another proxy may have read it first. */
+function setLength(fields: HeaderFields, value: string, kind: MessageKind): string | undefined {
+  const lengths = kind === 'response' && value.includes(',') ? value.split(/, ?/) : [value];
+  for (const length of lengths) {
+    if (!/^0*\d{1,15}$/.test(length)) return 'malformed Content-Length';
+    const isRepeat = kind === 'response' && fields.contentLength === Number(length);
+    if (fields.contentLength !== unknownLength && !isRepeat)
+      return 'more than one Content-Length header';
+    fields.contentLength = Number(length);
+  }
+  return undefined;
+}
+
 function addForwarding(fields: HeaderFields, name: string, value: string): void {
   fields.forwarding ??= new Map();
   const earlier = fields.forwarding.get(name);
-  fields.forwarding.set(name, (earlier === undefined ? '' : `${earlier}, `) + trimEnd(value));
+  fields.forwarding.set(name, (earlier === undefined ? '' : `${earlier}, `) + value);
 }
 
 function withOptions(options: readonly string[], value: string): readonly string[] {
@@ -161,18 +186,13 @@ function without(lines: string, names: readonly string[]): string {
     .join('');
 }
 
-/** Returns the text between `start` and `end` without leading white space. */
+/** Returns the text between `start` and `end` without the white space around it. Unlike `String.trim`, this keeps bytes such as 0xA0. */
 function valueAt(text: string, start: number, end: number): string {
   let from = start;
+  let to = end;
   while (isBlank(text.charCodeAt(from))) from += 1;
-  return text.slice(from, end);
-}
-
-/** Unlike `String.trimEnd`, this keeps the byte 0xA0, which is no white space in HTTP. */
-function trimEnd(value: string): string {
-  let end = value.length;
-  while (end > 0 && isBlank(value.charCodeAt(end - 1))) end -= 1;
-  return value.slice(0, end);
+  while (to > from && isBlank(text.charCodeAt(to - 1))) to -= 1;
+  return text.slice(from, to);
 }
 
 function isBlank(code: number): boolean {

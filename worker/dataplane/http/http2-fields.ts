@@ -27,7 +27,7 @@ export function http2Request(raw: RawHeaders, hasBody: boolean): RequestHead | L
   const head = parseRequestHead(`${line}${host}${lines}\r\n`);
   if (head instanceof LocalResponse) return head;
   const bodyLength = hasBody ? head.fields.contentLength : 0;
-  return { ...head, version: '2', bodyLength, isWebSocket: false };
+  return { ...head, version: '2', bodyLength, upgrade: '' };
 }
 
 /** Returns undefined for a malformed response. @param hasBody false when the stream ended with its headers. */

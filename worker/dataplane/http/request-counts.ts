@@ -5,7 +5,7 @@ import { httpLatencyBoundsMs } from './latency-bounds.ts';
 export class RequestCounts {
   serviceName = '';
   retries = 0;
-  /** Indexed by the first digit of the status. */
+  /** Indexed by the first digit of the status. A status above 599 counts as a server error. */
   readonly #byClass = new Float64Array(6);
   readonly #byLatency = new Float64Array(httpLatencyBoundsMs.length + 1);
   #latencySumMs = 0;
@@ -14,7 +14,7 @@ export class RequestCounts {
     let bucket = 0;
     while (latencyMs > (httpLatencyBoundsMs[bucket] ?? Infinity)) bucket += 1;
     increment(this.#byLatency, bucket);
-    increment(this.#byClass, Math.floor(status / 100));
+    increment(this.#byClass, Math.min(5, Math.floor(status / 100)));
     this.#latencySumMs += latencyMs;
   }
 

@@ -1,7 +1,7 @@
 /** Matches a path that some server might read differently from its literal form. */
 const unusual = /[%\\;]|\/[./]/;
-/** A malformed escape, an escaped NUL, or an overlong UTF-8 sequence. */
-const badEscape = /%(?![\da-f]{2})|%00|%c[01]%[89ab]|%e0%[89]|%f0%8/i;
+const badEscape = /%(?![\da-f]{2})|%00/i;
+const overlongUtf8 = /%c[01]%[89ab]|%e0%[89]|%f0%8/i;
 const dotSegment = /\/\.\.?(?:[/;]|$)/;
 
 /** Returns the path of a request target, without the query. */
@@ -10,13 +10,18 @@ export function pathOf(target: string): string {
   return query === -1 ? target : target.slice(0, query);
 }
 
+/** True when a path has a malformed escape or an escaped NUL. */
+export function hasBadEscape(path: string): boolean {
+  return badEscape.test(path);
+}
+
 /**
  * Returns the path as the most lenient server would read it: escapes decoded, backslashes as slashes, and without `;parameters` or repeated
- * slashes. Returns undefined if it has a `.` or `..` segment in that reading, or a bad escape.
+ * slashes. Returns undefined if it has a `.` or `..` segment in that reading, or a bad or overlong escape.
  */
 export function lenientPath(path: string): string | undefined {
   if (!unusual.test(path)) return path;
-  if (badEscape.test(path)) return undefined;
+  if (hasBadEscape(path) || overlongUtf8.test(path)) return undefined;
   const decoded = path
     .replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
       String.fromCharCode(Number.parseInt(hex, 16)),

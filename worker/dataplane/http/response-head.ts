@@ -1,5 +1,7 @@
 import { parseFields, unknownLength } from './header-fields.ts';
+import { mixesLineEndings, withCrlf } from './line-endings.ts';
 import { LocalResponse } from './local-response.ts';
+import { canTunnel } from './upgrade.ts';
 
 /** The status and headers of a response, in the form that is common to HTTP/1.1 and HTTP/2. */
 export interface ResponseHead {
@@ -10,6 +12,8 @@ export interface ResponseHead {
   /** The value of `Content-Length`, or `unknownLength`. A response to `HEAD` may have one without a body. */
   readonly contentLength: number;
   readonly hasBody: boolean;
+  /** The protocols that the task switches to, demands or offers. Only HTTP/1.x can pass them on. */
+  readonly upgrade?: string | undefined;
 }
 
 /** A response as a task sent it over HTTP/1.x. */
@@ -19,34 +23,40 @@ export interface ParsedResponse extends ResponseHead {
   readonly keepsAlive: boolean;
 }
 
-const statusLine = /^HTTP\/1\.([01]) ([1-5]\d\d)(?: ([\t -~\x80-\xff]*))?\r\n/;
+const statusLine = /^HTTP\/(\d\.\d) +([1-9]\d\d)(?:[ \t]+([^\0\r\n]*))?\r\n/;
 
 /**
- * Returns undefined for a malformed response, and for a switch to any protocol but WebSocket.
+ * Returns undefined for a malformed response, and for a switch to a protocol that the proxy does not tunnel.
  *
- * @param text the status line, the header lines and the empty line, one character per byte.
+ * @param head the status line, the header lines and the empty line, one character per byte.
  * @param method the method of the request that it answers.
  */
-export function parseResponseHead(text: string, method: string): ParsedResponse | undefined {
+export function parseResponseHead(head: string, method: string): ParsedResponse | undefined {
+  const text = withCrlf(head);
   const line = statusLine.exec(text);
   if (line === null) return undefined;
-  const fields = parseFields(text, line[0].length);
+  const fields = parseFields(text, line[0].length, 'response');
   if (fields instanceof LocalResponse) return undefined;
   const status = Number(line[2]);
-  if (status === 101 && fields.upgrade !== 'websocket') return undefined;
+  const isUpgradePassed = fields.upgrade !== '' && (status === 426 || canTunnel(fields.upgrade));
+  if (status === 101 && !isUpgradePassed) return undefined;
   const isEmpty = status < 200 || status === 204;
   const contentLength = isEmpty ? unknownLength : fields.contentLength;
   const hasBody =
     status === 101 || !(isEmpty || status === 304 || method === 'HEAD' || contentLength === 0);
   const isChunked = fields.isChunked && !isEmpty;
   const endsWithConnection = hasBody && !isChunked && contentLength === unknownLength;
+  // A line that ends differently from the others may come from a header value, and so may the framing.
+  const isMixed = text !== head && mixesLineEndings(head);
+  const isLast = endsWithConnection || isMixed || fields.connection.includes('close');
   return {
     status,
     reason: line[3] ?? '',
     fields: fields.passed,
     contentLength,
     hasBody,
+    upgrade: isUpgradePassed ? fields.upgrade : undefined,
     isChunked,
-    keepsAlive: line[1] === '1' && !endsWithConnection && !fields.connection.includes('close'),
+    keepsAlive: line[1] === '1.1' && !isLast,
   };
 }

@@ -47,6 +47,13 @@ export class RouteTable {
     );
   }
 
+  /** True when the path can decide which route a request for `host` gets. */
+  hasPrefixes(host: string): boolean {
+    return [host, wildcardOf(host)].some((name) =>
+      this.#byHost.get(name)?.some(({ prefix }) => prefix !== ''),
+    );
+  }
+
   /** True when a route with TLS matches `host`. */
   hasTls(host: string): boolean {
     return [host, wildcardOf(host)].some((name) =>

@@ -4,7 +4,7 @@ import { CertificateTable } from './certificate-table.ts';
 import { originOf, type Origin, type Peer } from './forwarded.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import type { RequestHead } from './request-head.ts';
-import { lenientPath, pathOf, withoutParameters } from './request-path.ts';
+import { hasBadEscape, lenientPath, pathOf, withoutParameters } from './request-path.ts';
 import { RouteTable, type Route } from './route-table.ts';
 import { TrustedProxies } from './trusted-proxies.ts';
 
@@ -45,11 +45,13 @@ export class Router {
 
   decide(request: RequestHead, peer: Peer): Forward | Answer {
     const { host } = request;
-    const path = pathOf(request.target);
+    const resource = resourceOf(request);
+    const path = pathOf(resource);
     const early = this.#answerBeforeRouting(request, path, peer);
     if (early !== undefined) return answer(early);
     const lenient = lenientPath(path);
-    if (lenient === undefined) return answer(refusal(400, 'dot segment or bad escape in the path'));
+    if (lenient === undefined && (hasBadEscape(path) || this.#table.hasPrefixes(host)))
+      return answer(refusal(400, 'dot segment or bad escape in the path'));
     const route = this.#table.match(host, path, 'prefix');
     // Otherwise `/%61dmin` would reach the service of `/`, which might serve it as `/admin`.
     if (lenient !== path && this.#isAmbiguous(host, path, route))
@@ -58,19 +60,19 @@ export class Router {
     const stripped = route.config.stripPath ? route.prefix : '';
     const origin = originOf(request, peer, this.#trusted, stripped);
     if (route.config.tls && !origin.isSecure && peer.serverName === undefined) {
-      const location = `Location: https://${host}${this.#httpsPortSuffix}${request.target}\r\n`;
+      const location = `Location: https://${host}${this.#httpsPortSuffix}${resource}\r\n`;
       return answer(new LocalResponse(308, '', location), route);
     }
     if (route.backends.length === 0)
       return answer(refusal(503, 'the service has no healthy task'), route);
     const rest = request.target.slice(stripped.length);
-    const target = rest.startsWith('/') ? rest : `/${rest}`;
+    const target = rest.startsWith('/') || request.target === '*' ? rest : `/${rest}`;
     return { kind: 'forward', route, request, origin, target };
   }
 
   /** Returns the backends that a request may be retried on. The table may have changed since the request was routed. */
   currentBackends({ route, request }: Forward): readonly Backend[] {
-    const current = this.#table.match(request.host, pathOf(request.target), 'prefix');
+    const current = this.#table.match(request.host, pathOf(resourceOf(request)), 'prefix');
     return current?.config.serviceId === route.config.serviceId ? current.backends : [];
   }
 
@@ -96,6 +98,11 @@ export class Router {
       return undefined;
     return refusal(421, 'the host does not match the TLS server name');
   }
+}
+
+/** Returns the path and query that a request is routed by. `OPTIONS *` concerns the whole host, so it goes to the route of `/`. */
+function resourceOf({ target }: RequestHead): string {
+  return target === '*' ? '/' : target;
 }
 
 function answer(response: LocalResponse, route?: Route): Answer {

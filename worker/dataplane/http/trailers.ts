@@ -8,7 +8,7 @@ import { LocalResponse } from './local-response.ts';
  * @param text the trailer lines and the empty line, one character per byte.
  */
 export function parseTrailers(text: string): string | undefined {
-  const fields = parseFields(text, 0);
+  const fields = parseFields(text, 0, 'request');
   if (fields instanceof LocalResponse) return undefined;
   return fields.passed.length === text.length - 2 ? fields.passed : undefined;
 }

@@ -8,7 +8,7 @@ import type { Forward } from '../../dataplane/http/router.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';
-import { RequestBody } from './request-body.ts';
+import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
 import { httpStallMs, maxProxyDialAttempts } from '../limits.ts';
@@ -60,7 +60,7 @@ export function openExchange(
 
 /**
  * Relays one request and its response between a client and a task, whichever protocol each speaks. It picks the task, retries on another, applies
- * backpressure in both directions and enforces the timeouts. After a WebSocket upgrade, the two directions are relayed like endless bodies.
+ * backpressure in both directions and enforces the timeouts. After an upgrade, the two directions are relayed like endless bodies.
  */
 export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   readonly #context: ExchangeContext;
@@ -270,9 +270,11 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const backend = pickBackend(backends, { tried, cookie: this.#cookie, nowMs, random });
     if (backend === undefined) return false;
     this.#backend = backend;
-    const protocol = route.config.h2c && !request.isWebSocket ? 'h2c' : 'http1';
+    const protocol =
+      route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);
-    const attempt = mayReuse ? pool.take() : undefined;
+    const canRepeat = repeatable.has(request.method) && isKeptWhole(request.bodyLength);
+    const attempt = mayReuse ? pool.take(canRepeat) : undefined;
     if (attempt === undefined) {
       this.#connecting = pool.connect(this);
       deadlines.add(this);

@@ -62,7 +62,7 @@ export class HttpProxy implements ConnectionHost {
         newPool: (target, protocol) =>
           protocol === 'h2c'
             ? platform.h2cPool(target, sweeper)
-            : new Http1Pool({ net, latin1, sweeper }, target),
+            : new Http1Pool({ net, clock, latin1, sweeper }, target),
         onIdle: parts.onTaskIdle,
       }),
       accessLog: new AccessLog(clock, (line) => {

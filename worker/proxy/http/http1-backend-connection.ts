@@ -16,7 +16,7 @@ import type { Latin1 } from './latin1.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from './sides.ts';
 import { IdleTime, type Swept } from './sweeper.ts';
 
-/** Idle timeout of such a connection. With the sweep's delay it stays below the 5 s after which many servers close it. */
+/** Idle timeout of a pooled connection. */
 export const httpPoolIdleMs = 2_000;
 
 /** What a connection needs from its pool. */
@@ -33,6 +33,8 @@ const usuallyBodiless: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 
 
 /** An HTTP/1.1 connection to a task, which carries one request at a time. It is reused only after a complete request and an exact response. */
 export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swept {
+  /** When the pool last took the connection back. */
+  pooledAtMs = 0;
   readonly #pool: ConnectionPool;
   readonly #stream: ByteStream;
   readonly #heads: HeadReader;
@@ -86,7 +88,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   write(bytes: Uint8Array): void {
-    if (this.#unsentBytes > 0) this.#unsentBytes -= bytes.length;
+    if (this.#unsentBytes > 0) this.#unsentBytes = Math.max(0, this.#unsentBytes - bytes.length);
     this.#writer.content(bytes);
   }
 
@@ -152,10 +154,8 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   end(): void {
-    const response = this.#response;
-    const endsBody = response?.contentLength === unknownLength && !response.isChunked;
     if (this.#owner === undefined) this.close();
-    else if (endsBody) this.#complete(this.#owner, true);
+    else if (this.#endsWithConnection()) this.#complete(this.#owner, true);
     else this.#fail(this.#mayBeStale ? 'stale' : 'broken');
   }
 
@@ -165,8 +165,16 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   closed(): void {
-    this.#fail(this.#mayBeStale ? 'stale' : 'broken');
+    // A task that refuses a request and closes without reading its body resets the connection. That reset is the regular end of its response.
+    const isRefusal = (this.#response?.status ?? 0) >= 400 && this.#request?.bodyLength !== 0;
+    if (this.#owner !== undefined && isRefusal && this.#endsWithConnection())
+      this.#complete(this.#owner, false);
+    else this.#fail(this.#mayBeStale ? 'stale' : 'broken');
     this.#pool.closed(this);
+  }
+
+  #endsWithConnection(): boolean {
+    return this.#response?.contentLength === unknownLength && !this.#response.isChunked;
   }
 
   #readHead(input: Uint8Array): number | LocalResponse {
@@ -174,14 +182,14 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
     const text = this.#heads.take();
     if (text === undefined) return used;
     const head = parseResponseHead(text, this.#request?.method ?? '');
-    if (head === undefined || (head.status === 101 && this.#request?.isWebSocket !== true)) {
+    if (head === undefined || (head.status === 101 && this.#request?.upgrade === '')) {
       this.#fail('invalid');
       return used;
     }
     if (head.status >= 200 || head.status === 101) this.#response = head;
     if (head.hasBody) {
       this.#body = head.isChunked
-        ? new ChunkedBodyReader(this.#heads, 'ignore')
+        ? new ChunkedBodyReader(this.#heads)
         : new PlainBodyReader(head.contentLength);
     }
     this.#owner?.responseHead(head);
@@ -215,9 +223,10 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 }
 
-/** Returns the header lines that describe this hop: the body's framing or the upgrade. */
-function hopLines({ method, bodyLength, isWebSocket }: RequestHead): string {
-  if (isWebSocket) return 'Connection: Upgrade\r\nUpgrade: websocket\r\n';
+/** Returns the header lines that describe this hop: the body's framing and the upgrade. */
+function hopLines({ method, bodyLength, upgrade }: RequestHead): string {
   if (bodyLength === unknownLength) return 'Transfer-Encoding: chunked\r\n';
-  return bodyLength === 0 && usuallyBodiless.has(method) ? '' : `Content-Length: ${bodyLength}\r\n`;
+  const length =
+    bodyLength === 0 && usuallyBodiless.has(method) ? '' : `Content-Length: ${bodyLength}\r\n`;
+  return upgrade === '' ? length : `${length}Connection: Upgrade\r\nUpgrade: ${upgrade}\r\n`;
 }

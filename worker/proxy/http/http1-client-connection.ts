@@ -111,11 +111,11 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
   // ---- Calls from the exchange ----
 
   respond(head: ResponseHead): void {
-    const { status, reason, fields } = head;
+    const { status, reason, fields, upgrade } = head;
     const start = `HTTP/1.1 ${status} ${reason}\r\n${fields}`;
     const canChunk = this.#request?.version === '1.1';
     if (status === 101) {
-      this.#writer.head(`${start}Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n`, false);
+      this.#writer.head(`${start}Connection: Upgrade\r\nUpgrade: ${upgrade ?? ''}\r\n\r\n`, false);
       this.#body = new PlainBodyReader(unknownLength);
       this.#isTunnel = true;
       this.#isLast = true;
@@ -125,7 +125,7 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
       if (this.#body !== undefined) this.#isLast = true;
       const isChunked = head.hasBody && head.contentLength === unknownLength && canChunk;
       const framing = isChunked ? 'Transfer-Encoding: chunked\r\n' : this.#lengthLine(head);
-      const connection = this.#isLast ? 'Connection: close\r\n' : '';
+      const connection = connectionLines(upgrade, this.#isLast);
       this.#writer.head(`${start}${framing}${connection}\r\n`, isChunked);
     } else if (canChunk) this.#writer.head(`${start}\r\n`, false);
   }
@@ -210,10 +210,10 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
       this.#refuse(request);
       return;
     }
-    const { version, fields, bodyLength } = request;
+    const { keepsAlive, fields, bodyLength } = request;
     this.#request = request;
-    if (version === '1.0' || fields.connection.includes('close')) this.#isLast = true;
-    if (fields.isChunked) this.#body = new ChunkedBodyReader(this.#heads, 'refuse');
+    if (!keepsAlive) this.#isLast = true;
+    if (fields.isChunked) this.#body = new ChunkedBodyReader(this.#heads);
     else if (bodyLength > 0) this.#body = new PlainBodyReader(bodyLength);
     this.#exchange = openExchange(this.#host.context, this, request);
   }
@@ -258,4 +258,10 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
     this.#stream.end();
     this.#throttle();
   }
+}
+
+/** Returns the header lines of a final response that concern the client's connection. */
+function connectionLines(upgrade: string | undefined, isLast: boolean): string {
+  if (upgrade === undefined) return isLast ? 'Connection: close\r\n' : '';
+  return `Upgrade: ${upgrade}\r\nConnection: Upgrade${isLast ? ', close' : ''}\r\n`;
 }

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { Connecting, Net } from '../../../common/ports/net.ts';
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
 import { Http1BackendConnection, type ConnectionPool } from './http1-backend-connection.ts';
@@ -7,9 +8,12 @@ import type { Sweeper } from './sweeper.ts';
 
 /** Idle HTTP/1.1 connections that the proxy keeps to one task. */
 const maxHttpPoolConnections = 256;
+/** Idle time up to which a connection takes a request that cannot be repeated. Servers' keep-alive timeouts are one second or more. */
+export const httpPoolFreshMs = 250;
 
 interface PoolParts {
   readonly net: Net;
+  readonly clock: Clock;
   readonly latin1: Latin1;
   readonly sweeper: Sweeper;
 }
@@ -26,8 +30,13 @@ export class Http1Pool implements BackendPool, ConnectionPool {
     this.#target = target;
   }
 
-  take(): Attempt | undefined {
-    return this.#idle.pop();
+  take(canRepeat: boolean): Attempt | undefined {
+    const connection = this.#idle.pop();
+    if (connection === undefined || canRepeat) return connection;
+    if (this.#parts.clock.nowMs() - connection.pooledAtMs <= httpPoolFreshMs) return connection;
+    // The task may be closing it just now. It is closed because a server with one thread accepts no other connection until then.
+    connection.close();
+    return undefined;
   }
 
   connect(outcome: PoolOutcome): Connecting {
@@ -54,6 +63,7 @@ export class Http1Pool implements BackendPool, ConnectionPool {
 
   offer(connection: Http1BackendConnection): boolean {
     if (this.#isClosed || this.#idle.length >= maxHttpPoolConnections) return false;
+    connection.pooledAtMs = this.#parts.clock.nowMs();
     this.#idle.push(connection);
     return true;
   }

@@ -5,8 +5,8 @@ import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.
 import { IdleTime } from './sweeper.ts';
 import { httpHeadMs } from '../limits.ts';
 
-/** "PRI", the start of the HTTP/2 connection preface. No HTTP/1.1 method that the proxy accepts begins like it. */
-const prefaceStart = [0x50, 0x52, 0x49];
+/** "PRI ", the start of the HTTP/2 connection preface. No HTTP/1.1 method that the proxy accepts begins like it. */
+const prefaceStart = [0x50, 0x52, 0x49, 0x20];
 
 /**
  * Reads the first bytes of a plain connection to tell HTTP/2 with prior knowledge, which gRPC uses, from HTTP/1.1. It then hands itself to the

@@ -6,6 +6,11 @@ export const maxHttpRetryBodyBytes = 65_536;
 /** What keeping one piece costs besides its bytes. It bounds the memory of a body that arrives in tiny pieces. */
 const pieceOverheadBytes = 128;
 
+/** True when a body of this declared length is kept whole, even if it arrives in packets of 1 KiB. */
+export function isKeptWhole(bodyLength: number): boolean {
+  return bodyLength >= 0 && bodyLength * (1 + pieceOverheadBytes / 1024) < maxHttpRetryBodyBytes;
+}
+
 /** Passes a request body to the current attempt, and keeps its beginning so that another attempt can repeat it. */
 export class RequestBody {
   #pieces: Uint8Array[] | undefined = [];

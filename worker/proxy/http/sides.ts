@@ -62,8 +62,12 @@ export interface PoolOutcome {
 
 /** The connections to one task. */
 export interface BackendPool {
-  /** Returns an attempt on an open connection, if one is available. */
-  take(): Attempt | undefined;
+  /**
+   * Returns an attempt on an open connection, if one is available.
+   *
+   * @param canRepeat whether the request could be sent again if the connection turned out to be stale.
+   */
+  take(canRepeat: boolean): Attempt | undefined;
   connect(outcome: PoolOutcome): Connecting;
   /** Closes each connection as soon as it carries no request. */
   close(): void;

@@ -10,6 +10,9 @@ import {
   type WriteRequest,
 } from './tcp-handles.ts';
 
+/** The errors with which writes and shutdowns fail once the peer has reset the connection. */
+const resetErrors: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ENOTCONN']);
+
 /**
  * A byte stream directly on a libuv TCP handle. It has no write buffer of its own and signals
  * backpressure as soon as the kernel's buffer is full.
@@ -18,6 +21,7 @@ export class HandleStream implements ByteStream, HandleOwner {
   readonly #handles: TcpHandles;
   readonly #handle: TcpHandle;
   #sink: ByteSink | undefined;
+  /** It is set before `#isClosing` while the stream reads what arrived before a reset. */
   #error: Error | undefined;
   #deferredWrites = 0;
   #isReading = false;
@@ -59,13 +63,13 @@ export class HandleStream implements ByteStream, HandleOwner {
   }
 
   write(chunk: Uint8Array): boolean {
-    if (this.#isClosing || this.#isEnding) return false;
+    if (this.#isClosing || this.#isEnding || this.#error !== undefined) return false;
     const request = new this.#handles.WriteRequest();
     request.owner = this;
     request.oncomplete = onWritten;
     const code = this.#handle.writeBuffer(request, chunk);
     if (code !== 0) {
-      this.#fail(code);
+      this.#failSending(code);
       return false;
     }
     if (!this.#handles.wasWriteDeferred()) return this.#deferredWrites === 0;
@@ -75,7 +79,7 @@ export class HandleStream implements ByteStream, HandleOwner {
   }
 
   end(): void {
-    if (this.#isClosing || this.#isEnding) return;
+    if (this.#isClosing || this.#isEnding || this.#error !== undefined) return;
     this.#isEnding = true;
     // When both directions are finished, close() sends the FIN and saves the shutdown() call.
     if (this.#hasReadAll && this.#deferredWrites === 0) {
@@ -91,7 +95,7 @@ export class HandleStream implements ByteStream, HandleOwner {
   }
 
   pause(): void {
-    if (!this.#isReading) return;
+    if (!this.#isReading || this.#error !== undefined) return;
     this.#isReading = false;
     this.#handle.readStop();
   }
@@ -115,7 +119,7 @@ export class HandleStream implements ByteStream, HandleOwner {
     const count = this.#handles.readCount();
     if (count > 0 && buffer !== undefined) {
       this.#sink?.data(new Uint8Array(buffer, this.#handles.readOffset(), count));
-    } else if (count === endOfFile) {
+    } else if (count === endOfFile && this.#error === undefined) {
       this.#isReading = false;
       this.#hasReadAll = true;
       this.#sink?.end();
@@ -126,14 +130,14 @@ export class HandleStream implements ByteStream, HandleOwner {
   onWritten(status: number): void {
     this.#deferredWrites -= 1;
     if (this.#isClosing) return;
-    if (status !== 0) this.#fail(status);
+    if (status !== 0) this.#failSending(status);
     else if (this.#deferredWrites === 0) this.#sink?.drained();
   }
 
   onShutdown(status: number): void {
     if (this.#isClosing) return;
     if (status !== 0) {
-      this.#fail(status);
+      this.#failSending(status);
       return;
     }
     this.#hasEnded = true;
@@ -149,10 +153,21 @@ export class HandleStream implements ByteStream, HandleOwner {
     if (this.#hasReadAll && this.#hasEnded && !this.#isClosing) this.#close();
   }
 
+  /**
+   * Handles a failed write or shutdown. The kernel still holds what the peer sent before its reset, such as the refusal of an upload. The sink gets
+   * that even if it has paused, because it may be waiting for a `drained` that never comes. The socket's receive buffer bounds the amount.
+   */
+  #failSending(code: number): void {
+    const canRead = this.#sink !== undefined && !this.#hasReadAll;
+    if (canRead && resetErrors.has(getSystemErrorName(code))) {
+      this.#error ??= errorOf(code);
+      this.resume();
+    } else this.#fail(code);
+  }
+
   #fail(code: number): void {
     if (this.#isClosing) return;
-    const name = getSystemErrorName(code);
-    this.#error = Object.assign(new Error(name), { code: name });
+    this.#error ??= errorOf(code);
     this.#close();
   }
 
@@ -160,6 +175,11 @@ export class HandleStream implements ByteStream, HandleOwner {
     this.#isClosing = true;
     this.#handle.close(onClosed);
   }
+}
+
+function errorOf(code: number): Error {
+  const name = getSystemErrorName(code);
+  return Object.assign(new Error(name), { code: name });
 }
 
 // These callbacks are shared by all handles, because a closure per handle would dominate the cost

@@ -6,7 +6,7 @@ import type { ProxyBackend } from '../../../../proto/gen/node.ts';
 import type { Attempt, PoolOutcome } from '../../http/sides.ts';
 import { IdleTime, type Swept } from '../../http/sweeper.ts';
 import { H2cAttempt } from './h2c-attempt.ts';
-import { http2ConnectionWindowBytes, http2Options } from './http2-options.ts';
+import { connectionWindowBytes, http2Options, taskWindowBytes } from './http2-options.ts';
 import { httpKeepAliveMs, httpStallMs } from '../../limits.ts';
 import { maxHttp2Streams } from './limits.ts';
 
@@ -84,7 +84,10 @@ export class H2cConnection implements Swept {
   #begin(): void {
     const session = process
       .getBuiltinModule('node:http2')
-      .connect('http://task', { ...http2Options, createConnection: () => this.#socket });
+      .connect('http://task', {
+        ...http2Options(taskWindowBytes),
+        createConnection: () => this.#socket,
+      });
     this.#session = session;
     // Each stream reports the failure to its own exchange.
     session.on('error', () => undefined);
@@ -92,7 +95,7 @@ export class H2cConnection implements Swept {
     session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }: Settings) => {
       this.#streamLimit = Math.min(maxConcurrentStreams, maxHttp2Streams);
     });
-    session.setLocalWindowSize(http2ConnectionWindowBytes);
+    session.setLocalWindowSize(connectionWindowBytes(taskWindowBytes));
     for (const outcome of this.#takeWaiting()) outcome.connected(this.#attemptOn(session));
   }
 

@@ -4,7 +4,7 @@ import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import type { ClientConnection, ConnectionHost } from '../../http/platform.ts';
 import { IdleTime } from '../../http/sweeper.ts';
 import { Http2ClientStream } from './http2-client-stream.ts';
-import { http2ConnectionWindowBytes, http2Options } from './http2-options.ts';
+import { clientWindowBytes, connectionWindowBytes, http2Options } from './http2-options.ts';
 import { httpHeadMs, httpKeepAliveMs, httpStallMs } from '../../limits.ts';
 
 /** Streams that an HTTP/2 client may reset at once before its connection is closed. */
@@ -13,7 +13,7 @@ export const http2ResetBurst = 1_000;
 const maxHttp2ResetsPerSecond = 100;
 
 const serverOptions = {
-  ...http2Options,
+  ...http2Options(clientWindowBytes),
   streamResetBurst: http2ResetBurst,
   streamResetRate: maxHttp2ResetsPerSecond,
 };
@@ -36,7 +36,7 @@ export class Http2ClientConnection implements ClientConnection {
     const http2 = process.getBuiltinModule('node:http2');
     const session = http2.performServerHandshake(socket, serverOptions);
     this.#session = session;
-    session.setLocalWindowSize(http2ConnectionWindowBytes);
+    session.setLocalWindowSize(connectionWindowBytes(clientWindowBytes));
     // A protocol error closes the session, and each stream then ends its own exchange.
     session.on('error', () => undefined);
     session.on('stream', (stream: ServerHttp2Stream, _headers, _flags, raw: string[]) => {

@@ -65,7 +65,8 @@ export class Http2ClientStream implements ClientSide {
     if (!this.#isOpen()) return;
     const stream = this.#stream;
     const headers = http2Headers(fields);
-    headers[':status'] = String(status);
+    // Node sends no status above 599. A client would treat one like 500 (RFC 9110, section 15).
+    headers[':status'] = String(status > 599 ? 500 : status);
     if (contentLength !== unknownLength) headers['content-length'] = String(contentLength);
     try {
       if (status < 200) stream.additionalHeaders(headers);

@@ -1,7 +1,10 @@
+import { PassThrough } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { ProxyCertificate } from '../../../../proto/gen/node.ts';
 
+/** The protocols that the proxy offers through ALPN, the preferred one first. */
+export const alpnProtocols: readonly string[] = ['h2', 'http/1.1'];
 /** Certificates that the proxy keeps parsed. It parses any other again on its next handshake. */
 const maxHttpTlsContexts = 1_000;
 
@@ -30,9 +33,13 @@ export class SecureContexts {
 
   #load({ hosts, chainPem, keyPem }: ProxyCertificate): SecureContext | undefined {
     try {
-      return process
-        .getBuiltinModule('node:tls')
-        .createSecureContext({ cert: chainPem, key: keyPem });
+      const tls = process.getBuiltinModule('node:tls');
+      const secureContext = tls.createSecureContext({ cert: chainPem, key: keyPem });
+      // After a HelloRetryRequest, Node negotiates ALPN with this context instead of the server's. A context does that only once a server's
+      // socket has been created on it.
+      const options = { isServer: true, secureContext, ALPNProtocols: alpnProtocols };
+      new tls.TLSSocket(new PassThrough(), options).destroy();
+      return secureContext;
     } catch (error) {
       this.#log.at('error', 'the certificate of an HTTP route cannot be loaded', { hosts, error });
       return undefined;

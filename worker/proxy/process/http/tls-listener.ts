@@ -12,7 +12,7 @@ import type { Address } from '../../../../common/ports/net.ts';
 import type { ConnectionHost } from '../../http/platform.ts';
 import type { BoundSocket } from '../../port-listener.ts';
 import { Http2ClientConnection } from './http2-client-connection.ts';
-import { SecureContexts } from './secure-contexts.ts';
+import { alpnProtocols, SecureContexts } from './secure-contexts.ts';
 import { httpHeadMs, maxHttpConnections } from '../../limits.ts';
 
 /**
@@ -32,7 +32,7 @@ export async function listenTls(
     return certificate === undefined ? undefined : contexts.of(certificate);
   };
   const server = process.getBuiltinModule('node:tls').createServer({
-    ALPNProtocols: ['h2', 'http/1.1'],
+    ALPNProtocols: alpnProtocols,
     SNICallback: (name, done) => {
       done(null, contextFor(name));
     },

@@ -1,10 +1,10 @@
-// Fuzzes the proxy's HTTP/1.1 parser against Node's: whatever the proxy accepts, Node must accept and read the same way.
-import { createServer, request, type IncomingMessage } from 'node:http';
+// Fuzzes the proxy's HTTP/1.1 parser against Node's: whatever the proxy accepts, Node must read the same way, or refuse for a listed reason.
+import { createServer, METHODS, request, type IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { limits } from '../../../../../common/pure/limits.ts';
-import { seededRandom, type Random } from '../../../../../common/pure/random.ts';
+import { seededRandom } from '../../../../../common/pure/random.ts';
 import { latin1 } from '../../../../../worker/proxy/process/http/latin1.ts';
 import {
   ChunkedBodyReader,
@@ -16,9 +16,8 @@ import { LocalResponse } from '../../../../../worker/dataplane/http/local-respon
 import { parseRequestHead } from '../../../../../worker/dataplane/http/request-head.ts';
 import { parseResponseHead } from '../../../../../worker/dataplane/http/response-head.ts';
 import { isLongRun } from '../../../../lib/long-run.ts';
+import { mutate, oneOf, seed } from '../../../../lib/worker/http-fuzz.ts';
 
-/** `SHOAL_FUZZ_SEED` repeats a failed long run. */
-const seed = Number(process.env['SHOAL_FUZZ_SEED'] ?? (isLongRun ? Date.now() : 1));
 const rounds = isLongRun ? 1_000_000 : 10_000;
 const timeoutMs = 600_000;
 
@@ -37,17 +36,18 @@ const responses = [
   'HTTP/1.0 304\r\nContent-Length: 5\r\nConnection: close\r\n\r\n',
   'HTTP/1.1 204 No Content\r\n\r\n',
 ];
-const pieces = [
-  ...'\r|\n|\r\n| |\t|\0|:|;|,|=|"|\\|#|%|?|/|_|-|+|0|f|0x|\x7f|\x80|\xa0|\v|chunked|close|upgrade'.split(
-    '|',
-  ),
-  'Content-Length: 3\r\n',
-  'Transfer-Encoding: chunked\r\n',
-  'Transfer-Encoding: gzip\r\n',
-  'Connection: close\r\n',
-  'Proxy-Connection: close\r\n',
-  'Host: b.test\r\n',
-];
+/** The forms that the proxy accepts on purpose and Node refuses. `tolerance.test.ts` shows what becomes of each. */
+const tolerated = new RegExp(
+  [
+    /(?<!\r)\n|(?:^|\n)\r(?!\n)/, // A bare LF, or a CR before the start line.
+    /[^\t\r\n -~\x80-\xff]/, // A control character.
+    /[ \t]\r\n|;[ \t\r;]|[ \t];|[ \t]=|=[ \t]/, // White space at the end of a line or in a chunk extension, or an empty extension.
+    /HTTP\/(?!1\.[01])\d\.\d|HTTP\/1\.[01] (?: |\d+\t)/, // Another version, or other white space in the status line.
+    /(?:Content-Length: [^]*){2}\r\n\r\nhello$|Content-Length: 5, ?5/, // A repeated length.
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
 
 /** What both parsers must agree on. `body` is absent while the message is incomplete. */
 interface Message {
@@ -62,7 +62,7 @@ interface Head {
 }
 
 it(
-  `accepts no request that Node refuses or reads differently (seed ${seed})`,
+  `accepts no request that Node reads differently or refuses for an unlisted reason (seed ${seed})`,
   async () => {
     const accepted = await fuzz(requests, 2, requestHead, readRequestsWithNode);
     expect(accepted).toBeGreaterThan(rounds / 10);
@@ -71,7 +71,7 @@ it(
 );
 
 it(
-  `accepts no response that Node refuses or reads differently (seed ${seed})`,
+  `accepts no response that Node reads differently or refuses for an unlisted reason (seed ${seed})`,
   async () => {
     const accepted = await fuzz(responses, 1, responseHead, readResponseWithNode);
     expect(accepted).toBeGreaterThan(rounds / 20);
@@ -97,31 +97,21 @@ async function fuzz(
     const ours = readWithProxy(input, parse, () => 1 + random.below(40));
     const whole = readWithProxy(input, parse, () => input.length);
     const theirs = ours.length === 0 ? [] : (await withNode(input)).slice(0, ours.length);
-    if (JSON.stringify([whole, theirs]) !== JSON.stringify([ours, ours]))
+    const isAgreed =
+      JSON.stringify(theirs) === JSON.stringify(ours) || isTolerated(text, ours, theirs);
+    if (!isAgreed || JSON.stringify(whole) !== JSON.stringify(ours))
       expect.fail(JSON.stringify({ text, ours, whole, theirs }));
     if (ours.length > 0) accepted += 1;
   }
   return accepted;
 }
 
-function mutate(sample: string, random: Random): string {
-  let text = sample;
-  for (let edits = 1 + random.below(3); edits > 0; edits -= 1) {
-    const anywhere = random.below(text.length);
-    // Half of the edits hit a place where the grammar changes state.
-    const boundary = anywhere + text.slice(anywhere).search(/[\r\n: ]|$/) + random.below(2);
-    const at = random.below(2) === 0 ? anywhere : boundary;
-    const insert = oneOf(
-      ['', oneOf(pieces, random), oneOf(pieces, random), String.fromCharCode(random.below(256))],
-      random,
-    );
-    text = text.slice(0, at) + insert + text.slice(at + oneOf([0, 0, 1, 2], random));
-  }
-  return text;
-}
-
-function oneOf<T>(values: readonly T[], random: Random): T {
-  return values[random.below(values.length)] as T;
+/** True when Node has stopped at a message that the proxy accepts on purpose, and agrees about all that came before. */
+function isTolerated(text: string, ours: Message[], theirs: Message[]): boolean {
+  const complete = theirs.filter(({ body }) => body !== undefined);
+  if (JSON.stringify(complete) !== JSON.stringify(ours.slice(0, complete.length))) return false;
+  const method = /^(\S+) [/*]/.exec(ours[complete.length]?.start ?? '')?.[1];
+  return tolerated.test(text) || (method !== undefined && !METHODS.includes(method));
 }
 
 function requestHead(text: string, heads: HeadReader): Head | undefined {
@@ -130,11 +120,8 @@ function requestHead(text: string, heads: HeadReader): Head | undefined {
   const { method, target, version, fields, bodyLength } = head;
   return {
     start: `${method} ${target} ${version} ${head.authority}`,
-    body: fields.isChunked
-      ? new ChunkedBodyReader(heads, 'refuse')
-      : new PlainBodyReader(bodyLength),
-    isLast:
-      version === '1.0' || fields.connection.some((one) => one === 'close' || one === 'upgrade'),
+    body: fields.isChunked ? new ChunkedBodyReader(heads) : new PlainBodyReader(bodyLength),
+    isLast: !head.keepsAlive || fields.connection.includes('upgrade'),
   };
 }
 
@@ -143,7 +130,7 @@ function responseHead(text: string, heads: HeadReader): Head | undefined {
   if (head === undefined || head.status < 200) return undefined;
   const isChunked = head.hasBody && head.isChunked;
   const body = isChunked
-    ? new ChunkedBodyReader(heads, 'ignore')
+    ? new ChunkedBodyReader(heads)
     : new PlainBodyReader(head.hasBody ? head.contentLength : 0);
   return { start: String(head.status), body, isLast: true };
 }
@@ -189,7 +176,7 @@ async function readRequestsWithNode(input: Buffer): Promise<Message[]> {
   await nextTurn();
   server.off('request', keep);
   const messages = incoming.map((one) => {
-    const target = one.url?.replace(/^https?:\/\/[^/]*/i, '');
+    const target = one.url?.replace(/^https?:\/\/[^/?]*\/?/i, '/');
     return messageOf(`${one.method} ${target} ${one.httpVersion} ${one.headers.host ?? ''}`, one);
   });
   socket.destroy();

@@ -25,11 +25,11 @@ describe('a request is refused, closes its connection and reaches no task', () =
       (length) =>
         [`the length "${length}" (N65)`, head('POST /', `Content-Length: ${length}`), 400] as const,
     ),
-    ...['chunked ', 'xchunked', 'gzip, chunked', 'identity', '"chunked"', 'chunked\xa0'].map(
+    ...['\vchunked', 'xchunked', 'gzip, chunked', 'identity', '"chunked"', 'chunked\xa0'].map(
       (coding) =>
         [
           `the coding "${coding}" (N65)`,
-          head('POST /', `Transfer-Encoding: ${coding}`),
+          `${head('POST /', `Transfer-Encoding: ${coding}`)}0\r\n\r\n`,
           400,
         ] as const,
     ),
@@ -37,12 +37,16 @@ describe('a request is refused, closes its connection and reaches no task', () =
     ['a chunked body in HTTP/1.0 (N65)', `POST / HTTP/1.0\r\n${chunked}\r\n\r\n`, 400],
     ['a space before the colon (N65)', head('POST /', 'Transfer-Encoding : chunked'), 400],
     ['a folded line (N65)', head('GET /', 'A: b', ' c'), 400],
-    ['bare LFs (N65)', 'GET / HTTP/1.1\nHost: web.test\n\n', 400],
+    ['a length after a bare LF (N65)', head('POST /', 'A: b\nContent-Length: 5'), 400],
+    ['a coding after a bare LF (N65)', `${head('POST /', `A: b\n${chunked}`)}0\r\n\r\n`, 400],
+    ['an upgrade after a bare LF', head('GET /', 'Connection: Upgrade\nUpgrade: tcp'), 400],
     ['a bare CR (N71)', head('GET /', 'A: b\rC: d'), 400],
     ['a NUL (N71)', head('GET /', 'A: b\0'), 400],
     ['no Host (N69)', 'GET / HTTP/1.1\r\n\r\n', 400],
     ['two Hosts (N69)', head('GET /', 'Host: web.test'), 400],
     ['the URL of another host (N69)', head('GET http://other.test/'), 400],
+    ['the URL of another port (N69)', head('GET http://web.test:443/'), 400],
+    ['an asterisk without OPTIONS', head('GET *'), 400],
     ['a URL with a user (N69)', head('GET http://web.test@other.test/'), 400],
     ...[
       'web.test:80x',
@@ -65,6 +69,7 @@ describe('a request is refused, closes its connection and reaches no task', () =
     ['a PROXY header (N76)', `PROXY TCP4 1.2.3.4 5.6.7.8 1 2\r\n${head()}`, 400],
     ['a binary PROXY header (N76)', `\r\n\r\n\0\r\nQUIT\n!${head()}`, 400],
     ['a TLS handshake', '\x16\x03\x01', 400],
+    ['a method in lower case', head('head /'), 501],
     ['CONNECT', head('CONNECT web.test:22'), 501],
     ['too many bytes', head('GET /', `A: ${'b'.repeat(limits.httpHeadBytes)}`), 431],
     [
@@ -75,9 +80,14 @@ describe('a request is refused, closes its connection and reaches no task', () =
     ...[
       'f'.repeat(17),
       '-1',
-      '5;a=b',
-      '5 ',
-      '5\nhello',
+      '1;a="\r\nx\r\n0\r\n',
+      '1;a\nx\r\n0\r\n',
+      '1;a\rb\r\nx\r\n0\r\n',
+      '1 1\r\nx\r\n0\r\n',
+      '1\nx\r\n0\r\n',
+      '1\r\nx\n0\r\n',
+      '0\r\n\n',
+      '0\r\nA: b\n',
       '1\r\nxy',
       '0\r\nContent-Length: 5\r\n',
       '0\r\nX-Forwarded-For: 1.2.3.4\r\n',
@@ -98,6 +108,24 @@ describe('a request is refused, closes its connection and reaches no task', () =
 });
 
 describe('a request', () => {
+  it('with mixed line endings is the last on its connection (N65)', async () => {
+    await using stage = await Stage.start(1);
+    const client = await stage.send(head('GET /', `A: b\n\n${head('GET /smuggled')}`));
+    expect([statuses(client), client.hasEnded, stage.arrivals.length]).toEqual([[200], true, 1]);
+  });
+
+  it.each(['h2c', 'websocket, H2C', 'HTTP/2.0', 'TLS/1.2'])(
+    'cannot open a tunnel for %s, even if the task agrees (N73)',
+    async (protocol) => {
+      await using stage = await Stage.start(1);
+      stage.answer = ({ peer }) => peer.say(`HTTP/1.1 101 OK\r\nUpgrade: ${protocol}\r\n\r\n`);
+      for (const asked of [protocol, 'tcp']) {
+        const client = await stage.send(head('GET /', 'Connection: Upgrade', `Upgrade: ${asked}`));
+        expect([statuses(client), stage.task.text.includes(protocol)]).toEqual([[502], false]);
+      }
+    },
+  );
+
   it('that turns malformed within its body resets the connection to the task (N65)', async () => {
     await using stage = await Stage.start(1);
     stage.answer = () => undefined;
@@ -231,7 +259,7 @@ describe('a request', () => {
     const client = await stage.send(
       `${paths.map((path) => head(folder + path)).join('')}${folder}/tok HTTP/1.1\r\nHost: other.test\r\n\r\n`,
     );
-    expect(statuses(client)).toEqual([200, 503, 503, 400, 400, 404]);
+    expect(statuses(client)).toEqual([200, 503, 503, 503, 503, 404]);
   });
 });
 
@@ -239,7 +267,9 @@ describe('a task (N75)', () => {
   it.each([
     ['endless headers', `HTTP/1.1 200 OK\r\nA: ${'b'.repeat(limits.httpHeadBytes)}`],
     ['both lengths', `HTTP/1.1 200 OK\r\nContent-Length: 2\r\n${chunked}\r\n\r\nok`],
-    ['a bare LF', 'HTTP/1.1 200 OK\r\nA: b\nSet-Cookie: c\r\n\r\n'],
+    ['two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 1\r\n\r\nok'],
+    ['a list of two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 2, 1\r\n\r\nok'],
+    ['a bare CR', 'HTTP/1.1 200 OK\r\nA: b\rSet-Cookie: c\r\n\r\n'],
     ['an upgrade that nobody asked for', 'HTTP/1.1 101 OK\r\nUpgrade: websocket\r\n\r\n'],
     ['a flood of early hints', 'HTTP/1.1 103 Hints\r\n\r\n'.repeat(1_000) + ok],
   ])('that sends %s causes a 502', async (_, response) => {
@@ -262,6 +292,12 @@ describe('a task (N75)', () => {
       expect([statuses(await stage.send(head())), first.isClosed]).toEqual([[200], true]);
     },
   );
+
+  it('that mixes line endings gets no further request on that connection', async () => {
+    await using stage = await Stage.start(1);
+    stage.answer = ({ peer }) => peer.say(ok.replace('\r\n', '\n'));
+    expect([statuses(await stage.send(head())), stage.task.hasEnded]).toEqual([[200], true]);
+  });
 
   it('that does not answer causes a 504', async () => {
     await using stage = await Stage.start(1);

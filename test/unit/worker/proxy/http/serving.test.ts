@@ -16,6 +16,7 @@ import {
   httpEjectFirstMs,
 } from '../../../../../worker/dataplane/http/backend.ts';
 import { httpPoolIdleMs } from '../../../../../worker/proxy/http/http1-backend-connection.ts';
+import { httpPoolFreshMs } from '../../../../../worker/proxy/http/http1-pool.ts';
 import { httpKeepAliveMs } from '../../../../../worker/proxy/limits.ts';
 import { httpSweepMs } from '../../../../../worker/proxy/http/sweeper.ts';
 
@@ -226,6 +227,34 @@ describe('balancing', () => {
     await using stage = await Stage.start(1);
     stage.answer = ({ peer }) => (stage.arrivals.length === 2 ? peer.stream.end() : peer.say(ok));
     expect(statuses(await stage.send(head().repeat(2)))).toEqual([200, 200]);
+  });
+
+  it.each([
+    ['a POST', post],
+    ['a large PUT', head('PUT /', 'Content-Length: 99000') + 'x'.repeat(99_000)],
+    ['a chunked PUT', `${head('PUT /', 'Transfer-Encoding: chunked')}0\r\n\r\n`],
+  ])('sends %s on no connection that the task may be closing', async (_, request) => {
+    await using stage = await Stage.start(1);
+    const client = await stage.send(head());
+    const pooled = stage.task;
+    await stage.clock.advance(httpPoolFreshMs);
+    await stage.say(client, post);
+    expect(stage.task).toBe(pooled);
+    await stage.clock.advance(httpPoolFreshMs + 1);
+    await stage.say(client, request);
+    expect([statuses(client), stage.task === pooled, pooled.hasEnded]).toEqual([
+      [200, 200, 200],
+      false,
+      true,
+    ]);
+  });
+
+  it('never repeats a POST whose pooled connection closes', async () => {
+    await using stage = await Stage.start(2);
+    await stage.send(head().repeat(20));
+    stage.arrivals.length = 0;
+    stage.answer = ({ peer }) => peer.stream.end();
+    expect([statuses(await stage.send(post)), stage.arrivals.length]).toEqual([[502], 1]);
   });
 
   it('ejects a task that keeps failing, for longer each time, but never the last one', async () => {

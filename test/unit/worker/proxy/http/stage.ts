@@ -106,7 +106,7 @@ export class Stage implements AsyncDisposable {
     await net.listen({ kind: 'tcp', host: '', port: 80 }, (stream) => {
       const peer = new StreamPeer(stream);
       peer.onData = (text) => {
-        if (!/^[A-Z]+ \S+ HTTP\/1.1\r\n/.test(text)) return;
+        if (!/^[A-Z_-]+ \S+ HTTP\/1.1\r\n/.test(text)) return;
         this.arrivals.push({ task, peer, text });
         this.answer({ task, peer, text });
       };
