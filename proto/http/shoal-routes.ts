@@ -10,6 +10,7 @@ import type { Job } from './jobs.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { Problem } from './problems.ts';
 import type * as routes from './routes.ts';
+import type * as stacks from './stacks.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
 import type { ClusterUsage } from './usage.ts';
@@ -77,6 +78,27 @@ export const shoalRoutes = {
   'POST /shoal/jobs/:id/run': { ...operator, status: 201 } as Route<
     { ID: string; Iteration: number },
     { query: { replace?: boolean | undefined } }
+  >,
+
+  /** Lists the stacks that have services or a release in progress. */
+  'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,
+  /** One stack with its releases. A removed stack is found for as long as its volumes were kept. */
+  'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
+  /** What a release would do. It changes nothing, and the status is 200 also if the plan has errors. */
+  'POST /shoal/stacks/:name/plan': operator as Post<stacks.DeployRequest, stacks.StackPlan>,
+  /** Starts a release; 409 while another is in progress. The cluster completes it without the client. */
+  'POST /shoal/stacks/:name/releases': operator as Post<stacks.DeployRequest, stacks.ReleaseStart>,
+  /** The progress or verdict of the release with that number. It is cheap enough to poll. */
+  'GET /shoal/stacks/:name/releases/:number': reader as Route<stacks.ReleaseStatus>,
+  /** Returns to an earlier release. Without `To`, it makes a running release fail, and returns that one's number. */
+  'POST /shoal/stacks/:name/rollback': operator as Post<
+    stacks.RollbackRequest,
+    stacks.ReleaseStart
+  >,
+  /** Removes a stack with its releases. `volumes` deletes its data too, and needs the admin role. */
+  'DELETE /shoal/stacks/:name': operator as Route<
+    stacks.StackRemoval,
+    { query?: { volumes?: boolean | undefined } }
   >,
 
   /** Lists the HTTP routes. */

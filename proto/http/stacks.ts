@@ -1,0 +1,175 @@
+import type { ReleaseRequest } from './release-request.ts';
+
+/** The options of everything that starts a release. */
+export interface ReleaseOptions {
+  /** The `ID` of each question of the plan to which the answer is yes. A release needs all of them. */
+  readonly Answers?: readonly string[] | undefined;
+  /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
+  readonly Basis?: string | undefined;
+  /** The release fails if it has not succeeded after this time. The default is 600. */
+  readonly TimeoutSeconds?: number | undefined;
+}
+
+/** The body of a plan or a release. */
+export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
+  /** Removes the stack's other services once the release has succeeded. */
+  readonly Prune?: boolean | undefined;
+  /** The class of each project path. The stack adds them to those that it remembers. */
+  readonly PathClasses?: Readonly<Record<string, string>> | undefined;
+  /** For a plan only: the images that will be pushed first, each with its id if that is known. */
+  readonly PendingImages?:
+    | readonly { readonly Tag: string; readonly ID?: string | undefined }[]
+    | undefined;
+  /** For a plan only: the hashes of the file trees that will be uploaded first. */
+  readonly PendingTrees?: readonly string[] | undefined;
+}
+
+/** A rollback is a new release with the specs of an earlier one. It runs no job, and removes the services that were added since. */
+export interface RollbackRequest extends ReleaseOptions {
+  /** The number of a release. The default is the last one that succeeded before the current one. */
+  readonly To?: number | undefined;
+  /** Returns the plan and changes nothing. */
+  readonly PlanOnly?: boolean | undefined;
+}
+
+/** What a release would do. It has names of variables and secrets, never their values. */
+export interface StackPlan {
+  readonly Stack: string;
+  /** Identifies the state of the stack that the plan is for. Pushing images and uploading files do not change it. */
+  readonly Basis: string;
+  /** True if a release would do nothing, so that none is written. */
+  readonly Unchanged: boolean;
+  /** In the order of their dependencies, followed by the services that the request lacks. */
+  readonly Services: readonly PlannedService[];
+  /** The networks, secrets and configs that the release creates. */
+  readonly Creates: readonly {
+    readonly Kind: 'network' | 'secret' | 'config';
+    readonly Name: string;
+  }[];
+  readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
+  /** A release is refused unless this is empty. */
+  readonly Errors: readonly PlanNote[];
+  readonly Warnings: readonly PlanNote[];
+}
+
+export interface PlanNote {
+  /** The service's name in the Compose file. Absent if the note concerns no single service. */
+  readonly Service?: string | undefined;
+  readonly Message: string;
+}
+
+export interface PlannedService {
+  /** The service's name in the Compose file. */
+  readonly Name: string;
+  /**
+   * `replace` removes the service and creates it again. `restart` restarts the tasks, or runs a job again, with the
+   * same settings. `orphan` is a service that the request lacks, and that stays because `Prune` is not set.
+   */
+  readonly Action: 'create' | 'update' | 'replace' | 'restart' | 'unchanged' | 'remove' | 'orphan';
+  readonly Job: boolean;
+  /** What changes and why, such as `image nginx:1.26 -> nginx:1.27` or `environment DEBUG`. */
+  readonly Changes: readonly string[];
+  /** The host name of the node to which its data ties the service, if that is decided already. */
+  readonly Node?: string | undefined;
+  /** The services that must run on the same node, because they share a volume or path. */
+  readonly SharesNodeWith: readonly string[];
+  /** `rolling`: replicas stop one at a time while others serve. `brief`: nothing serves until the new task has started. */
+  readonly Downtime: 'none' | 'rolling' | 'brief';
+}
+
+export interface ReleaseStart {
+  readonly Plan: StackPlan;
+  /** The number of the release to follow. Absent if nothing had to change, and with `PlanOnly`. */
+  readonly Release?: number | undefined;
+}
+
+/**
+ * `running` and `rolling-back` are in progress. `failed` stays in place, because no earlier release worked.
+ * After `rollback-failed`, the old specs are back as far as possible, but some service does not run.
+ */
+export type ReleaseStateName =
+  | 'running'
+  | 'rolling-back'
+  | 'succeeded'
+  | 'failed'
+  | 'rolled-back'
+  | 'rollback-failed';
+
+/** One release of a stack. Times are RFC 3339. */
+export interface ReleaseSummary {
+  readonly Number: number;
+  readonly State: ReleaseStateName;
+  /** Who started it, as in the timeline. */
+  readonly Actor: string;
+  /** What it changes, such as `web, db and 2 more`. */
+  readonly Summary: string;
+  readonly StartedAt: string;
+  readonly EndedAt?: string | undefined;
+  /** The release whose specs this one restores. */
+  readonly RollbackTo?: number | undefined;
+  /** True for the release that the stack runs. */
+  readonly Current: boolean;
+  /** True if a rollback can return to it. */
+  readonly Kept: boolean;
+  /** Set from the moment of the failure. Read the logs at once: a rollback removes a new service after a few seconds. */
+  readonly Failure?: ReleaseFailure | undefined;
+  /** Why the state is `rollback-failed`. */
+  readonly RollbackFailure?: ReleaseFailure | undefined;
+}
+
+export interface ReleaseFailure {
+  /** The service's name in the Compose file; empty if no single service is the cause. */
+  readonly Service: string;
+  /** A sentence that names the service. */
+  readonly Cause: string;
+  readonly TimedOut: boolean;
+  /** The tasks whose logs may show why, newest first. */
+  readonly TaskIDs: readonly string[];
+}
+
+export interface ReleaseStatus extends ReleaseSummary {
+  /** Empty once a release has ended, unless it is `Kept`. */
+  readonly Services: readonly ServiceProgress[];
+}
+
+export interface ServiceProgress {
+  /** The service's name in the Compose file. */
+  readonly Name: string;
+  /** False if the release leaves the service as it is. */
+  readonly Changed: boolean;
+  /** `waiting` for a dependency; `done` is a job or one-shot service that has exited with 0. */
+  readonly State: 'waiting' | 'starting' | 'ready' | 'done' | 'failed' | 'restoring' | 'restored';
+  /** Such as `waits for db to be healthy` or `1 of 2 tasks running`. May be empty. */
+  readonly Message: string;
+}
+
+/** A stack, also one that `docker stack deploy` has made. */
+export interface StackSummary {
+  readonly Name: string;
+  readonly Services: readonly {
+    /** The service's name in the Compose file. */
+    readonly Name: string;
+    readonly ID: string;
+    /** The service's name in the cluster. */
+    readonly ServiceName: string;
+  }[];
+  /** The latest release. */
+  readonly Release?: ReleaseSummary | undefined;
+}
+
+export interface Stack extends StackSummary {
+  /** Newest first. */
+  readonly Releases: readonly ReleaseSummary[];
+  readonly PathClasses: Readonly<Record<string, string>>;
+  /** The volumes that a removal with `volumes` deletes. */
+  readonly Volumes: readonly string[];
+}
+
+/** The names of what a removal has removed and kept. */
+export interface StackRemoval {
+  readonly Services: readonly string[];
+  readonly RemovedVolumes: readonly string[];
+  readonly KeptVolumes: readonly string[];
+  /** What could not be removed, and why. */
+  readonly Warnings: readonly string[];
+}
