@@ -34,6 +34,8 @@ export async function runRegistryLs(
   signal: AbortSignal,
 ): Promise<void> {
   const logins = await callRoute(context, 'GET /shoal/registries', {}, signal);
+  for (const { Registry, Warning } of logins)
+    if (Warning !== undefined) context.err(`WARNING: ${Registry}: ${Warning}\n`);
   if (flags.json === true) {
     printJson(context, logins);
     return;

@@ -20,4 +20,7 @@ export interface Calendar {
    * time, unless the pattern matches every hour.
    */
   next(schedule: Schedule, afterMs: number): NextTime;
+
+  /** The IANA name under which `next` reads `timeZone`; undefined if it knows none. */
+  zoneName(timeZone: string): string | undefined;
 }

@@ -28,9 +28,19 @@ export function encodeRegistryAuth(registry: string, username: string, password:
 
 /** False for an empty `X-Registry-Auth`, and for the one without credentials that a client sends when it is not logged in. */
 export function hasCredentials(auth: string): boolean {
-  const standard = auth.replaceAll('-', '+').replaceAll('_', '/');
-  const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
-  const json = bytes && readUtf8(bytes, 0, bytes.length);
+  const json = authJson(auth);
   if (json === undefined) return true;
   return /"(?:username|password|auth|identitytoken|registrytoken)"\s*:\s*"[^"]/i.test(json);
+}
+
+/** True if the login has a NUL or U+FFFD: its password was decoded in the wrong encoding. */
+export function isGarbled(auth: string): boolean {
+  const json = (authJson(auth) ?? '').replaceAll('\\\\', '');
+  return json.includes('\\u0000') || json.includes('\uFFFD');
+}
+
+function authJson(auth: string): string | undefined {
+  const standard = auth.replaceAll('-', '+').replaceAll('_', '/');
+  const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
+  return bytes && readUtf8(bytes, 0, bytes.length);
 }

@@ -66,6 +66,8 @@ export const featureLevel = {
   wideIntegers: 2,
   /** Tokens with the role `monitor`, which an older manager would take for `read-only`. */
   monitorRole: 3,
+  /** A spec records that its networks came as `ServiceSpec.Networks`. */
+  legacyNetworks: 3,
   volumes: 3,
 } as const;
 

@@ -1127,6 +1127,8 @@ export interface ServiceSpec {
   readonly volumes: VolumeSettings | undefined;
   /** The sources of the volume mounts that an operator has chosen. Only the control API sets it, and clients never see it. */
   readonly operatorVolumes: readonly string[];
+  /** The client sent the task's networks as `ServiceSpec.Networks`, and clients before API 1.44 see them there. */
+  readonly hasLegacyNetworks: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1144,6 +1146,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     route: fields.route,
     volumes: fields.volumes,
     operatorVolumes: fields.operatorVolumes ?? noItems,
+    hasLegacyNetworks: fields.hasLegacyNetworks ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1199,10 +1202,11 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writer.finish(mark);
   }
   for (const item of value.operatorVolumes) writer.string(82, item);
+  if (value.hasLegacyNetworks) writer.bool(88, value.hasLegacyNetworks);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1216,6 +1220,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     route: undefined,
     volumes: undefined,
     operatorVolumes: noItems,
+    hasLegacyNetworks: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1271,6 +1276,9 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
       }
       case 82:
         value.operatorVolumes = reader.added('operatorVolumes', value.operatorVolumes, reader.string('operatorVolumes'));
+        break;
+      case 88:
+        value.hasLegacyNetworks = reader.bool('hasLegacyNetworks');
         break;
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);

@@ -53,7 +53,7 @@ const gates: readonly Gate[] = [
 ];
 
 /** From this API minor version on, a service's legacy `Networks` field is ignored. */
-const legacyNetworksUntil = 44;
+export const legacyNetworksUntil = 44;
 
 /** The fields to drop, precomputed for each API minor version at which the set changes. */
 const cuts = [0, ...gates.map(({ since }) => since), legacyNetworksUntil]

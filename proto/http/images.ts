@@ -5,6 +5,8 @@ export interface LoginRequest {
 }
 
 export interface StoredLogin extends Omit<LoginRequest, 'Password'> {
+  /** Set if the stored password is unusable. */
+  readonly Warning?: string | undefined;
   readonly UpdatedAt: string;
 }
 

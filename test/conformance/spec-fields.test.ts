@@ -21,8 +21,9 @@ import {
   withValue,
 } from '../lib/api/spec-samples.ts';
 import { fileKinds } from '../../common/pure/file-references.ts';
+import { featureLevel } from '../../manager/store/levels.ts';
 import { createOp } from '../../manager/store/ops.ts';
-import { newNetwork, newSecret } from '../../proto/gen/objects.ts';
+import { newCluster, newClusterLifecycle, newNetwork, newSecret } from '../../proto/gen/objects.ts';
 import { newNetworkSpec, newSecretSpec } from '../../proto/gen/specs.ts';
 
 const definitions = ApiDefinitions.load();
@@ -229,10 +230,34 @@ test.skipIf(definitions === undefined).each<[string, Samples]>([
   expect(Object.keys(samples).sort()).toEqual(definitions?.leavesOf(name).toSorted());
 });
 
-test('networks of the kind that ended with API 1.43 move into the task template up to then', async () => {
+test('ServiceSpec.Networks moves into the task template while a manager cannot store its place', async () => {
   const rig = furnishedRig();
   const spec = { ...minimal, Networks: [{ Target: 'net1' }] };
   expect(await rig.post('/v1.43/services/create', spec)).toMatchObject({ status: 201 });
-  const shown = (await rig.get('/services/s1')).json;
+  const shown = (await rig.get('/v1.43/services/s1')).json;
   expect(shown).toMatchObject({ Spec: { TaskTemplate: { Networks: [{ Target: 'net1' }] } } });
+});
+
+test('networks that came as ServiceSpec.Networks are shown there until API 1.43', async () => {
+  const rig = furnishedRig();
+  const lifecycle = newClusterLifecycle({ level: featureLevel.legacyNetworks });
+  const value = newCluster({ id: 'c1', lifecycle });
+  rig.store.change({ ops: [createOp({ kind: 'cluster', value })] });
+  const Networks = [{ Target: 'net1' }];
+  await rig.post('/v1.41/services/create', { ...minimal, Networks });
+  const places = async (path: string, steps = 'Spec'): Promise<unknown[]> => {
+    const { json } = await rig.get(path);
+    const spec = valueAt([json].flat()[0] as JsonValue, [steps]) as JsonValue;
+    return [valueAt(spec, ['Networks']), valueAt(spec, ['TaskTemplate', 'Networks'])];
+  };
+  for (const path of ['/v1.43/services', '/v1.41/services/s1?insertDefaults=1'])
+    expect(await places(path)).toEqual([Networks, undefined]);
+  for (const path of ['/v1.44/services/s1', '/services/s1'])
+    expect(await places(path)).toEqual([undefined, Networks]);
+
+  const { Version } = (await rig.get('/services/s1')).json as { Version: { Index: number } };
+  const moved = specWith('TaskTemplate.Networks', [{ Target: 'net2' }]);
+  await rig.post(`/v1.41/services/s1/update?version=${Version.Index}`, moved);
+  expect(await places('/v1.41/services/s1')).toEqual([undefined, [{ Target: 'net2' }]]);
+  expect(await places('/v1.41/services/s1', 'PreviousSpec')).toEqual([Networks, undefined]);
 });

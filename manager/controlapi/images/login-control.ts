@@ -5,6 +5,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import {
   canonicalRegistry,
   encodeRegistryAuth,
+  isGarbled,
   loginRegistryOf,
 } from '../../../common/pure/registry-auth.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -50,6 +51,9 @@ export class LoginControl implements LoginApi {
         Registry: spec.registry,
         Username: spec.username,
         UpdatedAt: formatRfc3339(updatedAtMs),
+        Warning: isGarbled(spec.auth)
+          ? 'the stored password was not UTF-8 text; log in again'
+          : undefined,
       }))
       .toSorted((left, right) => (left.Registry < right.Registry ? -1 : 1));
   }
@@ -100,6 +104,8 @@ function loginSpec({ registry: given, username, password }: Login): RegistryLogi
     );
   }
   const auth = encodeRegistryAuth(registry, username, password);
+  if (isGarbled(auth))
+    throw new ShoalError('invalidArgument', 'the user name or the password is not UTF-8 text');
   return newRegistryLoginSpec({ registry, username, auth });
 }
 

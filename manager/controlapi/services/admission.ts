@@ -22,7 +22,7 @@ import { previousSpec, updateWrite } from './update.ts';
 import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
 import { createWrite, findService } from './service.ts';
 import type { Change } from '../submit.ts';
-import { checkCron } from '../validate/cron.ts';
+import { checkCron, cronWarnings } from '../validate/cron.ts';
 import { checkDependencies, hasDependencies } from '../validate/dependencies.ts';
 import { checkLabels } from '../validate/labels.ts';
 import { checkRunnable } from '../validate/runnable.ts';
@@ -77,6 +77,7 @@ export function admitService(
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...volumeWarnings(spec),
+      ...cronWarnings(spec, parts.calendar),
     ],
     needsFreshView:
       isPushed(spec) ||
@@ -123,6 +124,9 @@ function completeSpec(
   checkRunnable(view, spec, current);
   checkLabels(spec, { level: view.level, current });
   checkCron(spec, { calendar, nowMs: view.clusterMs, current });
-  const pinned = withPushedImage(view, withOperatorVolumes(view, spec, role, current));
+  // Below its level, the networks are shown in the task template as before.
+  const hasLegacyNetworks = spec.hasLegacyNetworks && hasFeature(view, 'legacyNetworks');
+  const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks }, role, current);
+  const pinned = withPushedImage(view, given);
   return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
 }

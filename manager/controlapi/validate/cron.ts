@@ -9,6 +9,8 @@ const shownLengthMax = 100;
 /** Leaves out what the calendar accepts beyond classic cron: seconds, years and single dates. */
 const fiveFields = /^[\w*,/#-]+(?: [\w*,/#-]+){4}$/;
 const nickname = /^@(?:yearly|annually|monthly|weekly|daily|midnight|hourly)$/i;
+/** The time zone database reads BST as Bangladesh, and EST without summer time. The exceptions have one meaning. */
+const abbreviation = /^(?!GMT|UCT|[CEMW]ET|HST)[A-Z]{2}T$/i;
 
 export interface CronContext {
   readonly calendar: Calendar;
@@ -34,6 +36,23 @@ export function checkCron(spec: ServiceSpec, { calendar, nowMs, current }: CronC
   if (problem !== undefined) refuse(spec, CronLabel.schedule, problem);
   if (calendar.next(cron, nowMs).kind === 'badTimeZone')
     refuse(spec, CronLabel.timeZone, 'is not a known time zone, such as Europe/Berlin or UTC');
+  // A zone that an older release stored keeps its meaning; see `cronWarnings`.
+  if (abbreviation.test(cron.timeZone) && cron.timeZone !== (current && cronOf(current))?.timeZone)
+    refuse(spec, CronLabel.timeZone, abbreviationProblem(cron.timeZone, calendar));
+}
+
+/** Warnings about a time zone that may not be the one that the user meant. */
+export function cronWarnings(spec: ServiceSpec, calendar: Calendar): string[] {
+  const zone = cronOf(spec)?.timeZone ?? '';
+  const label = `label ${CronLabel.timeZone}=${JSON.stringify(zone)}`;
+  if (abbreviation.test(zone)) return [`${label} ${abbreviationProblem(zone, calendar)}`];
+  const [, sign, hours] = /^Etc\/GMT([+-])([1-9]\d*)$/i.exec(zone) ?? [];
+  if (sign === undefined) return [];
+  return [`${label} means UTC${sign === '+' ? '-' : '+'}${hours}: these names reverse the sign`];
+}
+
+function abbreviationProblem(zone: string, calendar: Calendar): string {
+  return `is an ambiguous abbreviation, read as ${calendar.zoneName(zone)}: give a name such as Europe/London or America/New_York`;
 }
 
 /** Says what is wrong with a cron pattern, as the rest of a sentence about it. Undefined if it is valid. */

@@ -163,6 +163,7 @@ function specLevel(spec: ServiceSpec): number {
   return levelNeeded({
     containerOptions: hasContainerOptions(spec.task),
     jobs: isJobSpec(spec),
+    legacyNetworks: spec.hasLegacyNetworks,
     networks: hasNewPort === true,
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,

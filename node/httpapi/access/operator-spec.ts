@@ -143,6 +143,7 @@ const serviceRules: Rules<ServiceSpec> = {
   route: true,
   volumes: true,
   operatorVolumes: true,
+  hasLegacyNetworks: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -2,7 +2,11 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { adjustForApiVersion, adjustWithoutApiVersion } from '../../../proto/http/api-gates.ts';
+import {
+  adjustForApiVersion,
+  adjustWithoutApiVersion,
+  legacyNetworksUntil,
+} from '../../../proto/http/api-gates.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
@@ -43,10 +47,12 @@ export function serviceRoutes(
   return [
     route('GET', '/services', async (call) => await listServices(parts, lists, call)),
     route('POST', '/services/create', async (call) => await createService(parts, images, call)),
-    route('GET', '/services/:id', async ({ request, params, context, caller }) => {
+    route('GET', '/services/:id', async (call) => {
+      const { request, params, context } = call;
       const service = await control.cluster().getService(context, params['id'] ?? '');
       const insertDefaults = booleanParameter(request.query, 'insertDefaults');
-      return jsonReply(200, writeService(serviceFor(caller.role, service), insertDefaults));
+      const format = { insertDefaults, knowsLegacyNetworks: isLegacyClient(call) };
+      return jsonReply(200, writeService(serviceFor(call.caller.role, service), format));
     }),
     route('POST', '/services/:id/update', async (call) => await updateService(parts, images, call)),
     route('DELETE', '/services/:id', async (call) => {
@@ -63,6 +69,11 @@ export function serviceRoutes(
       handle: async (call) => await readLogs(parts, call),
     },
   ];
+}
+
+/** `shoal` and the dashboard name no version, and always find the networks in `TaskTemplate`. */
+function isLegacyClient({ request, minor }: Call): boolean {
+  return request.version !== undefined && minor < legacyNetworksUntil;
 }
 
 async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
@@ -82,8 +93,9 @@ async function listServices(
   const withStatus = minor >= statusSinceMinor && booleanParameter(request.query, 'status');
   const filters = filtersParameter(request.query, filterKeys);
   const services = await control.cluster().listServices(context, filters, withStatus);
+  const format = { knowsLegacyNetworks: isLegacyClient(call) };
   const render = (service: ServiceView): string =>
-    JSON.stringify(writeService(serviceFor(call.caller.role, service)));
+    JSON.stringify(writeService(serviceFor(call.caller.role, service), format));
   return lists.reply(services, render, request.signal);
 }
 

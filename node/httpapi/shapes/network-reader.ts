@@ -57,11 +57,17 @@ function refuse(field: string, detail = ''): never {
 
 /** The networks of a ServiceSpec: those of its `TaskTemplate`, or else those that older clients send at the top level. */
 export function readServiceNetworks(spec: JsonFields): readonly NetworkAttachmentConfig[] {
-  const ofTask = spec.child('TaskTemplate')?.children('Networks') ?? [];
-  return (ofTask.length > 0 ? ofTask : spec.children('Networks')).map((network) =>
+  const owner = hasLegacyNetworks(spec) ? spec : spec.child('TaskTemplate');
+  return (owner?.children('Networks') ?? []).map((network) =>
     newNetworkAttachmentConfig({
       target: network.text('Target'),
       aliases: network.texts('Aliases'),
     }),
   );
+}
+
+/** True if the networks of a ServiceSpec are those at its top level. */
+export function hasLegacyNetworks(spec: JsonFields): boolean {
+  const ofTask = spec.child('TaskTemplate')?.children('Networks') ?? [];
+  return ofTask.length === 0 && spec.children('Networks').length > 0;
 }

@@ -33,7 +33,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { readContainerSpec } from './container-spec-reader.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { readLogDriver } from './log-driver.ts';
-import { readServiceNetworks } from './network-reader.ts';
+import { hasLegacyNetworks, readServiceNetworks } from './network-reader.ts';
 import {
   endpointModeNames,
   failureActionNames,
@@ -65,6 +65,7 @@ export function readServiceSpec(spec: JsonFields): ServiceSpec {
       task === undefined
         ? newTaskSpec()
         : { ...readTaskSpec(task), networks: readServiceNetworks(spec) },
+    hasLegacyNetworks: hasLegacyNetworks(spec),
     mode: readMode(spec.child('Mode')),
     update: readUpdateConfig(spec.child('UpdateConfig')),
     rollback: readUpdateConfig(spec.child('RollbackConfig')),

@@ -30,13 +30,25 @@ export interface ShownService {
     | undefined;
 }
 
+interface ServiceFormat {
+  readonly insertDefaults?: boolean;
+  /** True for a client whose API version has `ServiceSpec.Networks`. */
+  readonly knowsLegacyNetworks?: boolean;
+}
+
 /** Formats a service as the Docker API's Service. */
-export function writeService(service: ShownService, insertDefaults = false): JsonRecord {
+export function writeService(
+  service: ShownService,
+  { insertDefaults = false, knowsLegacyNetworks = false }: ServiceFormat = {},
+): JsonRecord {
+  const write = (spec: ServiceSpec, writeSpec = writeServiceSpec): JsonRecord =>
+    knowsLegacyNetworks && spec.hasLegacyNetworks
+      ? withLegacyNetworks(writeSpec(spec))
+      : writeSpec(spec);
   return {
     ...writeMeta(service.meta),
-    Spec: insertDefaults ? writeWithDefaults(service.spec) : writeServiceSpec(service.spec),
-    PreviousSpec:
-      service.previousSpec === undefined ? undefined : writeServiceSpec(service.previousSpec),
+    Spec: write(service.spec, insertDefaults ? writeWithDefaults : writeServiceSpec),
+    PreviousSpec: service.previousSpec && write(service.previousSpec),
     Endpoint: writeEndpoint(service),
     UpdateStatus: writeUpdateStatus(service.lifecycle),
     ServiceStatus:
@@ -49,6 +61,12 @@ export function writeService(service: ShownService, insertDefaults = false): Jso
           },
     JobStatus: service.job && writeJobStatus(service.job),
   };
+}
+
+/** Moves the networks. With a copy in `TaskTemplate`, a client's edit of the other list would be ignored. */
+function withLegacyNetworks(spec: JsonRecord): JsonRecord {
+  const { Networks, ...TaskTemplate } = spec['TaskTemplate'] as JsonRecord;
+  return { ...spec, TaskTemplate, Networks };
 }
 
 /** A cron job that has not run yet shows the iteration of its first run: Docker's client needs one. */

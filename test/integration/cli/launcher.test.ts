@@ -112,7 +112,7 @@ describe('the launcher', () => {
     const copy = await fakePackage();
     const child = start(['daemon', '--hostname', 'a b'], {
       file: copy,
-      env: { SHOAL_HEAP_MB: '77' },
+      env: { SHOAL_HEAP_MB: '77\r' },
     });
     const outcome = await finish(child);
     const [pid, heap, threads, ...args] = JSON.parse(outcome.out) as unknown[];

@@ -11,4 +11,5 @@ export const minuteCalendar: Calendar = {
     pattern === '* * * * *'
       ? { kind: 'at', atMs: (Math.floor(afterMs / minuteMs) + 1) * minuteMs }
       : { kind: 'badPattern', reason: 'the simulator knows no other pattern than * * * * *' },
+  zoneName: (timeZone) => timeZone,
 };

@@ -171,6 +171,12 @@ describe('registry logins', () => {
     expect((await withTask(image, options)).password()).toBe(expected);
   });
 
+  test('a password that only looks like an escaped NUL is accepted', async () => {
+    const { rig, password } = await withTask('nginx');
+    await rig.api.logins.put(context, { ...login, password: String.raw`\u0000` });
+    expect(password()).toBe(String.raw`\u0000`);
+  });
+
   test('a change is sent to the nodes whose tasks use the registry', async () => {
     const { rig, password } = await withTask('nginx');
     const feed = taskFeed('n1', () => rig.proposer.view);
@@ -192,6 +198,8 @@ describe('registry logins', () => {
     [{ registry: 'ghcr.io/ann' }, 'host name without a path'],
     [{ registry: 'registry' }, 'host name without a path'],
     [{ password: '' }, 'must not be empty'],
+    [{ password: 'p\0w\0' }, 'is not UTF-8 text'],
+    [{ password: 'gr\uFFFD' }, 'is not UTF-8 text'],
     [{ username: 'a:b' }, 'has a colon'],
   ])('%j is refused', async (fields, message) => {
     const { logins } = cluster().rig.api;

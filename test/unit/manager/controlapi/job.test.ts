@@ -38,6 +38,8 @@ describe('cron labels', () => {
     [{ schedule: '0 0 31 2 *' }, 'schedule="0 0 31 2 *" never fires'],
     [{ schedule: `${'1,'.repeat(300)}1 * * * *` }, '," must be at most 500 characters'],
     [{ schedule: '@daily', timezone: 'Mars/Olympus' }, 'timezone="Mars/Olympus" is not a known'],
+    [{ schedule: '@daily', timezone: 'BST' }, 'is an ambiguous abbreviation, read as Asia/Dhaka'],
+    [{ schedule: '@daily', timezone: 'est' }, 'timezone="est" is an ambiguous abbreviation'],
     [{ schedule: '@daily', overlap: 'queue' }, 'overlap="queue" must be skip, replace or allow'],
     [{ timezone: 'UTC' }, 'timezone="UTC" needs the label shoal.cron.schedule'],
     [{ schedule: '@daily', mode: 'replicated' }, 'label shoal.cron.schedule="@daily" needs a job'],
@@ -59,6 +61,19 @@ describe('cron labels', () => {
       cron: { pattern: '0 3 * * mon-FRI', timeZone: 'Asia/Tokyo', overlap: 'allow' },
       job: { runs: [] },
     });
+  });
+
+  test.each([
+    ['BST', 'read as Asia/Dhaka'],
+    ['Etc/GMT+2', 'means UTC-2'],
+  ])('the stored time zone %s keeps its meaning, with a warning', async (timezone, text) => {
+    rig.proposer.fixture.service('batch', { spec: spec({ schedule: '@daily', timezone }) });
+    const { meta } = await rig.api.getService(context, 'batch');
+    const next = spec({ schedule: '@weekly', timezone });
+    expect(await rig.api.updateService(context, 'batch', meta.version, next)).toMatchObject({
+      warnings: [expect.stringContaining(text)],
+    });
+    expect((await rig.api.getService(context, 'batch')).cron?.timeZone).toBe(timezone);
   });
 
   test('a service that got one from an older release can still be updated', async () => {
