@@ -2,6 +2,12 @@ import { exitCodeHelp } from '../../../cli/program.ts';
 import type { ArgumentInfo, CommandInfo, OptionInfo } from '../../../cli/render/command-info.ts';
 
 const envFileSection = [
+  '## Input and output',
+  '',
+  '- Text files and standard input are UTF-8 or UTF-16, with or without a byte order mark, and with LF, CRLF or CR. Other or mixed encodings are refused. Secrets and configs are stored as they are.',
+  "- Arguments and variables must be UTF-8, and lose a byte order mark and a final carriage return. A container's command stays as typed.",
+  '- A failed or short write exits with 1 and names the cause; a closed pipe exits with 1 silently. On a terminal, control characters appear as `\\u009b`.',
+  '',
   '## Env files',
   '',
   '`--env-file` reads the format of `docker run --env-file`; `-` reads standard input. `--env` and `--env-add` override it.',
@@ -10,7 +16,6 @@ const envFileSection = [
   '- Each line is `NAME=VALUE`. Blank lines and lines that start with `#` are ignored.',
   '- The value is everything after the first `=`, including quotes, ` # comments` and trailing spaces. These cause a warning.',
   "- A bare `NAME` takes its value from the caller's environment, and is skipped if it is not set there.",
-  '- The file is UTF-8, or UTF-16 with a byte order mark. Lines end with LF, CRLF or CR.',
   '- An error names the file and the line, and never prints the line.',
   '',
 ];
