@@ -33,6 +33,7 @@ class Schemas {
     const checker = this.#checker;
     if (type.flags & (TypeFlags.String | TypeFlags.Number | TypeFlags.Boolean))
       return { type: checker.typeToString(type) };
+    if (type.flags & TypeFlags.Unknown) return {};
     if (type.isLiteralType()) return { type: typeof type.value, enum: [type.value] };
     if (type.isUnionType()) {
       const cases = type.getTypes();
