@@ -9,6 +9,9 @@ export const defaultSubnetPrefix = 24;
 /** 10.219.0.0. Clouds and offices favour the low end of 10.0.0.0/8, and Kubernetes and VPNs the top, so the search begins between them. */
 const defaultPoolStart = defaultPool.address + 219 * 2 ** 16;
 
+/** Prefix length of the ingress subnet: 8,189 addresses, one for each published or routed service and each of its tasks. */
+const ingressPrefix = 19;
+
 /** An inclusive address range in which to search for a free subnet. */
 export interface AddressSpan {
   readonly first: number;
@@ -45,4 +48,30 @@ export function firstFreeSubnet(
     if (address + size - 1 <= last) return { address, prefix };
   }
   return undefined;
+}
+
+/**
+ * Chooses the ingress network's subnet: a /19, or else the largest one that is free and takes at
+ * most a quarter of its pool. It is never smaller than the ordinary subnets of length `prefix`.
+ */
+export function freeIngressSubnet(
+  pools: readonly Ipv4Cidr[],
+  prefix: number,
+  obstacles: readonly Ipv4Cidr[],
+): Ipv4Cidr | undefined {
+  for (let wide = ingressPrefix; wide < prefix; wide += 1) {
+    const spans = pools.filter((pool) => pool.prefix + 2 <= wide).flatMap(highSpansOf);
+    const subnet = firstFreeSubnet(spans, wide, obstacles);
+    if (subnet !== undefined) return subnet;
+  }
+  return firstFreeSubnet(spansOf(pools), prefix, obstacles);
+}
+
+/** Searches a pool from its last quarter down, because users choose explicit subnets such as 10.0.1.0/24 at the low end. */
+function highSpansOf(pool: Ipv4Cidr): readonly AddressSpan[] {
+  const starts = [3, 2, 1, 0].map((n) => firstAddress(pool) + (n * subnetSize(pool)) / 4);
+  return [...(isDefaultPool(pool) ? [defaultPoolStart] : []), ...starts].map((first) => ({
+    first,
+    last: lastAddress(pool),
+  }));
 }

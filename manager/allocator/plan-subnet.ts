@@ -11,6 +11,7 @@ import {
   defaultPool,
   defaultSubnetPrefix,
   firstFreeSubnet,
+  freeIngressSubnet,
   spansOf,
 } from '../../common/pure/subnet-search.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
@@ -40,7 +41,8 @@ export function planSubnet(
   { id, spec }: Pick<NetworkRow, 'id' | 'spec'>,
 ): NetworkAllocation {
   const used = usedSubnets(view, id);
-  const subnet = spec.subnet === '' ? freeSubnet(view, used) : askedSubnet(spec.subnet, used);
+  const subnet =
+    spec.subnet === '' ? freeSubnet(view, used, spec.ingress) : askedSubnet(spec.subnet, used);
   if (typeof subnet === 'string') return newNetworkAllocation({ error: subnet });
   const gateway = spec.gateway || formatIpv4(firstAddress(subnet) + 1);
   return newNetworkAllocation({
@@ -85,13 +87,21 @@ function askedSubnet(text: string, used: readonly UsedSubnet[]): Ipv4Cidr | stri
   return `subnet ${text} overlaps with ${formatCidr(other.subnet)} of ${other.user}`;
 }
 
-function freeSubnet(view: StoreView, used: readonly UsedSubnet[]): Ipv4Cidr | string {
-  const spans = spansOf(addressPools(view));
+function freeSubnet(
+  view: StoreView,
+  used: readonly UsedSubnet[],
+  isIngress: boolean,
+): Ipv4Cidr | string {
+  const pools = addressPools(view);
   const prefix = view.cluster()?.lifecycle.subnetSize || defaultSubnetPrefix;
   const obstacles = [...used.map(({ subnet }) => subnet), ...hostRanges(view)];
+  const search = (taken: readonly Ipv4Cidr[]): Ipv4Cidr | undefined =>
+    isIngress
+      ? freeIngressSubnet(pools, prefix, taken)
+      : firstFreeSubnet(spansOf(pools), prefix, taken);
   return (
-    firstFreeSubnet(spans, prefix, [...obstacles, ...lingeringSubnets(view)]) ??
-    firstFreeSubnet(spans, prefix, obstacles) ??
+    search([...obstacles, ...lingeringSubnets(view)]) ??
+    search(obstacles) ??
     'no free subnet is left in the address pools'
   );
 }

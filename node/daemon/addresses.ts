@@ -11,8 +11,7 @@ import type { Ipv4Cidr } from '../../common/pure/ipv4.ts';
 import {
   defaultPool,
   defaultSubnetPrefix,
-  firstFreeSubnet,
-  spansOf,
+  freeIngressSubnet,
 } from '../../common/pure/subnet-search.ts';
 
 /** Address pools from which a cluster allocates network subnets. */
@@ -341,7 +340,7 @@ function splitHostPort(
 export const defaultPools: readonly string[] = [formatCidr(defaultPool)];
 
 /**
- * Picks the ingress network's subnet: the first in the pools that overlaps no route, address or DNS
+ * Picks the ingress network's subnet: one in the pools that overlaps no route, address or DNS
  * resolver of this host.
  * @throws ShoalError `invalidArgument {field}` if there are too many pools, a pool is invalid, or
  *   no subnet is free
@@ -363,7 +362,7 @@ export function chooseIngressSubnet(
   const parsed = (pools.length > 0 ? pools : defaultPools).map((text) =>
     parsePool(text, prefix === 0 ? defaultSubnetPrefix : prefix),
   );
-  const subnet = firstFreeSubnet(spansOf(parsed), prefix || defaultSubnetPrefix, mine);
+  const subnet = freeIngressSubnet(parsed, prefix || defaultSubnetPrefix, mine);
   if (subnet !== undefined) return formatCidr(subnet);
   throw invalid(
     'DefaultAddrPool',

@@ -29,7 +29,7 @@ beforeAll(async () => {
     `ip link set eth0 mtu 1400; ip addr add ${address}/24 dev eth0; ip route add 10.0.0.0/16 via ${gateway}`;
   await shell(manager, setUp('10.0.0.11', '10.0.0.1'));
   await shell(worker, setUp('10.0.1.12', '10.0.1.1'));
-  // The worker joins later, with a route over the first two subnets of the default pool.
+  // The worker joins later, with a route over the beginning of the ingress subnet.
   await shell(worker, 'ip route add 10.219.0.0/23 via 10.0.1.1');
   const init = `--advertise-addr ${manager.address} --data-path-addr 10.0.0.11 --data-path-port 4999`;
   await manager.mustDocker('swarm', 'init', ...init.split(' '));
@@ -49,7 +49,7 @@ async function createWeb(): Promise<void> {
 
 test('a node refuses a bridge over one of its routes, and another ingress subnet cures it', async () => {
   await createWeb();
-  const conflict = 'network ingress (10.219.0.0/24) overlaps route 10.219.0.0/23 dev eth0';
+  const conflict = 'network ingress (10.219.0.0/19) overlaps route 10.219.0.0/23 dev eth0';
   await expect.poll(() => errorsOf('web'), patiently).toContain(conflict);
   expect((await worker.docker('info')).stderr).toContain(conflict);
   expect(await shell(worker, 'ip addr')).not.toContain('10.219.0.');

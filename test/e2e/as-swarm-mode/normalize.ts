@@ -19,6 +19,7 @@ export function normalized(text: string, hostname: string): string {
     .replaceAll(/\b(?:less than a second|\d+ seconds?|about a minute|\d+ minutes?) ago\b/gi, 'AGE')
     .replaceAll(/"Index": ?\d+/g, '"Index": N')
     .replaceAll(/\w is ambiguous \(\d+ matches/g, 'X is ambiguous (N matches')
+    .replaceAll(/\b(10\.219\.0\.\d+)\/19\b/g, '$1/24')
     .replaceAll(/\b10\.219\.0\./g, '10.0.0.')
     .replaceAll(/\b(10\.\d+\.0)\.\d+\/24\b/g, '$1.N/24')
     .replaceAll(/^([ \t*]*)(?:[a-z0-9]{12})(?=\s|$)/gm, '$1SHORTID')

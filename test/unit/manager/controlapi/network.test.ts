@@ -129,6 +129,12 @@ describe('a new network', () => {
     expect(await subnetOfNew('b')).toBe('10.219.4.0/24');
   });
 
+  test('gets a /19 if it is the ingress network, and the next network comes after that', async () => {
+    await create('entry', { ingress: true });
+    expect(view().networks()[0]?.allocation?.subnet).toBe('10.219.0.0/19');
+    expect(await subnetOfNew('a')).toBe('10.219.32.0/24');
+  });
+
   test('gets a subnet of its own among many that are created at once', async () => {
     const names = Array.from({ length: 20 }, (_, index) => `n${String(index)}`);
     expect(new Set(await Promise.all(names.map(subnetOfNew))).size).toBe(20);

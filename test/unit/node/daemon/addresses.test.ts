@@ -30,19 +30,35 @@ const interfaces: Interfaces = {
   shoal0123456789: at('10.1.0.1', 24),
 };
 
-test('a swarm begins with a subnet that its first machine is not on', () => {
-  expect(chooseIngressSubnet(['10.0.0.0/12'], 24, [{ subnet: '10.0.0.0/16' }])).toBe('10.1.0.0/24');
-  expect(chooseIngressSubnet([], 24, [{ subnet: '10.0.0.0/8' }])).toBe('10.219.0.0/24');
-  expect(chooseIngressSubnet([], 24, [{ subnet: '10.219.0.0/16' }])).toBe('10.220.0.0/24');
-  expect(chooseIngressSubnet([], 24, [{ subnet: '10.128.0.0/9' }])).toBe('10.0.0.0/24');
-});
+test.each([
+  ['', 24, '10.0.0.0/8', '10.219.0.0/19'],
+  ['', 24, '10.219.0.0/16', '10.220.0.0/19'],
+  // The low end of a pool stays free for explicit subnets such as 10.0.1.0/24.
+  ['', 24, '10.128.0.0/9', '10.64.0.0/19'],
+  ['10.0.0.0/12', 24, '10.12.0.0/16', '10.13.0.0/19'],
+  ['10.0.0.0/16', 26, '', '10.0.192.0/19'],
+  // The subnet takes a quarter of a small pool, and is never smaller than the pool's other subnets.
+  ['10.0.0.0/20', 24, '', '10.0.12.0/22'],
+  ['10.0.0.0/22', 24, '', '10.0.0.0/24'],
+  ['10.0.0.0/24', 24, '', '10.0.0.0/24'],
+  ['10.0.0.0/24 10.1.0.0/17', 24, '', '10.1.96.0/19'],
+  ['10.0.0.0/12', 16, '10.0.0.0/24', '10.1.0.0/16'],
+  ['10.0.0.0/17', 24, '10.0.0.0/18 10.0.64.0/24 10.0.96.0/24', '10.0.112.0/20'],
+])(
+  'ingress in pools %j of /%d subnets, on a host with %j, is %s',
+  (pools, size, routes, subnet) => {
+    const words = (text: string): string[] => text.split(' ').filter(Boolean);
+    const hostNetworks = words(routes).map((route) => ({ subnet: route }));
+    expect(chooseIngressSubnet(words(pools), size, hostNetworks)).toBe(subnet);
+  },
+);
 
 test('a swarm begins with pools only, and not with any number of them', () => {
   const choose = (pools: readonly string[]): string => chooseIngressSubnet(pools, 24, []);
   expect(() => choose(['10.0.0.0/8', 'x'])).toThrow('invalid CIDR format');
   const many = Array.from({ length: maxAddressPools + 1 }, () => '10.0.0.0/8');
   expect(() => choose(many)).toThrow('more than 256 default address pools');
-  expect(choose(many.slice(1))).toBe('10.219.0.0/24');
+  expect(choose(many.slice(1))).toBe('10.219.0.0/19');
 });
 
 test('a subnet that another machine is on is known there by its interface, but for the bridge of the swarm itself', () => {
