@@ -1,5 +1,5 @@
 import { parseCidr } from '../../common/pure/ipv4.ts';
-import type { NetworkRow } from '../store/rows.ts';
+import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { AddressSource, bareAddress } from './address-source.ts';
 
@@ -31,21 +31,24 @@ export class AddressPool {
 
   /**
    * Allocates one address in each network. Reuses the addresses in `held` that `owner` still
-   * claims.
+   * claims. In a full network, it takes an address that one of the `ended` tasks still claims.
    */
   grant(
     networks: readonly NetworkRow[],
     owner: string,
     held: readonly NetworkAddress[],
+    ended: readonly TaskRow[] = [],
   ): AddressGrant {
     const addresses: NetworkAddress[] = [];
     for (const network of networks) {
       const source = this.#sourceOf(network);
       if (source === undefined) return { kind: 'refused', error: noSubnet(network) };
-      const kept = held.find(
-        (own) => own.networkId === network.id && source.holds(own.address, owner),
-      );
-      const address = kept?.address ?? source.next();
+      const claimedBy = (id: string, among: readonly NetworkAddress[]): string | undefined =>
+        among.find((own) => own.networkId === network.id && source.holds(own.address, id))?.address;
+      const address =
+        claimedBy(owner, held) ??
+        source.next() ??
+        ended.map((task) => claimedBy(task.id, task.addresses)).find(Boolean);
       if (address === undefined) return { kind: 'refused', error: exhausted(network) };
       addresses.push({ networkId: network.id, address });
     }

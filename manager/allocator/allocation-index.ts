@@ -1,17 +1,16 @@
 import { asId } from '../../common/pure/ids.ts';
-import type { TaskId } from '../../common/pure/ids.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { Table, TaskState } from '../../proto/gen/objects.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { awaitsAddresses } from '../specs/succession.ts';
 import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { TaskScan } from '../store/task-scan.ts';
-import { isOver } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { bareAddress } from './address-source.ts';
+import { EndedTasks } from './ended-tasks.ts';
 import { HostPorts } from './host-ports.ts';
-import { addressSpace } from './spaces.ts';
 import { UnallocatedTasks, type UnallocatedGroup } from './unallocated-tasks.ts';
 
 /** The most recently allocated address of a network. */
@@ -31,9 +30,9 @@ interface LastGiven {
 export class AllocationIndex implements DerivedIndex {
   /** Host-mode ports. They have no claim in the store, but the allocator must not pick them. */
   readonly hostPorts: HostPorts = new HostPorts();
+  readonly ended: EndedTasks = new EndedTasks();
   #view: StoreView | undefined;
   readonly #waiting = new UnallocatedTasks();
-  readonly #releasable = new Set<string>();
   readonly #lastGiven = new Map<string, LastGiven>();
   /** Ids of services whose ports or virtual IPs could not be allocated. */
   readonly #refused = new Set<string>();
@@ -54,12 +53,13 @@ export class AllocationIndex implements DerivedIndex {
   *restart(view: StoreView): Generator<undefined, undefined> {
     this.#view = view;
     this.#waiting.clear();
-    this.#releasable.clear();
+    this.ended.clear();
     this.#lastGiven.clear();
     this.#refused.clear();
     this.hostPorts.clear();
     yield* this.#scan.steps(view, (task) => {
-      this.#add(task, view);
+      this.#add(task);
+      this.ended.note(task, view);
     });
     for (const ids of keyPages(view.eachService(), ({ id }) => id)) {
       // The page of ids may predate later events, so read each service's current row.
@@ -77,7 +77,11 @@ export class AllocationIndex implements DerivedIndex {
     }
     if (event.table !== Table.tasks) return;
     this.#scan.skip(event.key);
-    this.#update(asId<'task'>(event.key), view);
+    this.#waiting.remove(event.key);
+    const task = view.task(asId<'task'>(event.key));
+    if (task !== undefined) this.#add(task);
+    const changed = task ?? event.before ?? event.after;
+    if (changed !== undefined) this.ended.note(changed, view);
   }
 
   /** Returns the service's tasks that are waiting for addresses. */
@@ -100,13 +104,8 @@ export class AllocationIndex implements DerivedIndex {
     return this.#refused;
   }
 
-  /** Ids of tasks that ended, or will never run, and still hold addresses. */
-  get releasable(): Iterable<string> {
-    return this.#releasable;
-  }
-
   get hasReleasable(): boolean {
-    return this.#releasable.size > 0;
+    return this.ended.releasable.size > 0;
   }
 
   lastGiven(networkId: string): number | undefined {
@@ -119,28 +118,11 @@ export class AllocationIndex implements DerivedIndex {
     this.hostPorts.update(id, service);
   }
 
-  /** Re-indexes one task from its current row. */
-  #update(id: TaskId, view: StoreView): void {
-    this.#remove(id);
-    const task = view.task(id);
-    if (task !== undefined) this.#add(task, view);
-  }
-
-  #add(task: TaskRow, view: StoreView): void {
+  #add(task: TaskRow): void {
     for (const { networkId, address } of task.addresses) {
       this.#noteGiven(networkId, parseIpv4(bareAddress(address)), task.allocatedAtMs);
     }
-    if (isOver(task)) {
-      if (heldAddresses(view, task).length > 0) this.#releasable.add(task.id);
-      return;
-    }
-    if (task.allocatedAtMs > 0 || task.desiredState > TaskState.running) return;
-    this.#waiting.add(task);
-  }
-
-  #remove(taskId: string): void {
-    this.#releasable.delete(taskId);
-    this.#waiting.remove(taskId);
+    if (awaitsAddresses(task)) this.#waiting.add(task);
   }
 
   #noteGiven(networkId: string, address: number | undefined, atMs: number): void {
@@ -154,17 +136,4 @@ export class AllocationIndex implements DerivedIndex {
     }
     this.#lastGiven.set(networkId, { atMs, address });
   }
-}
-
-/** Returns the claim keys of the task's addresses that the task has not yet released. */
-export function heldAddresses(
-  view: StoreView,
-  task: TaskRow,
-): readonly { readonly space: string; readonly key: string }[] {
-  return task.addresses
-    .map(({ networkId, address }) => ({
-      space: addressSpace(networkId),
-      key: bareAddress(address),
-    }))
-    .filter(({ space, key }) => view.claimOwner(space, key) === task.id);
 }

@@ -92,7 +92,11 @@ export class Allocator implements Decider {
     if (task === undefined) return [];
     if (event.kind === 'create') return [`service/${task.serviceId}`];
     if (!isOver(task) && event.kind !== 'delete') return [];
-    if (task.addresses.length === 0) return [];
+    // A replacement that is given up no longer keeps its predecessor's addresses.
+    if (task.addresses.length === 0)
+      return this.#indexOf(view).ended.inSlotOf(task).length > 0
+        ? [`service/${task.serviceId}`]
+        : [];
     return [`service/${task.serviceId}`, ...this.#starved(view)];
   }
 
@@ -145,7 +149,7 @@ function decideNetwork(view: StoreView, id: string): Decision {
  */
 function release(view: StoreView, index: AllocationIndex, budget: Budget): Decision {
   const tasks: TaskRow[] = [];
-  for (const id of index.releasable) {
+  for (const id of index.ended.releasable) {
     const task = view.task(asId<'task'>(id));
     if (task !== undefined) tasks.push(task);
     if (!budget.spend(1) && tasks.length >= limits.deciderChunkOps) break;
@@ -168,8 +172,15 @@ function decideService(scope: ServiceScope, now: DecideTime, budget: Budget): De
   const pool = new AddressPool(view, (networkId) => index.lastGiven(networkId));
   const plan = planEndpoint({ view, service, pool, hostPorts: index.hostPorts });
   const endpointSets = plan.isChanged ? [endpointDraft(service, plan)] : [];
-  const tasks = planTasks({ view, pool, waiting, refusal: plan.endpoint.error }, now, budget);
-  return { sets: [...endpointSets, ...tasks.sets], wakeAtMs: undefined, more: tasks.more };
+  const heirs = index.ended.heirsOf(service.id);
+  const tasks = planTasks(
+    { view, pool, waiting, heirs, refusal: plan.endpoint.error },
+    now,
+    budget,
+  );
+  // The next call releases the kept addresses that the replacements did not need.
+  const more = tasks.more || (heirs.length > 0 && tasks.sets.length > 0);
+  return { sets: [...endpointSets, ...tasks.sets], wakeAtMs: undefined, more };
 }
 
 /** True when the service has no endpoint and requests no port, network or route. */

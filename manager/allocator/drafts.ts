@@ -12,7 +12,7 @@ import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { taskChunks } from '../store/task-chunks.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { heldAddresses } from './allocation-index.ts';
+import { heldAddresses } from './ended-tasks.ts';
 import type { EndpointPlan } from './plan-endpoint.ts';
 import { subnetClaims } from './plan-subnet.ts';
 
@@ -90,18 +90,22 @@ export function subnetDraft(network: NetworkRow, allocation: NetworkAllocation):
  * resulting event wakes services that are waiting for an address.
  */
 export function releaseDrafts(view: StoreView, tasks: readonly TaskRow[]): Draft[] {
-  const drafts: Draft[] = [];
-  for (const chunk of taskChunks(tasks, ({ addresses }) => addresses)) {
-    drafts.push({
-      reason: 'addresses of ended tasks given back',
-      reads: chunk.flatMap(readsOfRelease),
-      claims: chunk.flatMap((task) =>
-        heldAddresses(view, task).map(({ space, key }) => giveBack(space, key, task.id)),
-      ),
-      ops: chunk.map((task) => putTaskNetwork(task, unchangedNetwork(task))),
-    });
-  }
-  return drafts;
+  return Array.from(
+    taskChunks(tasks, ({ addresses }) => addresses),
+    (chunk) => releaseDraft(view, chunk),
+  );
+}
+
+/** Builds one change set of `releaseDrafts`. */
+export function releaseDraft(view: StoreView, tasks: readonly TaskRow[]): Draft {
+  return {
+    reason: 'addresses of ended tasks given back',
+    reads: tasks.flatMap(readsOfRelease),
+    claims: tasks.flatMap((task) =>
+      heldAddresses(view, task).map(({ space, key }) => giveBack(space, key, task.id)),
+    ),
+    ops: tasks.map((task) => putTaskNetwork(task, unchangedNetwork(task))),
+  };
 }
 
 /**

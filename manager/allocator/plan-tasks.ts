@@ -6,7 +6,8 @@ import { taskChunks } from '../store/task-chunks.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressKey, type AddressPool } from './address-pool.ts';
 import { attachmentsOf } from './attachments.ts';
-import { putTaskNetwork, readTaskNetwork } from './drafts.ts';
+import { putTaskNetwork, readTaskNetwork, releaseDraft } from './drafts.ts';
+import type { Heir } from './ended-tasks.ts';
 import { addressSpace } from './spaces.ts';
 import { inOrder, type UnallocatedGroup } from './unallocated-tasks.ts';
 
@@ -15,6 +16,8 @@ export interface TaskInput {
   readonly pool: AddressPool;
   /** Tasks of one service that have no addresses yet. */
   readonly waiting: readonly UnallocatedGroup[];
+  /** Those of them whose slot has kept addresses, at most one for each slot. */
+  readonly heirs: readonly Heir[];
   /**
    * The service's own allocation error, which then applies to all its tasks; empty if there is
    * none.
@@ -26,6 +29,8 @@ export interface TaskInput {
 interface TaskPlan {
   readonly task: TaskRow;
   readonly network: TaskNetwork;
+  /** The ended tasks of the slot whose addresses the same change set releases, because the task takes one of them. */
+  readonly donors: readonly TaskRow[];
 }
 
 /**
@@ -38,8 +43,8 @@ export function planTasks(
   budget: Budget,
 ): { readonly sets: readonly Draft[]; readonly more: boolean } {
   const sets: Draft[] = [];
-  for (const chunk of taskChunks(newsOf(input, now), ({ network }) => network.addresses)) {
-    sets.push(draftOf(chunk));
+  for (const chunk of taskChunks(newsOf(input, now), addressesOf)) {
+    sets.push(draftOf(input.view, chunk));
     if (!budget.spend(chunk.length)) return { sets, more: true };
   }
   return { sets, more: false };
@@ -50,41 +55,73 @@ export function planTasks(
  * cannot starve the tasks behind it.
  */
 function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefined> {
-  // Errors by spec version. Nothing is released during a decision, so once a task fails, later
-  // tasks of the same spec fail too.
+  // Errors by spec version. Nothing is released to other slots during a decision, so once a task
+  // fails, later tasks of the same spec fail too, unless their slot has kept an address.
   const refusals = new Map<number, string>();
   const refusalOf = (version: number): string => input.refusal || (refusals.get(version) ?? '');
   const isKnown = ({ specVersion, error }: UnallocatedGroup): boolean =>
     error !== '' && error === refusalOf(specVersion);
+  const served = new Set<string>();
+  for (const { task, ended } of input.refusal === '' ? input.heirs : []) {
+    const network = networkOf(task, grantFor(input, task, { ended, now }));
+    if (network.error !== '') continue;
+    served.add(task.id);
+    const isTaken = (old: TaskRow): boolean =>
+      network.addresses.some(
+        (own) => input.view.claimOwner(addressSpace(own.networkId), addressKey(own)) === old.id,
+      );
+    yield { task, network, donors: ended.filter(isTaken) };
+  }
   for (const task of inOrder(input.waiting, isKnown)) {
+    if (served.has(task.id)) continue;
     const { version } = task.revision;
     const error = refusalOf(version);
-    const fields = error === '' ? grantFor(input, task, now) : { error };
-    const network = withUnknown(newTaskNetwork(fields), task.unknown?.network);
+    const network = networkOf(
+      task,
+      error === '' ? grantFor(input, task, { ended: [], now }) : { error },
+    );
     refusals.set(version, network.error);
-    if (network.error === '' || network.error !== task.networkError) yield { task, network };
+    if (network.error === '' || network.error !== task.networkError)
+      yield { task, network, donors: [] };
   }
   return undefined;
 }
 
-function draftOf(plans: readonly TaskPlan[]): Draft {
+function addressesOf({ network, donors }: TaskPlan): readonly unknown[] {
+  return [...network.addresses, ...donors.flatMap(({ addresses }) => addresses)];
+}
+
+function networkOf(task: TaskRow, fields: Partial<TaskNetwork>): TaskNetwork {
+  return withUnknown(newTaskNetwork(fields), task.unknown?.network);
+}
+
+function draftOf(view: StoreView, plans: readonly TaskPlan[]): Draft {
   const isGranted = plans.some(({ network }) => network.error === '');
+  const release = releaseDraft(
+    view,
+    plans.flatMap(({ donors }) => donors),
+  );
+  const taken = plans.flatMap(({ task, network }) =>
+    network.addresses.map((address) =>
+      take(addressSpace(address.networkId), addressKey(address), task.id),
+    ),
+  );
   return {
     reason: isGranted ? 'tasks allocated' : 'tasks cannot be allocated',
-    reads: plans.map(({ task }) => readTaskNetwork(task)),
-    claims: plans.flatMap(({ task, network }) =>
-      network.addresses.map((address) =>
-        take(addressSpace(address.networkId), addressKey(address), task.id),
-      ),
-    ),
-    ops: plans.map(({ task, network }) => putTaskNetwork(task, network)),
+    reads: [...release.reads, ...plans.map(({ task }) => readTaskNetwork(task))],
+    claims: [...release.claims, ...taken],
+    ops: [...release.ops, ...plans.map(({ task, network }) => putTaskNetwork(task, network))],
   };
 }
 
-function grantFor(input: TaskInput, task: TaskRow, now: DecideTime): Partial<TaskNetwork> {
+function grantFor(
+  input: TaskInput,
+  task: TaskRow,
+  { ended, now }: { readonly ended: readonly TaskRow[]; readonly now: DecideTime },
+): Partial<TaskNetwork> {
   const attachments = attachmentsOf(input.view, task.revision.spec);
   if (attachments.kind === 'missing') return { error: attachments.error };
-  const grant = input.pool.grant(attachments.networks, task.id, task.addresses);
+  const grant = input.pool.grant(attachments.networks, task.id, task.addresses, ended);
   if (grant.kind === 'refused') return { error: grant.error };
   return { addresses: grant.addresses, allocatedAtMs: Math.max(1, now.clusterMs) };
 }

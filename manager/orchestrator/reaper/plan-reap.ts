@@ -1,6 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
+import { awaitsAddresses, lastPlaced } from '../../specs/succession.ts';
 import type { TaskRow } from '../../store/rows.ts';
-import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
@@ -52,7 +53,17 @@ export function planHistory(view: StoreView, slot: Slot, limit: number): readonl
   return slot.tasks
     .slice(0, -1)
     .filter((task) => !isWanted(task) && isAtRest(view, task) && !counted.has(task))
+    .filter((task) => !isKeptForReplacement(view, slot, task))
     .slice(0, surplus);
+}
+
+/**
+ * True while the slot's replacement may need the task's addresses, or has no node yet. The task
+ * then shows where the slot has room, and that its spec has run.
+ */
+function isKeptForReplacement(view: StoreView, { tasks }: Slot, task: TaskRow): boolean {
+  if (tasks.some(awaitsAddresses) && view.claimsOf(task.id).length > 0) return true;
+  return tasks.some((other) => isLive(other) && !isPlaced(other)) && task === lastPlaced(tasks);
 }
 
 /**

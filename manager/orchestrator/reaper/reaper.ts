@@ -43,9 +43,11 @@ export class ReaperDecider implements Decider {
       if (event.after === undefined) return [serviceKey(event.key)];
       return endsUpdate(event) ? longSlots(view, event.after) : [];
     }
-    return event.table === Table.tasks && event.after !== undefined
-      ? keysOfTask(event.after, view)
-      : [];
+    if (event.table !== Table.tasks || event.after === undefined) return [];
+    // Only a history of less than two tasks is exceeded by the predecessor that an unassigned task keeps.
+    const isPlacement = isLive(event.after) && event.facets.includes(Facet.placement);
+    const limit = isPlacement ? view.cluster()?.spec.taskHistoryRetentionLimit : undefined;
+    return limit === 0 || limit === 1 ? [slotKeyOf(event.after)] : keysOfTask(event.after, view);
   }
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
