@@ -3,6 +3,8 @@ import { limits } from '../../common/pure/limits.ts';
 import { isOverlay } from '../../common/pure/network-kinds.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { PortConfig } from '../../proto/gen/specs.ts';
+import { hasRun } from '../specs/dependencies.ts';
+import { isSameVersion } from '../specs/same-container.ts';
 import {
   noDecision,
   type Budget,
@@ -172,15 +174,29 @@ function decideService(scope: ServiceScope, now: DecideTime, budget: Budget): De
   const pool = new AddressPool(view, (networkId) => index.lastGiven(networkId));
   const plan = planEndpoint({ view, service, pool, hostPorts: index.hostPorts });
   const endpointSets = plan.isChanged ? [endpointDraft(service, plan)] : [];
+  const refusal = refusalOf(scope, plan.endpoint.error);
   const heirs = index.ended.heirsOf(service.id);
-  const tasks = planTasks(
-    { view, pool, waiting, heirs, refusal: plan.endpoint.error },
-    now,
-    budget,
-  );
+  const tasks = planTasks({ view, pool, waiting, heirs, refusal }, now, budget);
   // The next call releases the kept addresses that the replacements did not need.
   const more = tasks.more || (heirs.length > 0 && tasks.sets.length > 0);
   return { sets: [...endpointSets, ...tasks.sets], wakeAtMs: undefined, more };
+}
+
+/** The endpoint's error applies to all tasks but those of an earlier version that has run, which the endpoint still serves. */
+function refusalOf(
+  { view, index, service }: ServiceScope,
+  error: string,
+): (version: number) => string {
+  if (error === '') return () => '';
+  const spared = index.waitingOf(service.id).filter(({ specVersion }) => {
+    const revision = view.specRevision(service.id, specVersion);
+    return (
+      revision !== undefined &&
+      !isSameVersion(revision.spec, service.current.spec) &&
+      hasRun(view, revision)
+    );
+  });
+  return (version) => (spared.some(({ specVersion }) => specVersion === version) ? '' : error);
 }
 
 /** True when the service has no endpoint and requests no port, network or route. */

@@ -18,11 +18,8 @@ export interface TaskInput {
   readonly waiting: readonly UnallocatedGroup[];
   /** Those of them whose slot has kept addresses, at most one for each slot. */
   readonly heirs: readonly Heir[];
-  /**
-   * The service's own allocation error, which then applies to all its tasks; empty if there is
-   * none.
-   */
-  readonly refusal: string;
+  /** Returns the service's own allocation error if it applies to the tasks of a spec version, or else an empty string. */
+  readonly refusal: (specVersion: number) => string;
 }
 
 /** The planned addresses of a task, or its allocation error. */
@@ -58,11 +55,13 @@ function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefin
   // Errors by spec version. Nothing is released to other slots during a decision, so once a task
   // fails, later tasks of the same spec fail too, unless their slot has kept an address.
   const refusals = new Map<number, string>();
-  const refusalOf = (version: number): string => input.refusal || (refusals.get(version) ?? '');
+  const refusalOf = (version: number): string =>
+    input.refusal(version) || (refusals.get(version) ?? '');
   const isKnown = ({ specVersion, error }: UnallocatedGroup): boolean =>
     error !== '' && error === refusalOf(specVersion);
   const served = new Set<string>();
-  for (const { task, ended } of input.refusal === '' ? input.heirs : []) {
+  for (const { task, ended } of input.heirs) {
+    if (input.refusal(task.revision.version) !== '') continue;
     const network = networkOf(task, grantFor(input, task, { ended, now }));
     if (network.error !== '') continue;
     served.add(task.id);

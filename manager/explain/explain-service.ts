@@ -8,7 +8,7 @@ import { placementHold } from '../specs/dependencies.ts';
 import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isTerminal } from '../store/task-state.ts';
+import { isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
@@ -37,7 +37,16 @@ export function explainService(
   service: ServiceRow,
   clusterMs: number,
 ): ServiceExplanation {
-  const scope = { view, service, clusterMs, hold: placementHold(view, service, clusterMs) };
+  const revisions = new Set(
+    view
+      .tasksOfService(service.id)
+      .filter(isUnplaced)
+      .map(({ revision }) => revision),
+  );
+  const holds = new Map(
+    revisions.values().map((one) => [one, placementHold(view, service, one, clusterMs)]),
+  );
+  const scope = { view, service, clusterMs, holds };
   const slots = currentSlots(scope);
   const waiting = slots.flatMap((slot) => waitingIn(scope, slot));
   const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';

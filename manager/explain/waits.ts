@@ -7,7 +7,7 @@ import { backoffReason, isInCrashLoop } from '../orchestrator/restart/backoff.ts
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../orchestrator/slot/decision-time.ts';
 import type { Hold } from '../specs/dependencies.ts';
-import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, taskState } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
@@ -18,8 +18,8 @@ export interface WaitScope {
   readonly view: StoreView;
   readonly service: ServiceRow;
   readonly clusterMs: number;
-  /** The dependencies that keep the scheduler from assigning the service's tasks. */
-  readonly hold: Hold | undefined;
+  /** What keeps the scheduler from assigning the service's unassigned tasks, by their revision. */
+  readonly holds: ReadonlyMap<SpecRevisionRow, Hold | undefined>;
 }
 
 /**
@@ -38,7 +38,8 @@ export function waitOf(
     return { Cause: 'restart', Blocked: false, Message };
   }
   if (task.allocatedAtMs === 0) return allocationWait(scope, task);
-  const { view, clusterMs, hold } = scope;
+  const { view, clusterMs } = scope;
+  const hold = scope.holds.get(task.revision);
   const forVolume = volumeWait(view, task);
   if (forVolume !== undefined) return forVolume;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };

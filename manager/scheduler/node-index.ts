@@ -16,6 +16,7 @@ import { ReplacedTasks } from './replaced-tasks.ts';
 import { addTo, ServiceCounts } from './service-counts.ts';
 import type { NodeScore } from './node-score.ts';
 import { UnplacedTaskIndex, type UnplacedGroup } from './unplaced-tasks.ts';
+import { Vacancies } from './vacancies.ts';
 
 /** The resources that tasks use on one node. */
 export interface NodeLoad {
@@ -56,6 +57,7 @@ export const noLoad: NodeLoad = {
  */
 export class NodeIndex implements DerivedIndex {
   readonly failures: RecentFailures = new RecentFailures();
+  readonly vacancies: Vacancies = new Vacancies();
   #view: StoreView | undefined;
   readonly #loads = new Map<string, Load>();
   /** Number of desired tasks per service and node. */
@@ -86,6 +88,7 @@ export class NodeIndex implements DerivedIndex {
     this.#tasksOn.clear();
     this.#stopping.clear();
     this.#replaced.clear();
+    this.vacancies.clear();
     this.#waiting.clear();
     this.failures.clear();
     this.#counted = new Table<TaskRow>();
@@ -94,6 +97,7 @@ export class NodeIndex implements DerivedIndex {
     yield* this.#scan.steps(view, (task) => {
       this.#add(task);
       this.#replaced.note(task, view);
+      this.vacancies.note(task, view);
     });
     return undefined;
   }
@@ -105,6 +109,8 @@ export class NodeIndex implements DerivedIndex {
     if (view === undefined || event.table !== TableName.tasks) return;
     this.#scan.skip(event.key);
     this.#update(asId<'task'>(event.key), view);
+    const task = event.after ?? event.before;
+    if (task !== undefined) this.vacancies.note(task, view);
   }
 
   loadOf(nodeId: string): NodeLoad {

@@ -1,9 +1,11 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
 import { needsHome, usesOfTask } from '../homes/mounts.ts';
+import type { Hold } from '../specs/dependencies.ts';
 import type { Budget } from '../store/decider.ts';
-import type { TaskRow } from '../store/rows.ts';
+import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { withTasks, type NodeIndex } from './node-index.ts';
+import { loadWithKeptRoom, type ServiceScope } from './kept-room.ts';
+import { withTasks, type NodeLoad } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import { placeWithVolumes } from './place-with-volumes.ts';
 import type { Failing } from './recent-failures.ts';
@@ -13,16 +15,6 @@ import type { UnplacedGroup } from './unplaced-tasks.ts';
 interface Explained {
   readonly task: TaskRow;
   readonly explanation: string;
-}
-
-/**
- * The context for scheduling one service: its id, the view, the node index and the cluster time.
- */
-interface ServiceScope {
-  readonly id: string;
-  readonly view: StoreView;
-  readonly index: NodeIndex;
-  readonly clusterMs: number;
 }
 
 /** The result of scheduling a service's waiting tasks. */
@@ -39,20 +31,27 @@ export interface ServicePlacement {
 
 /**
  * Schedules the waiting tasks of one service: preassigned tasks first, then the others by newest
- * spec and lowest slot.
+ * spec and lowest slot. The tasks of a spec that `holdOf` holds stay unassigned.
  */
 export function placeService(
-  service: ServiceScope,
+  scope: ServiceScope,
   waiting: readonly UnplacedGroup[],
+  holdOf: (revision: SpecRevisionRow) => Hold | undefined,
   budget: Budget,
 ): ServicePlacement {
-  const nodes = new PlacedOn(service);
+  const nodes = new PlacedOn(scope);
   const { placed } = nodes;
   const explained: Explained[] = [];
   const unplaced: UnplacedTasks[] = [];
   for (const group of waiting) {
     const [first] = group.tasks.rows();
-    if (first !== undefined && usesOfTask(service.view, first).length > 0) {
+    const hold = first && holdOf(first.revision);
+    if (hold !== undefined) {
+      if (!holdGroup(group, hold.reason, { explained, unplaced, budget }))
+        return { placed, explained, unplaced: undefined };
+      continue;
+    }
+    if (first !== undefined && usesOfTask(scope.view, first).length > 0) {
       if (!placeEach(nodes, group, { explained, unplaced, budget }))
         return { placed, explained, unplaced: undefined };
       continue;
@@ -71,6 +70,27 @@ export function placeService(
   return { placed, explained, unplaced };
 }
 
+interface Results {
+  readonly explained: Explained[];
+  readonly unplaced: UnplacedTasks[];
+  readonly budget: Budget;
+}
+
+/** Gives `explanation` as the reason for all tasks of a group. Returns false if the budget ran out. */
+function holdGroup(
+  { tasks, nodeId, specVersion }: UnplacedGroup,
+  explanation: string,
+  { explained, unplaced, budget }: Results,
+): boolean {
+  if (nodeId === '') unplaced.push(newUnplacedTasks({ specVersion, explanation }));
+  for (const task of nodeId === '' ? [] : tasks.rows()) {
+    if (task.explanation === explanation) continue;
+    explained.push({ task, explanation });
+    if (!budget.spend(1)) return false;
+  }
+  return true;
+}
+
 /**
  * Schedules tasks with local volumes one by one. Returns false if the decision must end early: the
  * budget ran out, or a placement at a home may change what the next task is allowed to do.
@@ -78,11 +98,7 @@ export function placeService(
 function placeEach(
   nodes: PlacedOn,
   { tasks, nodeId, specVersion }: UnplacedGroup,
-  results: {
-    readonly explained: Explained[];
-    readonly unplaced: UnplacedTasks[];
-    readonly budget: Budget;
-  },
+  results: Results,
 ): boolean {
   let firstReason = '';
   for (const task of tasks.rows()) {
@@ -119,17 +135,17 @@ function confirmGroup(
 class PlacedOn implements Nodes {
   readonly placed: Placed[] = [];
   readonly view: StoreView;
-  readonly #service: ServiceScope;
+  readonly #scope: ServiceScope;
   readonly #tasks = new Map<string, TaskRow[]>();
 
-  constructor(service: ServiceScope) {
-    this.#service = service;
-    this.view = service.view;
+  constructor(scope: ServiceScope) {
+    this.#scope = scope;
+    this.view = scope.view;
   }
 
   inOrder(specVersion: number): Iterable<NodeScore> {
-    const { id, index, clusterMs } = this.#service;
-    const failing = index.failures.nodesOf({ id, specVersion }, clusterMs);
+    const { service, index, clusterMs } = this.#scope;
+    const failing = index.failures.nodesOf({ id: service.id, specVersion }, clusterMs);
     return failing.size === 0 ? this.#byLoad() : failingLast(this.#byLoad(), failing);
   }
 
@@ -140,7 +156,7 @@ class PlacedOn implements Nodes {
       .filter((score) => score !== undefined)
       .toSorted((left, right) => (isBetter(left, right) ? -1 : 1));
     let next = 0;
-    for (const score of this.#service.index.inOrderFor(this.#service.id)) {
+    for (const score of this.#scope.index.inOrderFor(this.#scope.service.id)) {
       if (this.#tasks.has(score.row.id)) continue;
       for (let one = moved[next]; one !== undefined && isBetter(one, score);) {
         yield one;
@@ -154,7 +170,7 @@ class PlacedOn implements Nodes {
   }
 
   scoreOf(nodeId: string): NodeScore | undefined {
-    const score = this.#service.index.scoreOf(nodeId, this.#service.id);
+    const score = this.#scope.index.scoreOf(nodeId, this.#scope.service.id);
     const more = this.#tasks.get(nodeId)?.length ?? 0;
     if (score === undefined || more === 0) return score;
     return {
@@ -165,8 +181,8 @@ class PlacedOn implements Nodes {
     };
   }
 
-  loadOf(nodeId: string): ReturnType<NodeIndex['loadOf']> {
-    const load = this.#service.index.loadOf(nodeId);
+  loadOf(nodeId: string): NodeLoad {
+    const load = loadWithKeptRoom(this.#scope, nodeId);
     const tasks = this.#tasks.get(nodeId);
     return tasks === undefined ? load : withTasks(load, tasks);
   }

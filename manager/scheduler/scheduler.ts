@@ -20,18 +20,18 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
-import { dependentsAffectedBy, placementHold } from '../specs/dependencies.ts';
+import { dependentsAffectedBy, placementHold, type Hold } from '../specs/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import { hasFeature } from '../store/levels.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
-import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
+import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
+import { isOver, isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { holdService } from './hold-service.ts';
 import { NodeIndex } from './node-index.ts';
 import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
+import { mayBeHeir } from './vacancies.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -54,10 +54,10 @@ export class Scheduler implements Decider {
   #keysOfCapacity(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes || event.table === Table.volumes)
       return [...this.allKeys(view)].flat();
-    if (event.table === Table.services)
-      return changesVolumes(event) ? [`service/${event.key}`] : [];
+    if (event.table === Table.services) return isNewSpec(event) ? [`service/${event.key}`] : [];
     const task = taskOf(event);
     if (task === undefined) return [];
+    if (endsVacancy(event, task, view)) return [...this.allKeys(view)].flat();
     if (!isPlaced(task)) return isUnplaced(task) ? [`service/${task.serviceId}`] : [];
     return freesSomething(event, task) ? [...this.allKeys(view)].flat() : [];
   }
@@ -78,20 +78,19 @@ export class Scheduler implements Decider {
     const index = this.#indexOf(view);
     const waiting = index.waitingOf(id);
     if (waiting.length === 0) return noDecision;
-    const hold = placementHold(view, service, now.clusterMs);
-    if (hold !== undefined) {
-      const held = holdService(waiting, hold.reason, budget);
-      const drafts = [...draftsOf(view, held, now), ...explanationOf(service, held.unplaced)];
-      return {
-        sets: drafts.map(({ reads, claims, ops }) => ({ reason: hold.reason, reads, claims, ops })),
-        wakeAtMs: hold.restMs === undefined ? undefined : now.nowMs + hold.restMs,
-        more: held.unplaced === undefined,
-      };
-    }
     budget.spend(index.nodeCount >> 4);
-    const placement = placeService({ id, view, index, clusterMs: now.clusterMs }, waiting, budget);
+    const { clusterMs } = now;
+    const holds = new Map<SpecRevisionRow, Hold | undefined>();
+    const holdOf = (revision: SpecRevisionRow): Hold | undefined => {
+      if (!holds.has(revision))
+        holds.set(revision, placementHold(view, service, revision, clusterMs));
+      return holds.get(revision);
+    };
+    const placement = placeService({ service, view, index, clusterMs }, waiting, holdOf, budget);
     const sets = [...draftsOf(view, placement, now), ...explanationOf(service, placement.unplaced)];
-    return { sets, wakeAtMs: undefined, more: placement.unplaced === undefined };
+    const restMs = holds.values().find((hold) => hold?.restMs !== undefined)?.restMs;
+    const wakeAtMs = restMs === undefined ? undefined : now.nowMs + restMs;
+    return { sets, wakeAtMs, more: placement.unplaced === undefined };
   }
 
   #indexOf(view: StoreView): NodeIndex {
@@ -99,9 +98,13 @@ export class Scheduler implements Decider {
   }
 }
 
-/** A new volume policy applies to the tasks that already wait. */
-function changesVolumes({ before, after }: ServiceEvent): boolean {
-  return before !== undefined && before.current.spec.volumes !== after?.current.spec.volumes;
+/** A new spec or update state may hold or release the tasks that already wait, as a volume policy does. */
+function isNewSpec({ before, after }: ServiceEvent): boolean {
+  return (
+    before !== undefined &&
+    (before.current !== after?.current ||
+      before.lifecycle?.updateState !== after.lifecycle?.updateState)
+  );
 }
 
 function idOf({ id }: { readonly id: string }): string {
@@ -115,6 +118,12 @@ function idOf({ id }: { readonly id: string }): string {
 function freesSomething(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind === 'delete') return true;
   return event.kind === 'update' && (isTerminal(task) || task.desiredState > TaskState.running);
+}
+
+/** True when a replacement was assigned or given up, so that no room is kept for it any more. */
+function endsVacancy({ kind, facets }: StoreEvent, task: TaskRow, view: StoreView): boolean {
+  const isDecided = isPlaced(task) ? facets.includes(Facet.placement) : isOver(task);
+  return kind === 'update' && isDecided && mayBeHeir(task, view);
 }
 
 function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime): Draft[] {
@@ -138,7 +147,7 @@ function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime)
     const ops = explained.map(({ task, explanation }) =>
       putPlacement(task, { nodeId: task.nodeId, explanation }),
     );
-    drafts.push({ reason: 'no suitable node', reads: [], claims: [], ops });
+    drafts.push({ reason: reasonOf(explained[0]?.explanation), reads: [], claims: [], ops });
   }
   return drafts;
 }
@@ -158,13 +167,13 @@ function explanationOf(
   if (unplaced.length === known.length && unplaced.every(isKnown)) return [];
   const value = withUnknown(newServicePlacement({ unplaced }), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
-  const [first] = unplaced;
-  const isFiltered = first?.explanation.startsWith('no suitable node') === true;
-  // A task that waits for a volume has not been judged by the filters.
-  const reason = isFiltered
-    ? 'no suitable node'
-    : (first?.explanation.split(': ')[0] ?? 'tasks placed');
-  return [{ reason, reads: [], claims: [], ops: [op] }];
+  return [{ reason: reasonOf(unplaced[0]?.explanation), reads: [], claims: [], ops: [op] }];
+}
+
+/** The timeline's reason for an explanation. A task that waits for a volume or a dependency has not been judged by the filters. */
+function reasonOf(explanation = 'tasks placed'): string {
+  if (explanation.startsWith('no suitable node')) return 'no suitable node';
+  return explanation.split(': ')[0] ?? explanation;
 }
 
 function* chunksOf<Item>(items: readonly Item[]): Generator<readonly Item[]> {

@@ -1,3 +1,4 @@
+import type { ServiceId } from '../../common/pure/ids.ts';
 import {
   Facet,
   JobRunState,
@@ -14,11 +15,11 @@ import {
 } from '../store/dependency-label.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isJobSpec } from '../store/job.ts';
-import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hasJobCompleted, latestRun } from './job.ts';
-import { isSameContainer } from './same-container.ts';
+import { isSameContainer, isSameVersion } from './same-container.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {
@@ -34,19 +35,38 @@ export interface Hold {
  */
 const stackDeployMs = 5000;
 
+const outdated: Hold = {
+  reason: 'outdated before it started; the update replaces it',
+  restMs: undefined,
+};
+
 /**
- * Returns why the scheduler may not assign the service's pending tasks, or undefined.
+ * Returns why the scheduler may not assign the service's pending tasks of `revision`, or undefined.
  *
  * Every new task waits for the `healthy` dependencies. Only the first tasks of a new task spec, or
  * of a job's run, also wait for jobs and for updates of the dependencies. A migration that fails
  * later therefore does not prevent the replacement of a task whose version already runs.
+ *
+ * An outdated task never starts during a rollback, nor if its version was still waiting for its
+ * dependencies when it became outdated.
  */
 export function placementHold(
   view: StoreView,
   service: ServiceRow,
+  revision: SpecRevisionRow,
   clusterMs: number,
 ): Hold | undefined {
   const dependencies = dependenciesOf(service.current.spec);
+  if (service.job === undefined && !isSameVersion(revision.spec, service.current.spec)) {
+    if (isInRollback(view, service)) return outdated;
+    const own = dependenciesOf(revision.spec);
+    if (own.length > 0 && !hasRun(view, revision)) return outdated;
+    // The old version does not need a dependency that the update adds.
+    return healthHold(
+      view,
+      dependencies.filter(({ name }) => own.some((one) => one.name === name)),
+    );
+  }
   if (dependencies.length === 0) return undefined;
   return hasBegun(view, service)
     ? healthHold(view, dependencies)
@@ -62,9 +82,24 @@ export function updateHold(
   service: ServiceRow,
   clusterMs: number,
 ): Hold | undefined {
-  return isRolledBack(service)
-    ? healthHold(view, dependenciesOf(service.current.spec))
+  const dependencies = dependenciesOf(service.current.spec);
+  if (dependencies.length === 0) return undefined;
+  return isRolledBack(view, service)
+    ? healthHold(view, dependencies)
     : rolloutHold(view, service, clusterMs);
+}
+
+/** True while a rollback to an earlier version is in progress. */
+export function isInRollback(view: StoreView, service: ServiceRow): boolean {
+  return (
+    service.lifecycle?.updateState === UpdateState.rollbackStarted && isRolledBack(view, service)
+  );
+}
+
+/** True when a task with the revision's container has been assigned to a node. */
+export function hasRun(view: StoreView, { serviceId, spec }: SpecRevisionRow): boolean {
+  const specs = new Set(begunTasks(view, serviceId).map(({ revision }) => revision.spec.task));
+  return specs.values().some((one) => isSameContainer(one, spec.task));
 }
 
 /** Returns the services whose hold the event may begin, change or end. */
@@ -87,19 +122,28 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
 
 /** True when a task with the current spec's container, or of a job's newest run, has been assigned to a node. */
 function hasBegun(view: StoreView, service: ServiceRow): boolean {
-  // A restart delay shows that an earlier task ran, even if the history no longer has it.
-  const begun = view
-    .tasksOfService(service.id)
-    .filter((task) => isPlaced(task) || task.delayMs > 0);
+  const begun = begunTasks(view, service.id);
   const run = latestRun(service);
   if (run !== undefined) return begun.some(({ jobIteration }) => jobIteration === run.iteration);
-  const specs = new Set(begun.map(({ revision }) => revision.spec.task));
-  const { task } = service.current.spec;
-  return specs.values().some((spec) => isRolledBack(service) || isSameContainer(spec, task));
+  return begun.length > 0 && (isRolledBack(view, service) || hasRun(view, service.current));
 }
 
-function isRolledBack({ lifecycle }: ServiceRow): boolean {
-  return (lifecycle?.updateState ?? UpdateState.updateNone) >= UpdateState.rollbackStarted;
+function begunTasks(view: StoreView, serviceId: ServiceId): readonly TaskRow[] {
+  // A restart delay shows that an earlier task ran, even if the history no longer has it.
+  return view.tasksOfService(serviceId).filter((task) => isPlaced(task) || task.delayMs > 0);
+}
+
+/**
+ * True when the current spec was restored by a rollback. A manual rollback to a spec that has never
+ * run, such as that of a held update which was then scaled, counts as an update instead. The history
+ * shows this: it has tasks that are older than the restored spec, and none of that spec.
+ */
+function isRolledBack(view: StoreView, { id, current, lifecycle }: ServiceRow): boolean {
+  if (lifecycle === undefined || lifecycle.updateState < UpdateState.rollbackStarted) return false;
+  if (lifecycle.failedVersion > 0) return true;
+  const restored = lifecycle.specVersion - 2;
+  const hasOlder = begunTasks(view, id).some(({ revision }) => revision.version < restored);
+  return !hasOlder || hasRun(view, current);
 }
 
 function healthHold(view: StoreView, dependencies: readonly Dependency[]): Hold | undefined {

@@ -1,11 +1,33 @@
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { encodeTaskSpec, type FileReference, type TaskSpec } from '../../proto/gen/specs.ts';
+import {
+  encodeEndpointSpec,
+  encodeTaskSpec,
+  newEndpointSpec,
+  type FileReference,
+  type ServiceSpec,
+  type TaskSpec,
+} from '../../proto/gen/specs.ts';
 import { compareText } from '../store/order.ts';
 
 /** True when two task specs define the same container, so that a running task serves for both. */
 export function isSameContainer(one: TaskSpec | undefined, other: TaskSpec | undefined): boolean {
   if (one === undefined || other === undefined || one === other) return one === other;
   return equalBytes(workBytes(one), workBytes(other));
+}
+
+/** True when a task of one spec serves for the other: they have the same container, ports and route port. */
+export function isSameVersion(one: ServiceSpec, other: ServiceSpec): boolean {
+  // A task gets its ingress address and the port of its route when it is created.
+  return (
+    one === other ||
+    (one.route?.port === other.route?.port &&
+      equalBytes(endpointBytes(one), endpointBytes(other)) &&
+      isSameContainer(one.task, other.task))
+  );
+}
+
+function endpointBytes(spec: ServiceSpec): Uint8Array {
+  return encodeEndpointSpec(spec.endpoint ?? newEndpointSpec());
 }
 
 /**

@@ -139,7 +139,9 @@ function manager(): Folder[] {
     folder('pure', 'manager/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/homes', [...shapes, 'manager/store', 'manager/specs']),
-    ...deciders.map((path) => folder('pure', path, [...shapes, ...model])),
+    folder('pure', 'manager/scheduler', [...shapes, ...model]),
+    folder('pure', 'manager/allocator', [...shapes, ...model]),
+    folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),
     folder('pure', 'manager/explain', [...shapes, ...model, ...deciders, 'manager/timeline']),
     folder('pure', 'manager/timeline', [...shapes, ...model]),
     ...aboveReports.map((path) =>

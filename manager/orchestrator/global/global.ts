@@ -15,11 +15,12 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
 import { createTask, putDesired, readDesired, readNode, readServiceSpec } from '../slot/drafts.ts';
+import { revisionOfNewSlots } from '../slot/kept-revision.ts';
 import { parseKey, serviceKey, slotKeyOf } from '../slot/keys.ts';
 import { slotIn, slotsOf, type Slot } from '../slot/slot.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { GlobalServices, isGlobal } from '../slot/global-services.ts';
-import { planNode, type NodeStep } from './plan-node.ts';
+import { isSpent, planNode, type NodeStep } from './plan-node.ts';
 
 /**
  * Decider that keeps one task of each global service on every eligible node.
@@ -145,6 +146,8 @@ function stepOf(
     id,
     service,
     slot,
+    // Only a new spec may start again where the restart policy has given up.
+    revision: isSpent(slot) ? undefined : revisionOfNewSlots(view, service),
     clusterMs: now.clusterMs,
     desired: step.isWaiting ? wait : { state: TaskState.running },
   });

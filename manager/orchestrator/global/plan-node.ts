@@ -70,13 +70,16 @@ function mayTake(node: NodeRow): boolean {
   );
 }
 
-/**
- * True when the slot's last task exited on its own, the restart policy does not replace it, and the
- * task spec has not changed since.
- */
+/** True when the slot is spent and the task spec has not changed since. */
 function hasEndedForGood({ slot, freshness }: NodeInput): boolean {
+  const newest = slot.tasks.at(-1);
+  return newest !== undefined && isSpent(slot) && !freshness.isStale(newest);
+}
+
+/** True when the slot's last task exited on its own and the restart policy does not replace it. */
+export function isSpent(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest.desiredState !== TaskState.shutdown) return false;
   if (!isTerminal(newest) || newest.reportedState === TaskState.shutdown) return false;
-  return !freshness.isStale(newest) && !shouldRestart(slot, newest, newest.appliedAtMs);
+  return !shouldRestart(slot, newest, newest.appliedAtMs);
 }

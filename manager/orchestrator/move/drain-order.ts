@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { nodeLoss } from '../restart/node-health.ts';
 import { remainingMs } from '../slot/decision-time.ts';
 import { Freshness } from '../slot/freshness.ts';
+import { keptRevision } from '../slot/kept-revision.ts';
 import { settingsOf } from '../update/update-config.ts';
 
 /** How long a task on a drained node keeps running while its replacement is not. */
@@ -58,9 +59,10 @@ export function whyStopsFirst(view: StoreView, task: TaskRow): string | undefine
   if (task.reportedState !== TaskState.running) return 'not running';
   const isStopFirst =
     settingsOf(service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;
-  return isStopFirst && new Freshness(view, service).isStale(task)
-    ? 'waits for a stop-first update'
-    : undefined;
+  const isUpdated =
+    new Freshness(view, service).isStale(task) &&
+    keptRevision(view, service, task.revision) === undefined;
+  return isStopFirst && isUpdated ? 'waits for a stop-first update' : undefined;
 }
 
 /** True when a drain has begun to move the task. */

@@ -24,6 +24,7 @@ import {
   readStatus,
 } from '../slot/drafts.ts';
 import { Freshness } from '../slot/freshness.ts';
+import { keptRevision } from '../slot/kept-revision.ts';
 import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
@@ -101,11 +102,13 @@ function draftOf({ view, service, slot }: Scope, step: MoveStep, now: DecideTime
   if (mark !== undefined)
     ops.push(putDesired(mark.task, { state: TaskState.running, move: mark.move }));
   if (create === true) {
+    const old = mark?.task ?? stop[0];
+    const revision = old && keptRevision(view, service, old.revision);
     // A replacement that brings a new spec to the slot belongs to the update, which monitors it.
     const isOutdated = mark !== undefined && new Freshness(view, service).isStale(mark.task);
-    const byUpdate = isOutdated && isInProgress(service.lifecycle);
+    const byUpdate = isOutdated && revision === undefined && isInProgress(service.lifecycle);
     const desired = { state: TaskState.running, byUpdate };
-    ops.push(createTask({ id: placeholderId(0), service, slot, clusterMs, desired }));
+    ops.push(createTask({ id: placeholderId(0), service, slot, revision, clusterMs, desired }));
   }
   const wanted = slot.tasks.filter(isWanted);
   const nodeIds = new Set(wanted.map(({ nodeId }) => nodeId).filter((id) => id !== ''));

@@ -13,9 +13,16 @@ import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, spendUpTo, type Step } from '../slot/chunks.ts';
-import { createTask, putDesired, readDesired, readServiceSpec } from '../slot/drafts.ts';
+import {
+  createTask,
+  putDesired,
+  readDesired,
+  readServiceSpec,
+  type NewTask,
+} from '../slot/drafts.ts';
+import { revisionOfNewSlots } from '../slot/kept-revision.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
-import { noNode, slotIn, type Slot } from '../slot/slot.ts';
+import { noNode, slotIn } from '../slot/slot.ts';
 import { OccupiedSlots } from './occupied-slots.ts';
 
 /**
@@ -64,9 +71,10 @@ export class ReplicatedDecider implements Decider {
     const numbers =
       missing > 0 ? occupied.lowestFree(count, first) : occupied.surplus(count, first);
     const slots = numbers.map((number) => slotIn(view, serviceId, { number, nodeId: noNode }));
+    const revision = missing > 0 ? revisionOfNewSlots(view, service) : undefined;
     const steps =
       missing > 0
-        ? slots.map((slot, index) => createIn(service, slot, index, now))
+        ? slots.map((slot, index) => createIn({ service, revision, slot }, index, now))
         : slots.flatMap((slot) => slot.tasks.filter(isKept).map(remove));
     const reason = missing > 0 ? 'scale up' : 'scale down';
     return {
@@ -100,15 +108,18 @@ function concernsSlots(event: StoreEvent): boolean {
  * Creates a task in a free slot. The step depends on the desired state of the slot's old tasks,
  * because their removal may still be in flight.
  */
-function createIn(service: ServiceRow, slot: Slot, index: number, now: DecideTime): Step {
+function createIn(
+  task: Pick<NewTask, 'service' | 'revision' | 'slot'>,
+  index: number,
+  now: DecideTime,
+): Step {
   const op = createTask({
+    ...task,
     id: placeholderId(index),
-    service,
-    slot,
     clusterMs: now.clusterMs,
     desired: { state: TaskState.running },
   });
-  return { ops: [op], reads: slot.tasks.map(readDesired) };
+  return { ops: [op], reads: task.slot.tasks.map(readDesired) };
 }
 
 /**

@@ -3,12 +3,13 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { isDown } from '../../homes/copies.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { msKeptForDrain } from '../move/drain-order.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { Freshness } from '../slot/freshness.ts';
+import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
 import { nodeLoss, type NodeLoss } from './node-health.ts';
@@ -32,6 +33,8 @@ export interface Replacement {
    * a task that did.
    */
   readonly byUpdate: boolean;
+  /** The replaced task's outdated revision, which is kept while the update is held or paused. */
+  readonly revision: SpecRevisionRow | undefined;
 }
 
 /** The restart decider's action for one task. */
@@ -49,6 +52,7 @@ export type RestartStep =
 /** One slot and the context that `planRestart` needs for it. */
 export interface RestartInput {
   readonly view: StoreView;
+  readonly service: ServiceRow;
   readonly slot: Slot;
   /** Detects tasks that do not match the service's current spec. */
   readonly freshness: Freshness;
@@ -195,14 +199,15 @@ function canHold(view: StoreView, slot: Slot): boolean {
  * delay on.
  */
 function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Replacement {
-  const { view, slot, freshness, isUpdating } = input;
-  const isStale = freshness.isStale(task);
+  const { view, service, slot, freshness, isUpdating } = input;
+  const revision = keptRevision(view, service, task.revision);
+  const isStale = revision === undefined && freshness.isStale(task);
   const isLost = nodeLoss(view, task) !== undefined;
   const ownDelayMs = isLost ? restOfDelayMs(task, now) : backoffDelayMs(task);
   const delayMs = isStale ? 0 : ownDelayMs;
   const isStopping = slot.tasks.some((other) =>
     other === task ? mustStop(view, task) : isStillStopping(view, other),
   );
-  const byUpdate = isUpdating && (task.byUpdate || isStale);
-  return { delayMs, startsAtOnce: delayMs === 0 && !isStopping, byUpdate };
+  const byUpdate = isUpdating && revision === undefined && (task.byUpdate || isStale);
+  return { delayMs, startsAtOnce: delayMs === 0 && !isStopping, byUpdate, revision };
 }

@@ -76,7 +76,7 @@ export class RestartDecider implements Decider {
     const sets: Draft[] = [];
     let wakeAtMs: number | undefined;
     for (const slot of restartableSlots(service, whole)) {
-      const plan = planRestart({ view, slot, freshness, isUpdating }, now);
+      const plan = planRestart({ view, service, slot, freshness, isUpdating }, now);
       for (const step of plan.steps) {
         const placeholder = placeholderId(sets.length);
         sets.push(draftOf({ view, service, slot, step, placeholder, now }));
@@ -198,12 +198,13 @@ function readPlace(view: StoreView, task: TaskRow): readonly Read[] {
 
 function replacementOf({ service, slot, step, placeholder, now }: DraftInput): Op[] {
   if (step.kind !== 'restart' || step.replacement === undefined) return [];
-  const { startsAtOnce, delayMs, byUpdate } = step.replacement;
+  const { startsAtOnce, delayMs, byUpdate, revision } = step.replacement;
   const wait = { state: TaskState.ready, delaySinceMs: now.clusterMs, delayMs };
   const create = createTask({
     id: placeholder,
     service,
     slot,
+    revision,
     clusterMs: now.clusterMs,
     desired: {
       ...(startsAtOnce ? { state: TaskState.running } : wait),

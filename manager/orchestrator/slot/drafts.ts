@@ -8,7 +8,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import { createOp, putOp, readOf, withUnknown } from '../../store/ops.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Slot } from './slot.ts';
 
@@ -21,12 +21,14 @@ export interface NewTask {
    * history has a definite order.
    */
   readonly slot: Slot;
+  /** An outdated revision that the task runs instead of the current one. */
+  readonly revision?: SpecRevisionRow | undefined;
   readonly clusterMs: number;
   readonly desired: Partial<TaskDesired>;
 }
 
-/** Creates a task of the service's current spec revision, for the slot's node if it has one. */
-export function createTask({ id, service, slot, clusterMs, desired }: NewTask): Op {
+/** Creates a task of the service, for the slot's node if it has one. */
+export function createTask({ id, service, slot, revision, clusterMs, desired }: NewTask): Op {
   const { number, nodeId, tasks, jobIteration = 0 } = slot;
   return createOp({
     kind: 'task',
@@ -35,7 +37,7 @@ export function createTask({ id, service, slot, clusterMs, desired }: NewTask): 
       serviceId: service.id,
       slot: number,
       jobIteration,
-      specVersion: service.current.version,
+      specVersion: (revision ?? service.current).version,
       createdAtMs: Math.max(clusterMs, (tasks.at(-1)?.createdAtMs ?? 0) + 1),
       desired: newTaskDesired(desired),
       ...(nodeId === '' ? {} : { placement: newTaskPlacement({ nodeId }) }),

@@ -1,9 +1,7 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import {
-  encodeEndpointSpec,
   encodePlacement,
-  newEndpointSpec,
   newPlacement,
   newTaskSpec,
   type ServiceSpec,
@@ -11,7 +9,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { tieOf } from '../../homes/tie.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
-import { isSameContainer } from '../../specs/same-container.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from './described.ts';
@@ -77,23 +75,14 @@ function hasImage(task: TaskRow): boolean {
 }
 
 function compare(before: ServiceSpec, after: ServiceSpec): Difference {
-  // A task gets its ingress address and the port of its route when it is created.
-  const isSameEndpoint =
-    before.route?.port === after.route?.port &&
-    equalBytes(endpointBytes(before), endpointBytes(after));
-  if (before.task === after.task) {
-    return { isDirty: !isSameEndpoint, isElsewhere: false, isLogin: false };
-  }
+  const isDirty = !isSameVersion(before, after);
+  if (before.task === after.task) return { isDirty, isElsewhere: false, isLogin: false };
   const [old, now] = [before.task ?? newTaskSpec(), after.task ?? newTaskSpec()];
   return {
-    isDirty: !isSameEndpoint || !isSameContainer(old, now),
+    isDirty,
     isElsewhere: !equalBytes(placementBytes(old), placementBytes(now)),
     isLogin: old.container?.registryAuth !== now.container?.registryAuth,
   };
-}
-
-function endpointBytes(spec: ServiceSpec): Uint8Array {
-  return encodeEndpointSpec(spec.endpoint ?? newEndpointSpec());
 }
 
 function placementBytes(task: TaskSpec): Uint8Array {

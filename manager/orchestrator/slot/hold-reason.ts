@@ -17,7 +17,7 @@ import { heldMessage } from '../update/held-update.ts';
  */
 export function holdReason(view: StoreView, task: TaskRow, clusterMs: number): string | undefined {
   const service = isLive(task) && !isPlaced(task) ? view.service(task.serviceId) : undefined;
-  const hold = service && placementHold(view, service, clusterMs);
+  const hold = service && placementHold(view, service, task.revision, clusterMs);
   return hold?.reason ?? backoffReason(task) ?? heldUpdateOf(view, task);
 }
 

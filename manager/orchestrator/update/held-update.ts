@@ -14,7 +14,7 @@ export function withHold(status: ServiceLifecycle, hold: Hold | undefined): Serv
   return message === status.message ? status : { ...status, message };
 }
 
-/** The message of an update that waits for a dependency; undefined for any other status. */
+/** The message of an update that waits for a dependency or an allocation; undefined for any other status. */
 export function heldMessage(status: ServiceLifecycle | undefined): string | undefined {
   return status !== undefined && heldPattern.test(status.message) ? status.message : undefined;
 }

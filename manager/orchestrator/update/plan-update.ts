@@ -1,10 +1,12 @@
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction } from '../../../proto/gen/specs.ts';
+import { allocationHold } from '../../allocator/allocation-hold.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { updateHold, type Hold } from '../../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
+import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { withHold } from './held-update.ts';
@@ -80,7 +82,10 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   if (!isInProgress(status) || status === undefined) return nothing;
   const slots = status === before ? seen : input.look(status);
   const isDue = slots.some((slot) => slot.isDue);
-  const hold = isDue ? updateHold(input.view, input.service, now.clusterMs) : undefined;
+  const { view, service } = input;
+  const hold = isDue
+    ? (updateHold(view, service, now.clusterMs) ?? allocationHold(view, service))
+    : undefined;
   return proceed({ ...input, before, status: withHold(status, hold), slots, hold }, now);
 }
 
@@ -138,7 +143,7 @@ interface Work extends Omit<UpdateInput, 'look'> {
   readonly before: ServiceLifecycle | undefined;
   readonly status: ServiceLifecycle;
   readonly slots: readonly SlotProgress[];
-  /** Set while the update waits for a dependency. It then replaces only unassigned tasks. */
+  /** Set while the update waits for a dependency or an allocation. It then replaces only unassigned tasks whose spec is not kept. */
   readonly hold: Hold | undefined;
 }
 
@@ -250,7 +255,13 @@ function nextSlots(
   if (work.hold !== undefined) {
     const { restMs } = work.hold;
     const wakeAtMs = restMs === undefined ? undefined : now.nowMs + restMs;
-    return { slots: due.filter(isIdle), wakeAtMs };
+    const idle = due.filter(isIdle);
+    const revisions = new Set(idle.flatMap(({ stale }) => stale.map(({ revision }) => revision)));
+    const kept = new Set(
+      revisions.values().map((one) => keptRevision(work.view, work.service, one)),
+    );
+    const slots = idle.filter(({ stale }) => !stale.some(({ revision }) => kept.has(revision)));
+    return { slots, wakeAtMs };
   }
   const { busy, wakeAtMs } = busySlots(work, settings, now);
   const free = settings.parallelism - busy.length;

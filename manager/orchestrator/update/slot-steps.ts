@@ -58,6 +58,8 @@ export function prematureTasks(
   order: UpdateOrder,
 ): readonly TaskRow[] {
   if (order !== UpdateOrder.stopFirst || fresh.length + stale.length < 2) return [];
+  // The second task of a slot that is being moved with its old spec is not the update's.
+  if (fresh.length === 0 && stale.some(({ move }) => move !== undefined)) return [];
   const kept = keptDuringStart(stale.filter(isPlaced));
   if (kept === undefined || fresh.some(hasStarted)) return [];
   return [...stale, ...fresh].filter((task) => task !== kept && !hasStarted(task));

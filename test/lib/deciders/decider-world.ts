@@ -15,7 +15,7 @@ import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
 import type { Decider, Draft } from '../../../manager/store/decider.ts';
 import { createOp, deleteOp, giveBack, take } from '../../../manager/store/ops.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
-import { isPlaced, taskState } from '../../../manager/store/task-state.ts';
+import { isLive, isPlaced, taskState } from '../../../manager/store/task-state.ts';
 import type { Claim, Op } from '../../../proto/gen/changeset.ts';
 import {
   newCluster,
@@ -174,6 +174,16 @@ export class DeciderWorld {
     run: ({ words: [service = ''] }) => this.#run(service),
     runs: ({ words: [id = ''] }) => describeRuns(this.#rig.view.service(id as never)?.job),
     tasks: ({ words: [service = ''] }) => this.#tasks(service),
+    // `images SERVICE...` prints the image of each task that should run.
+    images: ({ words }) => {
+      this.#nameTasks();
+      const live = words.flatMap((id) => this.#rig.tasks(id)).filter(isLive);
+      return [
+        live
+          .map(({ id, revision }) => `${this.#nameOf(id)}=${revision.spec.task?.container?.image}`)
+          .join(' '),
+      ];
+    },
     held: ({ words: [name = ''] }) => [
       holdReason(this.#rig.view, this.#taskNamed(name), this.#rig.fixture.wallMs) ?? 'not held',
     ],

@@ -6,6 +6,7 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { AllocationIndex } from '../../../../manager/allocator/allocation-index.ts';
 import { inOrder } from '../../../../manager/allocator/unallocated-tasks.ts';
+import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { createOp, deleteOp, take } from '../../../../manager/store/ops.ts';
 import { isOver, isTerminal } from '../../../../manager/store/task-state.ts';
@@ -57,6 +58,7 @@ describe('addresses', () => {
           const tasks = rig.tasks('web');
           const failing = tasks[fail % Math.max(1, tasks.length)];
           if (failing !== undefined && !isTerminal(failing)) rig.report(failing, TaskState.failed);
+          rig.converge([new RestartDecider()]);
           rig.settle(new Allocator(), 'service/web', rows);
           const held = liveAddresses(rig);
           expect(new Set(held).size).toBe(held.length);
@@ -131,7 +133,9 @@ describe('the index', () => {
       [...inOrder(index.waitingOf('web'), () => false)].map(({ id }) => id);
     expect(waitingIn(followed)).not.toEqual([]);
     expect(waitingIn(followed)).toEqual(waitingIn(fresh));
-    expect([...followed.releasable].toSorted()).toEqual([...fresh.releasable].toSorted());
+    expect([...followed.ended.releasable].toSorted()).toEqual(
+      [...fresh.ended.releasable].toSorted(),
+    );
     expect(followed.lastGiven('ingress')).toBe(fresh.lastGiven('ingress'));
     expect([...followed.refusedServices]).toEqual(['other']);
     expect([...fresh.refusedServices]).toEqual(['other']);

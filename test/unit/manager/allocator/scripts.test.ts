@@ -34,3 +34,7 @@ test('what a service gives back wakes those that were refused', async () => {
 test('tasks that cannot have an address hold up no others', async () => {
   await runScript('allocator/waiting.txt');
 });
+
+test("a replacement never loses its predecessor's address to another slot", async () => {
+  await runScript('allocator/kept.txt');
+});

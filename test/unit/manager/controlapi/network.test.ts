@@ -113,7 +113,13 @@ function addTask(id: string, serviceId: string) {
 
 function endTask(id: string) {
   const value = newTaskStatus({ state: TaskState.shutdown });
-  rig.proposer.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  const desired = newTaskDesired({ state: TaskState.shutdown });
+  rig.proposer.fixture.change({
+    ops: [
+      putValue(id, { kind: 'taskDesired', value: desired }),
+      putValue(id, { kind: 'taskStatus', value }),
+    ],
+  });
   allocate();
 }
 
@@ -236,7 +242,7 @@ describe('a service', () => {
       const serviceId = await rig.create(on(...names));
       const ids = Array.from({ length: 100 }, (_, index) => String(index).padStart(25, 't'));
       const desired = newTaskDesired({ state: TaskState.running });
-      for (const [slot, id] of ids.entries()) fixture.task(id, { serviceId, slot, desired });
+      for (const [at, id] of ids.entries()) fixture.task(id, { serviceId, slot: at + 1, desired });
       allocate();
       expect(view().claimCount(`address/${names[0]}`)).toBe(101);
       const value = newTaskDesired({ state: TaskState.remove });

@@ -75,6 +75,12 @@ describe('update', () => {
   test('failures pause it, or are borne', async () => {
     await runScript('update/failure.txt');
   });
+  test('a paused update leaves the old replicas their spec', async () => {
+    await runScript('update/paused.txt');
+  });
+  test('it stops no task while the new one would get no address or port', async () => {
+    await runScript('update/allocation.txt');
+  });
   test('failures and users take it back', async () => {
     await runScript('update/rollback.txt');
   });
@@ -89,6 +95,12 @@ describe('depends-on', () => {
   });
   test('a redeployed stack is updated in order', async () => {
     await runScript('depends-on/redeploy.txt');
+  });
+  test('a held update leaves the old version whole', async () => {
+    await runScript('depends-on/held.txt');
+  });
+  test('the held tasks of an abandoned version never start', async () => {
+    await runScript('depends-on/abandoned.txt');
   });
   test('a failed job does not hold back a version that already runs', async () => {
     await runScript('depends-on/replacements.txt');

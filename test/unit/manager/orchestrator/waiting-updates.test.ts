@@ -122,6 +122,8 @@ class Cluster {
     if (take.kind !== 'events' || take.events.length === 0) return;
     for (const event of take.events) this.#index.follow(event);
     const fresh = NodeIndex.of(this.rig.view);
+    for (const { id } of this.rig.view.nodes())
+      expect(this.#index.vacancies.on(id)).toEqual(fresh.vacancies.on(id));
     expect([...this.#index.inOrderFor('web')]).toEqual([...fresh.inOrderFor('web')]);
   }
 }
@@ -201,20 +203,30 @@ describe('a pending task', () => {
     expect(cluster.facts).toMatchObject({ images: ['new', 'new'], fewestServing: 1 });
   });
 
-  test.each([{ replicas: '3' }, { mode: 'global' }])(
-    'of another service takes the room of one replica at most (%o)',
-    (mode) => {
-      const cluster = new Cluster(3, { replicas: 3, cpus: 3 });
-      cluster.rig.service(
-        'rival',
-        parseServiceSpec(new Map(Object.entries({ ...mode, cpus: '3' }))),
-      );
+  test.each([
+    [{ cpus: '3' }, { replicas: '3' }],
+    [{ cpus: '3' }, { mode: 'global' }],
+    [{ cpus: '3', mode: 'global' }, {}],
+    [{ ports: 'host:8080:80' }, { replicas: '3' }],
+  ])(
+    'of another service does not take the room of a replica that is updated or fails (%o, %o)',
+    (need, mode) => {
+      const cluster = new Cluster(3, { replicas: 3, ...need });
+      const { rig } = cluster;
+      rig.service('rival', parseServiceSpec(new Map(Object.entries({ ...need, ...mode }))));
+      const run = () => {
+        for (let second = 0; second < 30; second += 1) {
+          rig.settle(new Scheduler(), 'service/rival');
+          cluster.run(1);
+        }
+      };
       cluster.run(1).update({ image: 'new' });
-      for (let second = 0; second < 30; second += 1) {
-        cluster.rig.settle(new Scheduler(), 'service/rival');
-        cluster.run(1);
-      }
-      expect(cluster.images).toEqual(['old', 'old']);
+      run();
+      expect(cluster.images).toEqual(['new', 'new', 'new']);
+      for (const task of cluster.running) rig.report(task, TaskState.failed);
+      run();
+      expect(cluster.images).toEqual(['new', 'new', 'new']);
+      expect(rig.tasks('rival').filter(isPlaced)).toEqual([]);
     },
   );
 

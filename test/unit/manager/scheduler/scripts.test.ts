@@ -14,3 +14,7 @@ test('a task that fits nowhere says why', async () => {
 test('a service leaves a node on which its tasks keep failing', async () => {
   await runScript('scheduler/failures.txt');
 });
+
+test("a replacement has the first claim to its predecessor's room", async () => {
+  await runScript('scheduler/kept-room.txt');
+});

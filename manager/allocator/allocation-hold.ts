@@ -1,0 +1,79 @@
+import {
+  firstAddress,
+  lastAddress,
+  parseCidr,
+  parseIpv4,
+  subnetContains,
+} from '../../common/pure/ipv4.ts';
+import { EndpointMode } from '../../proto/gen/specs.ts';
+import type { Hold } from '../specs/dependencies.ts';
+import { slotKey } from '../specs/succession.ts';
+import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { attachmentsOf } from './attachments.ts';
+import { isIngress } from './ports.ts';
+import { addressSpace, portSpace } from './spaces.ts';
+
+/** How often a waiting update checks whether addresses or ports have become free. */
+const pollMs = 2000;
+
+/**
+ * Returns why the tasks of the service's current spec could not be allocated, or undefined. An
+ * update must not stop a task then. A replacement can take its predecessor's addresses, so only the
+ * networks that the spec adds need free ones.
+ */
+export function allocationHold(view: StoreView, service: ServiceRow): Hold | undefined {
+  const lack = portLack(view, service) ?? addressLack(view, service) ?? endpointLack(service);
+  return lack === undefined ? undefined : { reason: `waiting for ${lack}`, restMs: pollMs };
+}
+
+/** An automatic rollback may restore a published port that another service has taken since. */
+function portLack(view: StoreView, { id, current }: ServiceRow): string | undefined {
+  const taken = current.spec.endpoint?.ports
+    .filter(isIngress)
+    .find(
+      (port) =>
+        (view.claimOwner(portSpace(port.protocol), String(port.publishedPort)) ?? id) !== id,
+    );
+  return taken && `port ${taken.publishedPort} to be free`;
+}
+
+function addressLack(view: StoreView, { id, current, endpoint }: ServiceRow): string | undefined {
+  const attachments = attachmentsOf(view, current.spec);
+  if (attachments.kind === 'missing' || attachments.networks.length === 0) return undefined;
+  const tasks = view.tasksOfService(id);
+  const full = attachments.networks.find((network) => {
+    const free = freeAddresses(view, network);
+    if (free > tasks.length) return false;
+    const isOn = (networks: TaskRow['addresses']): boolean =>
+      networks.some(({ networkId }) => networkId === network.id);
+    const lacking = tasks.filter((task) => isLive(task) && isPlaced(task) && !isOn(task.addresses));
+    const lacksVip =
+      current.spec.endpoint?.mode !== EndpointMode.dnsrr && !isOn(endpoint?.virtualIps ?? []);
+    return new Set(lacking.map(slotKey)).size + Number(lacksVip) > free;
+  });
+  return full && `free addresses in network ${full.spec.name}`;
+}
+
+function endpointLack({ endpoint }: ServiceRow): string | undefined {
+  return endpoint === undefined || endpoint.error === ''
+    ? undefined
+    : `the allocator: ${endpoint.error}`;
+}
+
+function freeAddresses(view: StoreView, { id, spec, allocation }: NetworkRow): number {
+  const subnet = parseCidr(allocation?.subnet ?? '');
+  if (subnet === undefined) return 0;
+  const range = parseCidr(spec.ipRange) ?? subnet;
+  const reserved = [
+    firstAddress(subnet),
+    lastAddress(subnet),
+    parseIpv4(allocation?.gateway ?? ''),
+  ];
+  const unusable = reserved.filter(
+    (address) => address !== undefined && subnetContains(range, address),
+  );
+  const size = lastAddress(range) - firstAddress(range) + 1 - unusable.length;
+  return Math.max(0, size - view.claimCount(addressSpace(id)));
+}

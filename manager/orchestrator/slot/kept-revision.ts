@@ -1,0 +1,67 @@
+/** Chooses the spec of a task that no update creates, so that a held or paused update leaves the old version whole. */
+import { Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { allocationHold } from '../../allocator/allocation-hold.ts';
+import { attachmentsOf } from '../../allocator/attachments.ts';
+import { hasRun, isInRollback, updateHold } from '../../specs/dependencies.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
+import { lastPlaced } from '../../specs/succession.ts';
+import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** Returns the outdated `revision` if a replacement of its tasks keeps it, or undefined if that gets the current spec. */
+export function keptRevision(
+  view: StoreView,
+  service: ServiceRow,
+  revision: SpecRevisionRow,
+): SpecRevisionRow | undefined {
+  const isKept =
+    isOutdated(service, revision) &&
+    (isPaused(service) || isHeld(view, service)) &&
+    !isInRollback(view, service) &&
+    hasRun(view, revision) &&
+    isComplete(view, revision.spec);
+  return isKept ? revision : undefined;
+}
+
+/** Returns the outdated revision that a new replica, or a global service's task on a new node, gets; undefined for the current spec. */
+export function revisionOfNewSlots(
+  view: StoreView,
+  service: ServiceRow,
+): SpecRevisionRow | undefined {
+  if (service.previous === undefined) return undefined;
+  const isFailed = isPaused(service);
+  if (!isFailed && !isHeld(view, service)) return undefined;
+  const tasks = view.tasksOfService(service.id);
+  const isCurrent = (task: TaskRow): boolean => !isOutdated(service, task.revision);
+  if (!isFailed && tasks.some((task) => task.runningSinceMs > 0 && isCurrent(task)))
+    return undefined;
+  const old = tasks.filter((task) => task.desiredState < TaskState.remove && !isCurrent(task));
+  const running = old.filter((task) => isLive(task) && task.reportedState === TaskState.running);
+  const model = lastPlaced(running) ?? lastPlaced(old);
+  return model && keptRevision(view, service, model.revision);
+}
+
+function isOutdated({ job, current }: ServiceRow, { spec }: SpecRevisionRow): boolean {
+  return job === undefined && !isSameVersion(spec, current.spec);
+}
+
+function isPaused({ lifecycle }: ServiceRow): boolean {
+  return lifecycle?.updateState === UpdateState.paused;
+}
+
+/** The store's cluster time may lag. A task then keeps its spec a little longer, and the update replaces it. */
+function isHeld(view: StoreView, service: ServiceRow): boolean {
+  return (updateHold(view, service, view.clusterMs) ?? allocationHold(view, service)) !== undefined;
+}
+
+/** False when a secret, config or network that only the outdated spec names has been removed. */
+function isComplete(view: StoreView, spec: ServiceSpec): boolean {
+  const { secrets = [], configs = [] } = spec.task?.container ?? {};
+  return (
+    secrets.every(({ id }) => view.row(Table.secrets, id) !== undefined) &&
+    configs.every(({ id }) => view.row(Table.configs, id) !== undefined) &&
+    attachmentsOf(view, spec).kind === 'networks'
+  );
+}
