@@ -86,6 +86,22 @@ export class AddressSource {
   }
 }
 
+/** Returns how many addresses the network can give to tasks, services and containers. */
+export function addressCapacity({ spec, allocation }: NetworkRow): number {
+  const subnet = parseCidr(allocation?.subnet ?? '');
+  if (subnet === undefined) return 0;
+  const range = parseCidr(spec.ipRange) ?? subnet;
+  const reserved = [
+    firstAddress(subnet),
+    lastAddress(subnet),
+    parseIpv4(allocation?.gateway ?? ''),
+  ];
+  const unusable = reserved.filter(
+    (address) => address !== undefined && subnetContains(range, address),
+  );
+  return subnetSize(range) - unusable.length;
+}
+
 /** Strips the prefix length: `10.0.0.5/24` becomes `10.0.0.5`. */
 export function bareAddress(cidr: string): string {
   const slash = cidr.indexOf('/');

@@ -1,16 +1,10 @@
-import {
-  firstAddress,
-  lastAddress,
-  parseCidr,
-  parseIpv4,
-  subnetContains,
-} from '../../common/pure/ipv4.ts';
 import { EndpointMode } from '../../proto/gen/specs.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import { slotKey } from '../specs/succession.ts';
-import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { addressCapacity } from './address-source.ts';
 import { attachmentsOf } from './attachments.ts';
 import { isIngress } from './ports.ts';
 import { addressSpace, portSpace } from './spaces.ts';
@@ -44,7 +38,7 @@ function addressLack(view: StoreView, { id, current, endpoint }: ServiceRow): st
   if (attachments.kind === 'missing' || attachments.networks.length === 0) return undefined;
   const tasks = view.tasksOfService(id);
   const full = attachments.networks.find((network) => {
-    const free = freeAddresses(view, network);
+    const free = Math.max(0, addressCapacity(network) - view.claimCount(addressSpace(network.id)));
     if (free > tasks.length) return false;
     const isOn = (networks: TaskRow['addresses']): boolean =>
       networks.some(({ networkId }) => networkId === network.id);
@@ -60,20 +54,4 @@ function endpointLack({ endpoint }: ServiceRow): string | undefined {
   return endpoint === undefined || endpoint.error === ''
     ? undefined
     : `the allocator: ${endpoint.error}`;
-}
-
-function freeAddresses(view: StoreView, { id, spec, allocation }: NetworkRow): number {
-  const subnet = parseCidr(allocation?.subnet ?? '');
-  if (subnet === undefined) return 0;
-  const range = parseCidr(spec.ipRange) ?? subnet;
-  const reserved = [
-    firstAddress(subnet),
-    lastAddress(subnet),
-    parseIpv4(allocation?.gateway ?? ''),
-  ];
-  const unusable = reserved.filter(
-    (address) => address !== undefined && subnetContains(range, address),
-  );
-  const size = lastAddress(range) - firstAddress(range) + 1 - unusable.length;
-  return Math.max(0, size - view.claimCount(addressSpace(id)));
 }

@@ -4,11 +4,10 @@ import type { ServiceExplanation, WaitingTasks } from '../../proto/http/explanat
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
-import { placementHold } from '../specs/dependencies.ts';
 import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isTerminal, isUnplaced } from '../store/task-state.ts';
+import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
@@ -18,6 +17,7 @@ import {
   endedWait,
   volumeWait,
   waitOf,
+  waitScope,
   type Wait,
   type WaitScope,
 } from './waits.ts';
@@ -37,16 +37,7 @@ export function explainService(
   service: ServiceRow,
   clusterMs: number,
 ): ServiceExplanation {
-  const revisions = new Set(
-    view
-      .tasksOfService(service.id)
-      .filter(isUnplaced)
-      .map(({ revision }) => revision),
-  );
-  const holds = new Map(
-    revisions.values().map((one) => [one, placementHold(view, service, one, clusterMs)]),
-  );
-  const scope = { view, service, clusterMs, holds };
+  const scope = waitScope(view, service, clusterMs);
   const slots = currentSlots(scope);
   const waiting = slots.flatMap((slot) => waitingIn(scope, slot));
   const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';

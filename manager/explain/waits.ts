@@ -6,9 +6,9 @@ import { holdText } from '../homes/holds.ts';
 import { backoffReason, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../orchestrator/slot/decision-time.ts';
-import type { Hold } from '../specs/dependencies.ts';
+import { placementHold, type Hold } from '../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
-import { isPlaced, isTerminal, taskState } from '../store/task-state.ts';
+import { isPlaced, isTerminal, isUnplaced, taskState } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 
@@ -20,6 +20,15 @@ export interface WaitScope {
   readonly clusterMs: number;
   /** What keeps the scheduler from assigning the service's unassigned tasks, by their revision. */
   readonly holds: ReadonlyMap<SpecRevisionRow, Hold | undefined>;
+}
+
+export function waitScope(view: StoreView, service: ServiceRow, clusterMs: number): WaitScope {
+  const unplaced = view.tasksOfService(service.id).filter(isUnplaced);
+  const revisions = new Set(unplaced.map(({ revision }) => revision));
+  const holds = new Map(
+    revisions.values().map((one) => [one, placementHold(view, service, one, clusterMs)]),
+  );
+  return { view, service, clusterMs, holds };
 }
 
 /**

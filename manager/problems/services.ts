@@ -1,10 +1,11 @@
 import { JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
-import { endOf } from '../explain/waits.ts';
+import { allocationHold } from '../allocator/allocation-hold.ts';
+import { endOf, waitScope } from '../explain/waits.ts';
 import { isDown } from '../homes/copies.ts';
 import { slotIdOf, slotName } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused, isRollback } from '../orchestrator/update/update-status.ts';
-import { placementHold, updateHold } from '../specs/dependencies.ts';
+import { updateHold } from '../specs/dependencies.ts';
 import { latestRun } from '../specs/job.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
@@ -51,8 +52,7 @@ class ServiceChecker {
     // The empty entry ends a cycle of dependencies.
     this.#known.set(service, []);
     const { view, nowMs: clusterMs } = this.#sources;
-    const hold = placementHold(view, service, clusterMs);
-    const scope = { view, service, clusterMs, hold, blocker: this.#blockerOf(service) };
+    const scope = { ...waitScope(view, service, clusterMs), blocker: this.#blockerOf(service) };
     const found = isJobSpec(service.current.spec)
       ? [failedJob(scope), stuckJob(scope)]
       : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope)];
@@ -178,7 +178,7 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   };
 }
 
-/** An update that waits for a dependency with a problem, or whose new tasks are stuck beside the old ones. */
+/** An update that waits for a dependency with a problem or for an allocation, or whose new tasks are stuck beside the old ones. */
 function heldUpdate(scope: StuckScope, what: string): ServiceFinding | undefined {
   const { view, service, clusterMs, blocker } = scope;
   const hold = blocker && updateHold(view, service, clusterMs);
@@ -190,6 +190,12 @@ function heldUpdate(scope: StuckScope, what: string): ServiceFinding | undefined
       remedy: blocker.remedy,
       sinceMs,
     };
+  }
+  const lack = allocationHold(view, service);
+  if (lack !== undefined) {
+    const remedy = `free what it waits for, or change service ${service.current.spec.name}`;
+    const sinceMs = service.current.writtenAtMs;
+    return { kind: 'update-held', cause: `${what} is ${lack.reason}`, remedy, sinceMs };
   }
   const specVersion = service.lifecycle?.specVersion ?? 0;
   const stuck = stuckTasks(scope).find(({ task }) => task.revision.version >= specVersion);

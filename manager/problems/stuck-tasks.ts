@@ -25,7 +25,7 @@ export interface StuckTask extends Pick<Finding, 'cause' | 'remedy' | 'suggest'>
 }
 
 export interface StuckScope extends WaitScope {
-  /** The problem of a dependency that keeps `hold` from ending. */
+  /** The problem of a dependency that keeps the holds from ending. */
   readonly blocker: Pick<Finding, 'remedy' | 'sinceMs'> | undefined;
 }
 

@@ -1,3 +1,4 @@
+import { TaskState } from '../../proto/gen/objects.ts';
 import { awaitsRestart, lastPlaced, needsRoom, slotKey, slotTasks } from '../specs/succession.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
@@ -63,6 +64,8 @@ export function mayBeHeir(task: TaskRow, view: StoreView): boolean {
 function vacancyIn(tasks: readonly TaskRow[]): Vacancy | undefined {
   const ended = lastPlaced(tasks);
   if (ended === undefined || !isTerminal(ended) || !needsRoom(ended)) return undefined;
+  // A slot that was scaled away has given its room up.
+  if (ended.desiredState === TaskState.remove) return undefined;
   const heir = awaitsRestart(ended) ? ended : tasks.find((task) => isLive(task) && !isPlaced(task));
   return heir !== undefined && needsRoom(heir) ? { ended, heir } : undefined;
 }

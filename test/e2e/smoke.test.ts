@@ -24,6 +24,7 @@ import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 import { taskSteps } from './smoke/task-steps.ts';
+import { updateSteps } from './smoke/update-steps.ts';
 import { volumeSteps } from './smoke/volume-steps.ts';
 
 const cluster = sharedCluster();
@@ -64,6 +65,9 @@ describe('a volume', () => {
 });
 describe('drain and rebalance', () => {
   moveSteps(cluster);
+});
+describe('a service under update', () => {
+  updateSteps(cluster);
 });
 describe('the routing mesh', () => {
   meshSteps(cluster);

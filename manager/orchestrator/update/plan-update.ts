@@ -1,5 +1,5 @@
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
-import { UpdateFailureAction } from '../../../proto/gen/specs.ts';
+import { UpdateFailureAction, UpdateOrder } from '../../../proto/gen/specs.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { updateHold, type Hold } from '../../specs/dependencies.ts';
@@ -227,9 +227,11 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   const due = inTurn(work.slots.filter((slot) => slot.isDue));
   const next = nextSlots(work, { due, settings }, now);
   const count = work.grant(next.slots.length);
+  // A held update replaces only tasks that will never start, so none is worth keeping.
+  const order = work.hold === undefined ? settings.order : UpdateOrder.stopFirst;
   const steps = [
     ...finishSteps(work.slots, settings.order),
-    ...next.slots.slice(0, count).map((slot) => replaceStep(work.view, slot, settings.order)),
+    ...next.slots.slice(0, count).map((slot) => replaceStep(work.view, slot, order)),
   ];
   return {
     ...nothing,

@@ -9,7 +9,7 @@ import {
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NetworkRow, NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { AttachmentRow } from '../../../manager/store/tables/attachments.ts';
-import { isLive } from '../../../manager/store/task-state.ts';
+import { isLive, isOver } from '../../../manager/store/task-state.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { heldAddresses, withoutPrefix } from './holders.ts';
@@ -46,6 +46,7 @@ export class ResourceRules {
     const isStatusOnly = ({ kind, facets }: StoreEvent): boolean =>
       kind === 'update' && facets.every((facet) => facet === Facet.status);
     if (events.every(isStatusOnly)) return;
+    this.#checkKept(events);
     this.#checkAddresses();
     this.#checkSubnets();
     this.#checkReferences();
@@ -80,6 +81,24 @@ export class ResourceRules {
     }
   }
 
+  /** An ended task's addresses are not released while its replacement waits in a full network. */
+  #checkKept(events: readonly StoreEvent[]): void {
+    const written = events.flatMap((event) =>
+      event.table === Table.tasks && event.kind === 'update' && event.facets.includes(Facet.network)
+        ? (event.after ?? [])
+        : [],
+    );
+    const served = new Set(written.filter(isLive).map(slotOf));
+    for (const ended of written.filter((task) => isOver(task) && task.addresses.length > 0)) {
+      const isStarved = (task: TaskRow): boolean =>
+        isLive(task) &&
+        task.networkError.startsWith('no address') &&
+        slotOf(task) === slotOf(ended);
+      if (!served.has(slotOf(ended)) && this.#tasks.values().some(isStarved))
+        this.#complain('N1', `${ended.id} released addresses that its replacement waits for`);
+    }
+  }
+
   #checkSubnets(): void {
     const tunnels = [...this.#nodes.values()].flatMap(({ tunnel }) => tunnel?.address || []);
     if (new Set(tunnels.map(withoutPrefix)).size < tunnels.length)
@@ -110,6 +129,10 @@ export class ResourceRules {
         this.#complain('U1', `network ${networkId} was removed under task ${task.id}`);
     }
   }
+}
+
+function slotOf({ serviceId, slot, nodeId }: TaskRow): string {
+  return `${serviceId}/${slot || nodeId}`;
 }
 
 function isAssignable({ allocation }: NetworkRow, text: string): boolean {

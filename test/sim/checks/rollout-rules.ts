@@ -22,6 +22,7 @@ import { deadImages } from '../machines/images.ts';
 import { hasVolumes } from '../volumes/services.ts';
 import { isDisplaced } from './displaced.ts';
 import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';
+import { resourceIds } from './resource-rules.ts';
 import type { Complain } from './task-rules.ts';
 
 /**
@@ -88,6 +89,8 @@ export class RolloutRules {
   readonly #made = new Map<string, number>();
   /** The cluster time until which each service's dependency was unmet, by service id. Infinity while it is. */
   readonly #heldUntilMs = new Map<string, number>();
+  /** The cluster time since which each service's dependency has been unmet, by service id. */
+  readonly #heldSinceMs = new Map<string, number>();
   #nowMs = 0;
   #tasks: TaskChange[] = [];
   #changes: ServiceChange[] = [];
@@ -179,7 +182,9 @@ export class RolloutRules {
       node: (id) => this.#nodes.get(id),
     };
     for (const [id, service] of this.#services) {
-      if (mustUpdateWait(rows, service)) this.#heldUntilMs.set(id, Infinity);
+      const isHeld = mustUpdateWait(rows, service);
+      put(this.#heldSinceMs, id, isHeld ? (this.#heldSinceMs.get(id) ?? this.#nowMs) : undefined);
+      if (isHeld) this.#heldUntilMs.set(id, Infinity);
       else if (this.#heldUntilMs.get(id) === Infinity) this.#heldUntilMs.set(id, this.#nowMs);
     }
   }
@@ -276,6 +281,7 @@ export class RolloutRules {
       this.#checkStop(service, rows, change);
       this.#checkStart(service, rows, change);
       this.#checkRestart(service, changes, change);
+      this.#checkHeld(service, changes, change);
     }
     if (rows.every(({ desiredState }) => desiredState === TaskState.remove)) {
       for (const made of this.#made.keys()) {
@@ -346,6 +352,26 @@ export class RolloutRules {
     }
     const node = this.#nodes.get(task.nodeId);
     return node !== undefined && node.status.state !== NodeState.nodeDown;
+  }
+
+  /** Checks that the replacement of a task that has run keeps its spec while the update is held. */
+  #checkHeld(
+    service: ServiceRow,
+    changes: readonly TaskChange[],
+    { before, after }: TaskChange,
+  ): void {
+    const isHeld = (this.#heldSinceMs.get(service.id) ?? Infinity) < this.#nowMs - slackMs;
+    if (before !== undefined || after === undefined || !isHeld || !this.#isTimeTrue) return;
+    if (stateOf(service.lifecycle) !== UpdateState.updating) return;
+    const { spec } = service.current;
+    const old = changes.find((change) => (change.before?.runningSinceMs ?? 0) > 0)?.before
+      ?.revision;
+    if (old === undefined || old.spec.task?.container?.image === spec.task?.container?.image)
+      return;
+    // A secret or network that only the old spec names may have been removed.
+    if (resourceIds(old.spec).some((id) => !resourceIds(spec).includes(id))) return;
+    if (after.revision.version !== old.version)
+      this.#complain('T7', `${after.id} got the spec of the held update of ${spec.name}`);
   }
 
   /** Checks that a task that ended is replaced only as its restart policy allows. */

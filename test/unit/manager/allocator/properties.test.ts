@@ -58,6 +58,7 @@ describe('addresses', () => {
           const tasks = rig.tasks('web');
           const failing = tasks[fail % Math.max(1, tasks.length)];
           if (failing !== undefined && !isTerminal(failing)) rig.report(failing, TaskState.failed);
+          rig.advance(60_000);
           rig.converge([new RestartDecider()]);
           rig.settle(new Allocator(), 'service/web', rows);
           const held = liveAddresses(rig);
