@@ -8,6 +8,11 @@ const quickly = '--restart-delay 100ms --update-monitor 100ms --stop-grace-perio
 
 /** Updates services in a full ingress network, and while a migration has failed. */
 export function updateSteps(cluster: Cluster): void {
+  fullNetworkStep(cluster);
+  heldUpdateStep(cluster);
+}
+
+function clientOf(cluster: Cluster) {
   const docker = (line: string) => cluster.bed.host(1).mustDocker(...line.split(' '));
   const create = (flags: string) =>
     docker(`service create -d --no-resolve-image ${flags} ${cluster.bed.image}`);
@@ -23,6 +28,12 @@ export function updateSteps(cluster: Cluster): void {
     for (const host of cluster.bed.hosts)
       await expect.poll(() => host.containers(), patiently).toEqual([]);
   }
+
+  return { docker, create, inspect, tasksOf, remove };
+}
+
+function fullNetworkStep(cluster: Cluster): void {
+  const { docker, create, inspect, tasksOf, remove } = clientOf(cluster);
 
   async function replaceIngress(...flags: string[]): Promise<void> {
     expect((await cluster.bed.host(1).api('DELETE', '/networks/ingress')).status).toBe(204);
@@ -64,6 +75,10 @@ export function updateSteps(cluster: Cluster): void {
     );
     expect(addresses).toEqual(['10.230.31.249/19', '10.230.31.249/19']);
   });
+}
+
+function heldUpdateStep(cluster: Cluster): void {
+  const { docker, create, inspect, tasksOf, remove } = clientOf(cluster);
 
   test('leaves failed and drained replicas the old version while a migration has failed', async () => {
     const running = async () =>

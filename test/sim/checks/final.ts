@@ -24,6 +24,7 @@ import { isPlain } from '../clients/plain-containers.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import { stoppedPlainNames } from '../clients/plain-containers.ts';
 import type { World } from '../world.ts';
+import { lacksAddresses } from './allocation-state.ts';
 import { unsettledFiles } from './final-files.ts';
 import { unsettledNetworks } from './final-networks.ts';
 import { unsettledVolumes } from './final-volumes.ts';
@@ -224,6 +225,7 @@ function isUpdateBlocked(view: StoreView, service: ServiceRow): boolean {
     lifecycle?.message.includes(` ${dependencyOf(current.spec)} `) === true
   )
     return true;
+  if (lifecycle?.message.includes('address') === true && lacksAddresses(view, service)) return true;
   const { update, rollback } = current.spec;
   const config = lifecycle?.updateState === UpdateState.updating ? update : rollback;
   // An update tolerates endless failures only with the `continue` action or a maximum failure ratio

@@ -3,6 +3,7 @@ import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
+import { lacksAddresses } from './allocation-state.ts';
 import { dependencyOf, hasUnfinishedUpdate } from './dependency-state.ts';
 import type { Complain } from './task-rules.ts';
 
@@ -82,7 +83,9 @@ export function needlessWait(view: StoreView, service: ServiceRow): string[] {
     service.lifecycle?.message ?? '',
     ...view.tasksOfService(service.id).map((task) => taskError(task, view)),
   ];
-  const wait = texts.find((text) => text.includes('waiting for'));
+  const isExplained = (text: string): boolean =>
+    text.includes('address') && lacksAddresses(view, service);
+  const wait = texts.find((text) => text.includes('waiting for') && !isExplained(text));
   if (wait === undefined) return [];
   const name = dependencyOf(spec);
   const dependency = view.services().find(({ current }) => current.spec.name === name);

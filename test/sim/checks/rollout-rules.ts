@@ -20,6 +20,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { deadImages } from '../machines/images.ts';
 import { hasVolumes } from '../volumes/services.ts';
+import { mayLackAddresses } from './allocation-state.ts';
 import { isDisplaced } from './displaced.ts';
 import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';
 import { resourceIds } from './resource-rules.ts';
@@ -87,7 +88,7 @@ export class RolloutRules {
   readonly #taken = new Map<string, Taken>();
   /** The number of tasks created so far, for each service, slot and spec version. */
   readonly #made = new Map<string, number>();
-  /** The cluster time until which each service's dependency was unmet, by service id. Infinity while it is. */
+  /** The cluster time until which each service's update may have been held, by service id. Infinity while it is. */
   readonly #heldUntilMs = new Map<string, number>();
   /** The cluster time since which each service's dependency has been unmet, by service id. */
   readonly #heldSinceMs = new Map<string, number>();
@@ -184,13 +185,14 @@ export class RolloutRules {
     for (const [id, service] of this.#services) {
       const isHeld = mustUpdateWait(rows, service);
       put(this.#heldSinceMs, id, isHeld ? (this.#heldSinceMs.get(id) ?? this.#nowMs) : undefined);
-      if (isHeld) this.#heldUntilMs.set(id, Infinity);
+      if (isHeld || mayLackAddresses(service, rows.tasksOfService(service.id)))
+        this.#heldUntilMs.set(id, Infinity);
       else if (this.#heldUntilMs.get(id) === Infinity) this.#heldUntilMs.set(id, this.#nowMs);
     }
   }
 
   /**
-   * True if the service's dependency may have been unmet when the updater decided, which is shortly
+   * True if the service's update may have been held when the updater decided, which is shortly
    * before the commit. If clocks jump, any time since the spec was written counts.
    */
   #mayBeHeld({ id, current }: ServiceRow): boolean {
