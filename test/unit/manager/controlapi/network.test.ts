@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
+import { addressCapacity } from '../../../../manager/allocator/address-source.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import {
   createNetworkChange,
@@ -138,6 +139,8 @@ describe('a new network', () => {
   test('gets a /19 if it is the ingress network, and the next network comes after that', async () => {
     await create('entry', { ingress: true });
     expect(view().networks()[0]?.allocation?.subnet).toBe('10.219.0.0/19');
+    // 1,000 routes with 4,000 tasks need 5,000 addresses.
+    expect(view().networks().map(addressCapacity)).toEqual([8189]);
     expect(await subnetOfNew('a')).toBe('10.219.32.0/24');
   });
 
