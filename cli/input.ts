@@ -33,11 +33,16 @@ export async function readFile(
     }
   } catch (error) {
     if (signal.aborted) throw signal.reason;
-    const code = String(at(error, 'code'));
-    throw new CliError(reasons[code] ?? code, undefined, error);
+    throw new CliError(readFailure(error), undefined, error);
   }
   if (bytes > bytesMax) throw new CliError(`it is larger than ${String(bytesMax)} bytes`);
   return Buffer.concat(chunks);
+}
+
+/** Why a file could not be read, without its path. */
+export function readFailure(error: unknown): string {
+  const code = String(at(error, 'code'));
+  return reasons[code] ?? code;
 }
 
 /** Implements `CommandContext.variable`. */

@@ -4,6 +4,7 @@ import { packageCommit, packageVersion } from '../common/platform/package-versio
 import { addAccessVerbs } from './access-verbs.ts';
 import { decodeArguments } from './arguments.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
+import { addComposeVerbs } from './compose-verbs.ts';
 import { describeCommand } from './describe-command.ts';
 import { decoded, exitCodes } from './commands/context.ts';
 import { defaultHost, type Target } from './contexts.ts';
@@ -60,7 +61,7 @@ Run "shoal daemon --help" for the options of the node itself.
 const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node',
   'Diagnosis:': 'status doctor ps top explain timeline',
-  'Services:': 'service job exec rebalance',
+  'Services:': 'service compose job exec rebalance',
   'Resources:': 'network volume route secret config',
   'Images:': 'push image registry',
   'Remote access:': 'token context',
@@ -100,6 +101,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addBackupVerbs(program, run);
   const lazy = new LazyCommands();
   addServiceVerbs(program, { run, lazy });
+  addComposeVerbs(program, { out: ports.out, err: ports.err, lazy });
   addJobVerbs(program, { run, lazy });
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);

@@ -1,0 +1,162 @@
+// Adds what a project's files leave implied, and drops what its profiles do not use.
+import { references } from './assemble.ts';
+import type { Discovery } from './discover.ts';
+import type { Variables } from './interpolate.ts';
+import type { Sources } from './sources.ts';
+import {
+  entriesOf,
+  isMapping,
+  itemsOf,
+  mapChildren,
+  type Plain,
+  textAt,
+  type Tree,
+  treeAt,
+  treeOf,
+  withEntry,
+} from './tree.ts';
+import { type ResourceSection, resourceSections, usesOf } from './uses.ts';
+
+/** Returns the enabled services in their final form, and every resource with its name. */
+export function completeProject(tree: Tree, found: Discovery, sources: Sources): Tree {
+  const enabled = [...entriesOf(treeAt(tree, 'services'))]
+    .filter(([, service]) => isMapping(service.value) && isEnabled(service, found.profiles))
+    .map(([name, service]) => [name, completeService(service, name, found, sources)] as const);
+  let result = withEntry(tree, 'services', { origin: tree.origin, value: new Map(enabled) });
+  result = withEntry(
+    withEntry(result, 'version', undefined),
+    'name',
+    treeOf(found.name, treeAt(tree, 'name')?.origin ?? tree.origin),
+  );
+  result = change(withDefault(result, 'networks', {}), 'networks', (all) =>
+    withDefault(all, 'default', {}),
+  );
+  for (const section of resourceSections.filter((name) => name !== 'models')) {
+    result = change(result, section, (all) =>
+      mapChildren(all, (one, key) =>
+        isMapping(one.value)
+          ? withDefault(
+              one,
+              'name',
+              textAt(one, 'external') === 'true' ? key : `${found.name}_${key}`,
+            )
+          : one,
+      ),
+    );
+  }
+  return result;
+}
+
+/** Drops the resources that no service uses. */
+export function withoutUnused(tree: Tree): Tree {
+  const uses = [...entriesOf(treeAt(tree, 'services')).values()].flatMap(usesOf);
+  const prune = (result: Tree, section: ResourceSection): Tree => {
+    const used = new Set(uses.filter((use) => use.section === section).map((use) => use.name));
+    return change(result, section, (all) => ({
+      ...all,
+      value: new Map([...entriesOf(all)].filter(([name]) => used.has(name))),
+    }));
+  };
+  return resourceSections.reduce(prune, tree);
+}
+
+function isEnabled(service: Tree, active: readonly string[]): boolean {
+  const profiles = itemsOf(treeAt(service, 'profiles')).map((profile) => textAt(profile));
+  return profiles.length === 0 || active.some((name) => name === '*' || profiles.includes(name));
+}
+
+function completeService(given: Tree, name: string, found: Discovery, sources: Sources): Tree {
+  let service = withLabelFiles(withEnvironment(given, found.variables, sources), sources);
+  const hasNetwork = entriesOf(treeAt(service, 'networks')).size > 0;
+  if (!hasNetwork && !has(service, 'network_mode') && !has(service, 'provider'))
+    service = withEntry(service, 'networks', treeOf({ default: null }, service.origin));
+  service = change(service, 'build', (build) => {
+    const args = change(build, 'args', (all) =>
+      mapChildren(all, (arg, key) =>
+        arg.value === null ? { ...arg, value: found.variables(key) } : arg,
+      ),
+    );
+    const located = withDefault(args, 'context', found.directory);
+    return has(build, 'dockerfile_inline')
+      ? located
+      : withDefault(located, 'dockerfile', 'Dockerfile');
+  });
+  service = change(service, 'secrets', (all) =>
+    mapChildren(all, (use) => withDefault(use, 'target', `/run/secrets/${textAt(use, 'source')}`)),
+  );
+  const image = textAt(service, 'image') ?? `${found.name}-${name}`;
+  service = change(service, 'pre_start', (all) =>
+    mapChildren(all, (hook) => withDefault(hook, 'image', image)),
+  );
+  for (const { section, name: other, origin, implies } of usesOf(service)) {
+    if (section !== 'services' || implies === undefined) continue;
+    const dependency = treeOf({ condition: 'service_started', ...implies }, origin);
+    service = change(withDefault(service, 'depends_on', {}), 'depends_on', (all) =>
+      has(all, other) ? all : withEntry(all, other, dependency),
+    );
+  }
+  return service;
+}
+
+/** Looks up the variables that have no value, and adds those of `env_file`. */
+function withEnvironment(service: Tree, variables: Variables, sources: Sources): Tree {
+  const resolved = change(service, 'environment', (all) =>
+    mapChildren(all, (one, name) =>
+      one.value === null ? { ...one, value: variables(name) ?? null } : one,
+    ),
+  );
+  const files = itemsOf(treeAt(service, 'env_file')).flatMap((entry) =>
+    references(treeAt(entry, 'path'))
+      .filter(({ path }) => textAt(entry, 'required') !== 'false' || sources.host.isFile(path))
+      .map((file) => ({ ...file, isRaw: textAt(entry, 'format') === 'raw' })),
+  );
+  const values = sources.variables(
+    files,
+    (name) => variables(name) ?? textAt(resolved, 'environment', name),
+  );
+  return withEntry(
+    underlay(resolved, 'environment', values, treeAt(service, 'env_file')),
+    'env_file',
+    undefined,
+  );
+}
+
+function withLabelFiles(service: Tree, sources: Sources): Tree {
+  const files = treeAt(service, 'label_file');
+  return underlay(
+    service,
+    'labels',
+    sources.variables(references(files), () => undefined),
+    files,
+  );
+}
+
+/** Adds those of `values` that the mapping at `key` lacks. They have the origin of `from`. */
+function underlay(
+  service: Tree,
+  key: string,
+  values: ReadonlyMap<string, string>,
+  from: Tree | undefined,
+): Tree {
+  if (from === undefined) return service;
+  const own = treeAt(service, key);
+  const entries = new Map<string, Tree>();
+  for (const [name, value] of values) entries.set(name, { value, origin: from.origin });
+  for (const [name, child] of entriesOf(own))
+    if (child.value !== undefined) entries.set(name, child);
+  return withEntry(service, key, { value: entries, origin: (own ?? from).origin });
+}
+
+function has(tree: Tree, key: string): boolean {
+  return treeAt(tree, key)?.value !== undefined;
+}
+
+function withDefault(tree: Tree, key: string, value: Plain): Tree {
+  return has(tree, key) ? tree : withEntry(tree, key, treeOf(value, tree.origin));
+}
+
+/** Replaces the value of `key`, if there is one. */
+function change(tree: Tree, key: string, replace: (child: Tree) => Tree): Tree {
+  const child = treeAt(tree, key);
+  return child?.value === undefined ? tree : withEntry(tree, key, replace(child));
+}

@@ -1,0 +1,135 @@
+// Finds a project's files, directory, variables, profiles and name from the flags and the environment.
+import { interpolate, type Variables } from './interpolate.ts';
+import { parentOf, resolvePath } from './posix-path.ts';
+import type { Sources } from './sources.ts';
+import { Problems, treeAt } from './tree.ts';
+
+/** Compose's global flags, as commander names them. */
+export interface ComposeOptions {
+  readonly file?: readonly string[] | undefined;
+  readonly projectName?: string | undefined;
+  readonly envFile?: readonly string[] | undefined;
+  readonly profile?: readonly string[] | undefined;
+  readonly projectDirectory?: string | undefined;
+}
+
+export interface Discovery {
+  readonly name: string;
+  readonly files: readonly string[];
+  readonly directory: string;
+  readonly variables: Variables;
+  readonly profiles: readonly string[];
+}
+
+const mainNames = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+const overrideNames = [
+  'compose.override.yml',
+  'compose.override.yaml',
+  'docker-compose.override.yml',
+  'docker-compose.override.yaml',
+];
+
+/** Returns undefined if there is no Compose file. */
+export function discover(options: ComposeOptions, sources: Sources): Discovery | undefined {
+  const { host } = sources;
+  const absolute = (path: string): string =>
+    path === '-' ? path : resolvePath(host.directory, path);
+  const directoryOf = (files: readonly string[]): string => {
+    const first = files.find((file) => file !== '-');
+    return absolute(options.projectDirectory || (first === undefined ? '.' : parentOf(first)));
+  };
+  const named = (options.envFile ?? split(host.variable('COMPOSE_ENV_FILES'), ',')).map(absolute);
+  const withDotenv = (outer: Variables, directory: string): Variables => {
+    const isDisabled = /^(?:1|t|true)$/i.test(host.variable('COMPOSE_DISABLE_ENV_FILE') ?? '');
+    const usual = [resolvePath(directory, '.env')].filter(
+      (path) => !isDisabled && host.isFile(path),
+    );
+    const values = sources.variables(
+      (named.length > 0 ? named : usual).map((path) => ({ path })),
+      outer,
+    );
+    return (name) => outer(name) ?? values.get(name);
+  };
+
+  // The first `.env` may name the Compose files, whose directory may have another.
+  let files = (options.file ?? []).map(absolute);
+  const start = directoryOf(files);
+  const shell: Variables = (name) =>
+    host.variable(name) ?? (name === 'PWD' ? host.directory : undefined);
+  const early = withDotenv(shell, start);
+  if (files.length === 0)
+    files = split(early('COMPOSE_FILE'), early('COMPOSE_PATH_SEPARATOR') || ':').map(absolute);
+  if (files.length === 0) files = searchUpwards(start, sources);
+  if (files.length === 0) {
+    sources.problems.error(
+      undefined,
+      `there is no compose.yaml in ${start} or above it; name a file with -f`,
+    );
+    return undefined;
+  }
+  const directory = directoryOf(files);
+  const variables = directory === start ? early : withDotenv(early, directory);
+  const name = projectName(options.projectName, { files, directory, variables }, sources);
+  return {
+    name,
+    files,
+    directory,
+    variables: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : variables(key)),
+    profiles: options.profile ?? split(variables('COMPOSE_PROFILES'), ','),
+  };
+}
+
+function split(list: string | undefined, separator: string): string[] {
+  return (list ?? '')
+    .split(separator)
+    .map((item) => item.trim())
+    .filter(Boolean);
+}
+
+function searchUpwards(directory: string, sources: Sources): string[] {
+  const firstOf = (names: readonly string[]): string[] => {
+    const found = names.filter((name) => sources.host.isFile(resolvePath(directory, name)));
+    if (found.length > 1)
+      sources.problems.warn(undefined, `found ${found.join(' and ')}; using the first`);
+    return found.slice(0, 1).map((name) => resolvePath(directory, name));
+  };
+  const main = firstOf(mainNames);
+  if (main.length > 0) return [...main, ...firstOf(overrideNames)];
+  return directory === '/' ? [] : searchUpwards(parentOf(directory), sources);
+}
+
+function projectName(
+  flag: string | undefined,
+  { files, directory, variables }: Omit<Discovery, 'name' | 'profiles'>,
+  sources: Sources,
+): string {
+  const rule = 'lowercase letters, digits, - and _, and start with a letter or digit';
+  const chosen = flag || variables('COMPOSE_PROJECT_NAME');
+  if (chosen) {
+    const from = flag ? 'the project name' : 'COMPOSE_PROJECT_NAME';
+    if (chosen !== asName(chosen))
+      sources.problems.error(undefined, `${from} must have only ${rule}`);
+    return chosen;
+  }
+  const declared = files
+    .flatMap((path) => sources.documents({ path }) ?? [])
+    .map((document) => treeAt(document, 'name'))
+    .findLast((tree) => tree?.value);
+  // Its problems are reported when the whole file is read.
+  const written = interpolate(
+    declared?.origin.written ?? '',
+    { file: '' },
+    { variables, problems: new Problems() },
+  );
+  const name = asName(written ?? '') || asName(directory.slice(directory.lastIndexOf('/')));
+  if (name === '')
+    sources.problems.error(undefined, `give the project a name with -p; it may have ${rule}`);
+  return name;
+}
+
+function asName(text: string): string {
+  return text
+    .toLowerCase()
+    .replaceAll(/[^\w-]/g, '')
+    .replace(/^[_-]+/, '');
+}

@@ -1,0 +1,109 @@
+// The format of `.env`, `env_file` and `label_file`. No error quotes a line, which may hold a secret.
+import { interpolate, type Variables } from './interpolate.ts';
+import type { Problems } from './tree.ts';
+
+export interface DotenvFile {
+  readonly file: string;
+  readonly text: string;
+  /** Values are taken as they are: quotes, `#` and `$` mean nothing. */
+  readonly isRaw?: boolean;
+}
+
+const escapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  '"': '"',
+  '\\': '\\',
+  $: '$$',
+};
+
+/**
+ * Adds the variables of a file to `values`. A value may refer to `outer` and, where that lacks the
+ * name, to `values`. A name without a value takes that of `outer`.
+ */
+export function readDotenv(
+  { file, text, isRaw = false }: DotenvFile,
+  values: Map<string, string>,
+  { outer, problems }: { readonly outer: Variables; readonly problems: Problems },
+): void {
+  const variables: Variables = (name) => outer(name) ?? values.get(name);
+  const scanner = new Scanner(text);
+  for (scanner.skipComments(); !scanner.isAtEnd; scanner.skipComments()) {
+    const { line } = scanner;
+    const [, name, separator] =
+      scanner.take(
+        isRaw
+          ? /([^\s=]+)(=|$)/my
+          : /(?:export[^\S\n]+)?([\p{L}\p{N}_.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|$)/muy,
+      ) ?? [];
+    if (name === undefined) {
+      problems.error(
+        { file, line },
+        'the line must be NAME=VALUE, with no space or sign in the name',
+      );
+      scanner.take(/[^\n]*/y);
+      continue;
+    }
+    const origin = { file, line, key: name };
+    let value: string | undefined;
+    if (!separator) value = outer(name);
+    else if (isRaw) value = scanner.take(/[^\n]*/y)?.[0];
+    else {
+      const template = takeTemplate(scanner);
+      if (template === undefined) problems.error(origin, 'the value has no closing quote');
+      else value = interpolate(template, origin, { variables, problems });
+    }
+    if (value !== undefined) values.set(name, value);
+  }
+}
+
+/** Takes a value and returns it as text to interpolate. Undefined if a quote does not end. */
+function takeTemplate(scanner: Scanner): string | undefined {
+  const single = scanner.take(/'([^'\\]*(?:\\[^][^'\\]*)*)'/y)?.[1];
+  if (single !== undefined)
+    return single.replaceAll(/\\[^]/g, unescapeQuote).replaceAll('$', '$$$$');
+  const double = scanner.take(/"([^"\\]*(?:\\[^][^"\\]*)*)"/y)?.[1];
+  if (double !== undefined) return double.replaceAll(/\\(0[0-3][0-7]{2}|[^])/g, unescape);
+  const rest = scanner.take(/[^\n]*/y)?.[0] ?? '';
+  return /^["']/.test(rest) ? undefined : rest.split(' #', 1)[0]?.trimEnd();
+}
+
+function unescapeQuote(escape: string): string {
+  return escape === "\\'" ? "'" : escape;
+}
+
+function unescape(escape: string, code: string): string {
+  return code.length > 1 ? String.fromCharCode(parseInt(code, 8)) : (escapes[code] ?? escape);
+}
+
+class Scanner {
+  line = 1;
+  readonly #text: string;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at >= this.#text.length;
+  }
+
+  /** Consumes what the sticky `pattern` matches at the current position. */
+  take(pattern: RegExp): RegExpExecArray | null {
+    pattern.lastIndex = this.#at;
+    const match = pattern.exec(this.#text);
+    this.#at += match?.[0].length ?? 0;
+    this.line += (match?.[0].split('\n').length ?? 1) - 1;
+    return match;
+  }
+
+  skipComments(): void {
+    while (this.take(/\s+|#[^\n]*/y) !== null);
+  }
+}

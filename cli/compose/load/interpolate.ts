@@ -1,0 +1,83 @@
+import { mapChildren, type Origin, type Problems, refuse, type Tree } from './tree.ts';
+
+/** Looks a variable up. Undefined means that it is not set. */
+export type Variables = (name: string) => string | undefined;
+
+/** Variables that refer to each other can double a value's length with each line. */
+const lengthMax = 1024 * 1024;
+const nestingMax = 32;
+
+interface Context {
+  readonly variables: Variables;
+  readonly problems: Problems;
+}
+
+/** Substitutes the variables in every text of `tree`. Keys stay as they are. */
+export function interpolateTree(tree: Tree, context: Context): Tree {
+  if (typeof tree.value !== 'string')
+    return mapChildren(tree, (child) => interpolateTree(child, context));
+  return { ...tree, value: interpolate(tree.value, tree.origin, context) };
+}
+
+/** Substitutes `$NAME` and `${NAME}` with its operators. Undefined after an error. */
+export function interpolate(
+  text: string,
+  origin: Origin,
+  { variables, problems }: Context,
+): string | undefined {
+  if (!text.includes('$')) return text;
+  const valueOf = (name: string): string => {
+    const value = variables(name);
+    if (value === undefined)
+      problems.warn(origin, `the variable ${name} is not set, so it is empty`);
+    return value ?? '';
+  };
+  const evaluate = (expression: string, depth: number): string => {
+    const [, name, colon, operator, operand = ''] =
+      /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/.exec(expression) ?? [];
+    if (name === undefined) refuseSyntax();
+    if (operator === undefined) return valueOf(name);
+    const value = variables(name);
+    const isSet = value !== undefined && (colon === '' || value !== '');
+    if (operator === '+') return isSet ? substitute(operand, depth + 1) : '';
+    if (isSet) return value;
+    if (operator === '-') return substitute(operand, depth + 1);
+    return refuse(`the variable ${name} needs a value${operand === '' ? '' : `: ${operand}`}`);
+  };
+  const substitute = (template: string, depth: number): string => {
+    if (depth > nestingMax) refuse(`variables are nested more than ${nestingMax} levels deep`);
+    const pattern = /\$(?:[${]|[A-Za-z_]\w*)/g;
+    let result = '';
+    let done = 0;
+    for (let match = pattern.exec(template); match !== null; match = pattern.exec(template)) {
+      result += template.slice(done, match.index);
+      done = pattern.lastIndex;
+      if (match[0] === '${') {
+        const end = closingBrace(template, done);
+        result += evaluate(template.slice(done, end), depth);
+        done = end + 1;
+        pattern.lastIndex = done;
+      } else result += match[0] === '$$' ? '$' : valueOf(match[0].slice(1));
+      if (result.length > lengthMax) refuse('with its variables, the value is longer than 1 MiB');
+    }
+    return result + template.slice(done);
+  };
+  return problems.attempt(origin, () => substitute(text, 0));
+}
+
+/** Braces inside an operand pair up. If they do not, the last one of the line closes the expression. */
+function closingBrace(text: string, start: number): number {
+  let depth = 1;
+  let last: number | undefined;
+  for (let at = start; at < text.length && text[at] !== '\n' && depth > 0; at += 1) {
+    if (text[at] === '{') depth += 1;
+    if (text[at] !== '}') continue;
+    depth -= 1;
+    last = at;
+  }
+  return last ?? refuseSyntax();
+}
+
+function refuseSyntax(): never {
+  return refuse('invalid ${…}: write ${NAME} or ${NAME:-default}, or $$ for a dollar sign');
+}

@@ -1,0 +1,86 @@
+import type { ComposeModel, KeyPath } from '../model.ts';
+import { Assembly } from './assemble.ts';
+import { completeProject, withoutUnused } from './complete.ts';
+import { checkConsistency } from './consistency.ts';
+import { type ComposeOptions, discover } from './discover.ts';
+import { presentTree } from './present.ts';
+import { project } from './project-keys.ts';
+import { type ComposeHost, Sources } from './sources.ts';
+import { entriesOf, type Origin, type Problem, type Tree, treeAt } from './tree.ts';
+
+export interface ComposeProject {
+  readonly model: ComposeModel;
+  /** The project directory, as an absolute path. */
+  readonly directory: string;
+  /** `FILE:LINE` of a value of the model, or else of the nearest value that contains it. */
+  readonly locate: (path: KeyPath) => string;
+  /** A variable of the shell or the env files, as `environment` of a secret or config names it. */
+  readonly variable: (name: string) => string | undefined;
+  /** True if a bind mount's source, which is absolute in the model, was written as a relative path. */
+  readonly isRelativeSource: (path: string) => boolean;
+}
+
+/** Errors and warnings are lines of the form `FILE:LINE: KEY: MESSAGE`, and have no variable's value. */
+export interface LoadResult {
+  /** Undefined if there are errors. */
+  readonly project: ComposeProject | undefined;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Loads a Compose project as Docker Compose does. */
+export function loadCompose(options: ComposeOptions, host: ComposeHost): LoadResult {
+  const sources = new Sources(host);
+  const loaded = loadProject(options, sources);
+  const { errors, warnings } = sources.problems;
+  return {
+    project: errors.length === 0 ? loaded : undefined,
+    errors: describe(errors, host),
+    warnings: describe(warnings, host),
+  };
+}
+
+function loadProject(options: ComposeOptions, sources: Sources): ComposeProject | undefined {
+  const { problems, host } = sources;
+  const found = discover(options, sources);
+  if (found === undefined) return undefined;
+  const assembly = new Assembly(sources);
+  const merged = assembly.read(
+    found.files.map((path) => ({ path })),
+    { ...found, includers: [] },
+  );
+  if (!assembly.isWhole) return undefined;
+  if (merged === undefined) {
+    problems.error({ file: found.files[0] ?? '' }, 'the file is empty');
+    return undefined;
+  }
+  const complete = completeProject(merged, found, sources);
+  checkConsistency(complete, entriesOf(treeAt(merged, 'services')), problems);
+  const tree = withoutUnused(complete);
+  return {
+    model: presentTree(tree, project, problems) as unknown as ComposeModel,
+    directory: found.directory,
+    locate: (path) => placeOf(nearestOrigin(tree, path), host),
+    variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
+    isRelativeSource: (path) => assembly.relativeSources.has(path),
+  };
+}
+
+function nearestOrigin(tree: Tree, path: KeyPath): Origin {
+  return treeAt(tree, ...path)?.origin ?? nearestOrigin(tree, path.slice(0, -1));
+}
+
+/** Files below the working directory have relative paths. */
+function placeOf({ file = '', line }: Partial<Origin>, { directory }: ComposeHost): string {
+  const name = file.startsWith(`${directory}/`) ? file.slice(directory.length + 1) : file;
+  return `${file === '-' ? 'standard input' : name}${line === undefined ? '' : `:${line}`}`;
+}
+
+/** Lists the problems by file, in the order of their lines. */
+function describe(problems: readonly Problem[], host: ComposeHost): string[] {
+  return [...Map.groupBy(problems, ({ file }) => file).values()]
+    .flatMap((group) => group.sort((left, right) => (left.line ?? 0) - (right.line ?? 0)))
+    .map((problem) =>
+      [placeOf(problem, host), problem.key, problem.message].filter(Boolean).join(': '),
+    );
+}

@@ -1,0 +1,134 @@
+// The values of a Compose project, each with the place where it was written.
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { KeyPath } from '../model.ts';
+
+export interface Origin {
+  /** An absolute path. */
+  readonly file: string;
+  readonly line?: number;
+  /** The keys that lead to the value in its file, such as `services.web.ports[0]`. */
+  readonly key?: string;
+  /** A scalar before interpolation. Messages quote only this, so they reveal no variable's value. */
+  readonly written?: string;
+}
+
+/** YAML's integers are `bigint`, which keeps their digits and tells them from floats. */
+export type Scalar = string | number | bigint | boolean;
+export type Mapping = ReadonlyMap<string, Tree>;
+
+export interface Tree {
+  /** Undefined if the value is reset, or its error has been reported. */
+  readonly value: Scalar | null | readonly Tree[] | Mapping | undefined;
+  readonly origin: Origin;
+  /** Set by `!reset` and `!override`: the value replaces an earlier one instead of merging with it. */
+  readonly replaces?: boolean;
+}
+
+/** Data without origins. */
+export type Plain = Scalar | null | undefined | readonly Plain[] | PlainObject;
+export interface PlainObject {
+  readonly [key: string]: Plain;
+}
+
+export function isList(value: Tree['value']): value is readonly Tree[] {
+  return Array.isArray(value);
+}
+
+export function isMapping(value: Tree['value']): value is Mapping {
+  return value instanceof Map;
+}
+
+export function isScalar(value: Tree['value']): value is Scalar {
+  return value !== undefined && typeof value !== 'object';
+}
+
+export function itemsOf(tree: Tree | undefined): readonly Tree[] {
+  return isList(tree?.value) ? tree.value : [];
+}
+
+export function entriesOf(tree: Tree | undefined): Mapping {
+  return isMapping(tree?.value) ? tree.value : new Map();
+}
+
+export function treeAt(tree: Tree | undefined, ...path: KeyPath): Tree | undefined {
+  let found = tree;
+  for (const key of path)
+    found = typeof key === 'number' ? itemsOf(found)[key] : entriesOf(found).get(key);
+  return found;
+}
+
+export function textAt(tree: Tree | undefined, ...path: KeyPath): string | undefined {
+  const value = treeAt(tree, ...path)?.value;
+  return isScalar(value) ? String(value) : undefined;
+}
+
+/** Returns a copy of a mapping in which `key` has `value`, or is absent. */
+export function withEntry(tree: Tree, key: string, value: Tree | undefined): Tree {
+  const entries = new Map(entriesOf(tree));
+  if (value === undefined) entries.delete(key);
+  else entries.set(key, value);
+  return { ...tree, value: entries };
+}
+
+/** Returns a copy of a list or mapping with each child replaced. */
+export function mapChildren(tree: Tree, change: (child: Tree, key: string) => Tree): Tree {
+  const { value } = tree;
+  if (isList(value)) return { ...tree, value: value.map((item) => change(item, '')) };
+  if (!isMapping(value)) return tree;
+  const entries = new Map<string, Tree>();
+  for (const [key, child] of value) entries.set(key, change(child, key));
+  return { ...tree, value: entries };
+}
+
+/** Gives all of `plain` one origin. Undefined fields are left out. */
+export function treeOf(plain: Plain, origin: Origin): Tree {
+  if (typeof plain !== 'object' || plain === null) return { value: plain, origin };
+  if (Array.isArray(plain))
+    return { value: plain.map((item: Plain) => treeOf(item, origin)), origin };
+  const given = Object.entries(plain).filter(([, value]) => value !== undefined);
+  return { value: new Map(given.map(([key, value]) => [key, treeOf(value, origin)])), origin };
+}
+
+/** An error or a warning about a place in a project's files. */
+export interface Problem extends Partial<Omit<Origin, 'written'>> {
+  readonly message: string;
+}
+
+/** Throws the error that `Problems.attempt` records. */
+export function refuse(message: string): never {
+  throw new ShoalError('invalidArgument', message);
+}
+
+/** Collects the errors and warnings of one run. */
+export class Problems {
+  readonly errors: Problem[] = [];
+  readonly warnings: Problem[] = [];
+  readonly #seen = new Set<string>();
+
+  error(origin: Origin | undefined, message: string): void {
+    this.#add(this.errors, origin, message);
+  }
+
+  warn(origin: Origin | undefined, message: string): void {
+    this.#add(this.warnings, origin, message);
+  }
+
+  /** Runs `step`. If it refuses, records the error and returns undefined. */
+  attempt<Result>(origin: Origin | undefined, step: () => Result): Result | undefined {
+    try {
+      return step();
+    } catch (error) {
+      if (!isShoalError(error, 'invalidArgument')) throw error;
+      this.error(origin, error.message);
+      return undefined;
+    }
+  }
+
+  /** An anchor's problem is reported once, however often the anchor is used. */
+  #add(list: Problem[], origin: Origin | undefined, message: string): void {
+    const { written: _, ...place } = origin ?? {};
+    const id = [origin?.file, origin?.line, origin?.key?.split('.').at(-1), message].join('\n');
+    if (!this.#seen.has(id)) list.push({ ...place, message });
+    this.#seen.add(id);
+  }
+}
