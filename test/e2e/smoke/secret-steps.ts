@@ -58,6 +58,7 @@ export function secretSteps(cluster: Cluster): void {
       await worker.startDaemon();
     }
     expect(await runIn(worker, 'cat /run/secrets/db/key')).toBe(password);
+    outputOf(await worker.dockerOfEngine('cp', `${old}:/etc/hostname`, '-'));
   });
 
   test('leave empty files when their task has ended, so that docker cp works', async () => {

@@ -92,7 +92,8 @@ export class EngineVolumeHost implements VolumeHost {
   }
 
   async mapsHostPath(name: string, signal: AbortSignal): Promise<boolean> {
-    if (!volumeName.test(name)) return isHostPath(name);
+    if (name === '') return false;
+    if (isHostPath(name)) return true;
     const volume = await this.#parts.volumes.find(name, signal);
     return volume !== undefined && mapsHostPath(volume);
   }
