@@ -23,6 +23,12 @@ export function anonymousVolumeName(stack: string, service: string, target: stri
   return `${stack}_${service}_${last}-${checksum(target)}`;
 }
 
+/** The name of the volume that stands for a path of the project, such as `./data`. */
+export function pathVolumeName(stack: string, path: string): string {
+  const stem = path.replace(/^[./]+/, '').replace(/[^\w.-]/g, '-');
+  return `${stack}_${stem.slice(-60) || 'project'}-${checksum(path)}`;
+}
+
 /** Escapes a value for a field in which the cluster expands Go templates. */
 export function literal(text: string): string {
   return text.replaceAll('{{', '{{"{{"}}');

@@ -19,6 +19,8 @@ export interface ProjectMount {
   readonly labels?: Labels;
   /** True if the mount ties the service to a node. */
   readonly hasHome: boolean;
+  /** False if tasks may overlap although they write to it. The default is `hasHome`. */
+  readonly hasData?: boolean;
 }
 
 /** One service while it is translated. */

@@ -1,0 +1,84 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { ProjectDisk } from './disk.ts';
+
+/**
+ * - `config`: shipped with every release.
+ * - `data`: a volume, into which the local content is uploaded once.
+ * - `empty`: data whose local content is not uploaded.
+ */
+export type PathClass = 'config' | 'data' | 'empty';
+
+export interface Classified {
+  readonly pathClass: PathClass;
+  /** Why the path has that class, to complete "because". */
+  readonly reason: string;
+  /** True if the user must confirm the class. */
+  readonly isGuess?: boolean;
+}
+
+export interface PathFacts {
+  /** The path with its links resolved; undefined if nothing is there. */
+  readonly real: string | undefined;
+  readonly shown: string;
+  readonly isWritten: boolean;
+  readonly declared: PathClass | undefined;
+  readonly remembered: string | undefined;
+}
+
+/** Files that only keep a directory in git. */
+const placeholder = /(?:^|\/)\.(?:gitkeep|gitignore|keep|placeholder|empty)$/;
+/** Names with an extension, apart from those that are common for directories. */
+const fileLike =
+  /[^/.]\.(?:conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|properties|txt|pem|crt|key|sh|sql|py|js|php|lua|html?|db|sqlite3?|log|template)$|\/(?:\.env|[A-Z][a-z]+file)$/;
+const dataFile =
+  /^(?:PG_VERSION|pgdata|ibdata1|aria_log_control|WiredTiger|CURRENT|appendonlydir|uploads|lost\+found)$|\.(?:rdb|aof|db|sqlite3?|wal|ibd|mdb)$/i;
+
+/**
+ * Decides whether a path of the project is configuration or data.
+ *
+ * @throws ShoalError
+ */
+export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
+  const { real, shown, declared, remembered } = facts;
+  const kind = real === undefined ? undefined : disk.status(real)?.kind;
+  if (kind === 'special') throw refusal('it is a socket, a pipe or a device');
+  if (remembered === 'data' && declared !== 'config')
+    return { pathClass: 'empty', reason: 'an earlier release made it data' };
+  if (declared === 'config' || (declared === undefined && remembered === 'config')) {
+    if (real === undefined) throw refusal('it is configuration, and it does not exist');
+    const reason = declared ? 'x-shoal.mounts says so' : 'an earlier release made it configuration';
+    return { pathClass: 'config', reason };
+  }
+  if (kind === 'file') {
+    if (declared !== undefined) throw refusal('only a directory can be data');
+    return { pathClass: 'config', reason: 'it is a single file' };
+  }
+  if (declared === 'empty') return { pathClass: 'empty', reason: 'x-shoal.mounts says so' };
+  if (real === undefined) {
+    if (declared === undefined && fileLike.test(shown))
+      throw refusal('it does not exist, and it is named like a file: create it');
+    return { pathClass: 'empty', reason: 'it does not exist here' };
+  }
+  const names = disk.list(real).filter((name) => !placeholder.test(name));
+  if (names.length === 0) return { pathClass: 'empty', reason: 'it is empty here' };
+  if (declared !== undefined) return { pathClass: declared, reason: 'x-shoal.mounts says so' };
+  if (!facts.isWritten) return { pathClass: 'config', reason: 'it is mounted read-only' };
+  return classifyContent(disk, real, names);
+}
+
+function classifyContent(disk: ProjectDisk, real: string, names: readonly string[]): Classified {
+  const { tracked, ignored } = disk.git(real);
+  if (tracked.some((name) => !placeholder.test(name)))
+    return { pathClass: 'config', reason: 'git tracks it' };
+  const ignoredNames = new Set(ignored.map((name) => name.replace(/\/.*/s, '')));
+  if (ignoredNames.has('.') || names.every((name) => ignoredNames.has(name)))
+    return { pathClass: 'data', reason: 'git ignores it' };
+  const sign = names.find((name) => dataFile.test(name));
+  return sign === undefined
+    ? { pathClass: 'config', reason: 'it has no files of a database', isGuess: true }
+    : { pathClass: 'data', reason: `it contains ${JSON.stringify(sign)}`, isGuess: true };
+}
+
+function refusal(message: string): ShoalError {
+  return new ShoalError('invalidArgument', message);
+}

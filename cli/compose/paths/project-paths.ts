@@ -1,0 +1,201 @@
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type { ComposeModel, ComposeMount } from '../model.ts';
+import { Place, type Finding } from '../translate/findings.ts';
+import { literal, pathVolumeName } from '../translate/names.ts';
+import type { ProjectFacts, ProjectMount } from '../translate/scope.ts';
+import { classifyPath, type Classified, type PathClass } from './classify.ts';
+import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
+import { packTree, type PackedTree, type PackOptions } from './pack.ts';
+import { projectUses, type ProjectSource, type Use } from './uses.ts';
+
+/** The container label that lists a task's file trees as `ro:HASH:TARGET` or `rw:HASH:TARGET`. */
+const filesLabel = 'shoal.files';
+
+/** A file or directory of the project that services mount. */
+export interface ProjectPath extends Classified {
+  /** Such as `./data`. */
+  readonly path: string;
+  readonly services: readonly string[];
+  /** The volume that holds the data, or the writable copy of the configuration. */
+  readonly volume: string | undefined;
+  /** The configuration to ship, or the data to upload once the user has agreed. */
+  readonly tree: PackedTree | undefined;
+}
+
+export interface ProjectPaths {
+  readonly paths: readonly ProjectPath[];
+  /** The classes for the stack to remember, those of earlier releases included. */
+  readonly classes: Readonly<Record<string, string>>;
+  readonly findings: readonly Finding[];
+  readonly projectMount: ProjectFacts['projectMount'];
+}
+
+/** Classifies and packs the paths of the project that its services mount. `remembered` comes from the stack. */
+export function readProjectPaths(
+  project: ProjectSource,
+  disk: ProjectDisk,
+  remembered: Readonly<Record<string, string>>,
+): ProjectPaths {
+  const findings: Finding[] = [];
+  const uses = projectUses(project, new Place(findings));
+  const classified = new Map<string, Classified>();
+  const usesOf = (source: string): Use[] => uses.filter((use) => use.source === source);
+  const isWritten = (source: string): boolean =>
+    usesOf(source).some(({ mount }) => mount.read_only !== true);
+  const shown = (source: string): string => relativePath(source, project.directory);
+  const attempt = (source: string, step: () => void): void => {
+    try {
+      step();
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      usesOf(source)[0]?.place.refused(`${shown(source)}: ${error.message}`);
+    }
+  };
+
+  for (const source of [...new Set(uses.map((use) => use.source))].sort()) {
+    attempt(source, () => {
+      const real = realSource(project, disk, source);
+      const declared = usesOf(source).find((use) => use.declared)?.declared;
+      const before = remembered[shown(source)];
+      const isFile = real !== undefined && disk.status(real)?.kind === 'file';
+      if (
+        dataAround(classified, source) !== undefined &&
+        !isFile &&
+        (declared ?? before) === undefined
+      )
+        return;
+      const facts = { real, shown: shown(source), declared, remembered: before };
+      classified.set(source, classifyPath(disk, { ...facts, isWritten: isWritten(source) }));
+    });
+  }
+
+  const paths = new Map<string, ProjectPath>();
+  for (const [source, one] of classified) {
+    attempt(source, () => {
+      const isLeftOut = (path: string): boolean =>
+        (one.pathClass === 'config' && path === '.git') ||
+        (classified.get(`${source}/${path}`)?.pathClass ?? 'config') !== 'config';
+      const hasVolume = one.pathClass !== 'config' || isWritten(source);
+      const tree = packPath(disk, source, one.pathClass, { keepsOwners: hasVolume, isLeftOut });
+      if (tree?.skipped.length)
+        usesOf(source)[0]?.place.changed(
+          `${shown(source)}: sockets, pipes and devices are left out`,
+        );
+      paths.set(source, {
+        ...one,
+        path: shown(source),
+        services: [...new Set(usesOf(source).map(({ service }) => service))],
+        volume: hasVolume ? pathVolumeName(project.model.name, shown(source)) : undefined,
+        tree,
+      });
+    });
+  }
+
+  const classes = { ...remembered, ...classesOf([...paths.values()]) };
+  return {
+    paths: [...paths.values()],
+    classes,
+    findings,
+    projectMount: mountsOf(project.model, uses, paths),
+  };
+}
+
+/** Read-only configuration is not remembered: nothing of it is kept on a node. */
+function classesOf(paths: readonly ProjectPath[]): Record<string, string> {
+  return Object.fromEntries(
+    paths.flatMap(({ path, pathClass, volume }) =>
+      volume === undefined ? [] : [[path, pathClass === 'config' ? 'config' : 'data']],
+    ),
+  );
+}
+
+/** A link in a repository must not make a deploy upload the user's other files. */
+function realSource(
+  { directory }: ProjectSource,
+  disk: ProjectDisk,
+  source: string,
+): string | undefined {
+  const real = disk.realPath(source);
+  const isInside =
+    real === undefined ||
+    !isWithin(source, directory) ||
+    isWithin(real, disk.realPath(directory) ?? directory);
+  if (isInside) return real;
+  throw new ShoalError(
+    'invalidArgument',
+    'it is a link that leads out of the project: mount its target instead',
+  );
+}
+
+function packPath(
+  disk: ProjectDisk,
+  source: string,
+  pathClass: PathClass,
+  options: PackOptions,
+): PackedTree | undefined {
+  if (pathClass === 'empty') return undefined;
+  const real = disk.realPath(source) ?? source;
+  const isLive = ['', '/pgdata', '/data'].some(
+    (below) =>
+      disk.status(real)?.kind === 'directory' &&
+      disk.status(`${real}${below}/postmaster.pid`) !== undefined,
+  );
+  if (pathClass === 'data' && isLive)
+    throw new ShoalError(
+      'invalidArgument',
+      'PostgreSQL runs in it or was not shut down: start it, then stop it with docker compose stop',
+    );
+  return packTree(disk, real, options);
+}
+
+function mountsOf(
+  model: ComposeModel,
+  uses: readonly Use[],
+  paths: ReadonlyMap<string, ProjectPath>,
+): ProjectFacts['projectMount'] {
+  return (service, mount) => {
+    const source = uses.find((use) => use.mount === mount)?.source;
+    if (source === undefined) return undefined;
+    const root = paths.has(source) ? source : (dataAround(paths, source) ?? source);
+    const path = paths.get(root);
+    // A path without a class has been refused.
+    return path
+      ? mountOf(model, service, mount, path, source.slice(root.length + 1))
+      : { hasHome: false };
+  };
+}
+
+/** The innermost data directory that a path lies in. Services that mount either must see the same files. */
+function dataAround(paths: ReadonlyMap<string, Classified>, source: string): string | undefined {
+  return [...paths].findLast(
+    ([other, { pathClass }]) => pathClass !== 'config' && isWithin(source, other),
+  )?.[0];
+}
+
+function mountOf(
+  { name: stack, services }: ComposeModel,
+  service: string,
+  { target, read_only: ReadOnly }: ComposeMount,
+  { pathClass, volume, tree }: ProjectPath,
+  subpath: string,
+): ProjectMount {
+  const mount = {
+    Type: 'volume',
+    Source: volume,
+    Target: literal(target),
+    ReadOnly,
+    // Unlike a volume, a bind mount hides what the image has at the target.
+    VolumeOptions: {
+      NoCopy: true,
+      Subpath: subpath || undefined,
+      Labels: { [stackNamespaceLabel]: stack },
+    },
+  };
+  if (pathClass !== 'config') return { mount, hasHome: true };
+  const entry = `${volume ? 'rw' : 'ro'}:${tree?.hash}:${target.replace(/[%,]/g, encodeURIComponent)}`;
+  const labels = { [filesLabel]: entry };
+  if (volume === undefined) return { labels, hasHome: false };
+  const { scale = 1, deploy = {} } = services[service] ?? {};
+  return { mount, labels, hasHome: (deploy.replicas ?? scale) <= 1, hasData: false };
+}

@@ -1,0 +1,176 @@
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readProjectPaths } from '../../../cli/compose/paths/project-paths.ts';
+import { projectDisk } from '../../../cli/project-disk.ts';
+import { decodeTree, maxTreeBytes } from '../../../common/pure/file-tree.ts';
+
+/** Writes a project with a space in its path. A name that ends in a slash is a directory. */
+function project(files, tracked) {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'shoal paths '));
+  onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) {
+    fs.mkdirSync(name.endsWith('/') ? join(directory, name) : dirname(join(directory, name)), {
+      recursive: true,
+    });
+    if (!name.endsWith('/')) fs.writeFileSync(join(directory, name), text);
+  }
+  if (tracked) {
+    execFileSync('git', ['init', '-q', directory]);
+    execFileSync('git', ['-C', directory, 'add', '-f', ...tracked]);
+  }
+  /** Each mount is `PATH` or `PATH:ro`. */
+  const read = (mounts, { remembered = {}, ...service } = {}) => {
+    const volumes = mounts.map((text, index) => {
+      const [path, flag] = text.split(':');
+      return {
+        type: 'bind',
+        source: join(directory, path),
+        target: `/m${index}`,
+        read_only: flag === 'ro',
+      };
+    });
+    const model = { name: 'shop', services: { app: { volumes, ...service } } };
+    const result = readProjectPaths(
+      { model, directory, isRelativeSource: () => false },
+      projectDisk,
+      remembered,
+    );
+    return {
+      ...result,
+      lines: result.paths.map(
+        ({ path, pathClass, isGuess }) => `${path} ${pathClass}${isGuess ? '?' : ''}`,
+      ),
+      mounts: volumes.map((mount) => result.projectMount('app', mount)),
+      messages: result.findings.map(({ message }) => message),
+    };
+  };
+  return { directory, read };
+}
+
+test('git, the content and the mount decide the class', () => {
+  const { read } = project(
+    {
+      '.gitignore': 'db/\nkept/*\ncerts/\n',
+      'a.conf': 'a',
+      'conf/x': 'x',
+      'db/base': 'rows',
+      'kept/.gitkeep': '',
+      'kept/rows': 'rows',
+      'certs/key': 'k',
+      'blank/.gitkeep': '',
+      'loose/site.conf': 's',
+      'redis/dump.rdb': 'r',
+    },
+    ['conf', 'kept/.gitkeep', 'blank'],
+  );
+  const { lines, classes } = read([
+    'a.conf',
+    'conf',
+    'db',
+    'kept',
+    'certs:ro',
+    'blank',
+    'loose',
+    'redis',
+    'new',
+  ]);
+  expect(lines).toEqual([
+    './a.conf config',
+    './blank empty',
+    './certs config',
+    './conf config',
+    './db data',
+    './kept data',
+    './loose config?',
+    './new empty',
+    './redis data?',
+  ]);
+  expect(classes).toMatchObject({ './new': 'data', './db': 'data', './conf': 'config' });
+});
+
+test('remembered data is never read again, and keeps its volume', () => {
+  const { read } = project({ 'data/site.conf': 'x' });
+  const first = read(['data'], { 'x-shoal': { mounts: { 'data/': 'data' } } });
+  const second = read(['data'], { remembered: first.classes });
+  expect([first.paths[0].tree.files, second.paths[0].tree]).toEqual([1, undefined]);
+  expect(second.mounts).toEqual(first.mounts);
+  expect(first.mounts[0].mount.Source).toMatchInlineSnapshot(`"shop_data-4342514f"`);
+});
+
+test('a directory inside data is a part of the same volume', () => {
+  const [outer, inner] = project({}).read(['data', 'data/uploads:ro']).mounts;
+  expect(inner.mount).toMatchObject({
+    Source: outer.mount.Source,
+    VolumeOptions: { Subpath: 'uploads' },
+  });
+});
+
+test('configuration keeps modes and links, and leaves out data and .git', () => {
+  const { directory, read } = project(
+    { 'run.sh': 'x', 'data/PG_VERSION': '15', '.gitignore': 'data' },
+    ['run.sh'],
+  );
+  fs.chmodSync(join(directory, 'run.sh'), 0o750);
+  fs.symlinkSync('/etc/shadow', join(directory, 'link'));
+  const entries = decodeTree(read(['.', 'data']).paths[0].tree.archive);
+  expect(entries.map(({ path }) => path)).toEqual([
+    '',
+    '.git',
+    '.gitignore',
+    'data',
+    'link',
+    'run.sh',
+  ]);
+  expect([Buffer.from(entries[4].data).toString(), entries[5].mode]).toEqual([
+    '/etc/shadow',
+    0o750,
+  ]);
+});
+
+test('the hash follows the content, and neither the time nor who checked it out', () => {
+  const { directory, read } = project({ 'a.conf': 'one' });
+  const label = () => read(['a.conf:ro']).mounts[0].labels['shoal.files'];
+  const before = label();
+  fs.chmodSync(join(directory, 'a.conf'), 0o644);
+  fs.chownSync(join(directory, 'a.conf'), 1000, 1000);
+  fs.utimesSync(join(directory, 'a.conf'), 1, 1);
+  expect(label()).toBe(before);
+  fs.writeFileSync(join(directory, 'a.conf'), 'two');
+  expect(label()).not.toBe(before);
+  expect(before).toMatch(/^ro:[\da-f]{64}:\/m0$/);
+});
+
+test('a writable copy has a home only with one replica', () => {
+  const { read } = project({ 'a.conf': 'a' });
+  expect([1, 3].map((scale) => read(['a.conf'], { scale }).mounts[0].hasHome)).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test('all bad paths are refused in one run', () => {
+  const { directory, read } = project({
+    'huge/a': '',
+    'pg/PG_VERSION': '15',
+    'pg/postmaster.pid': '1',
+  });
+  fs.truncateSync(join(directory, 'huge/a'), maxTreeBytes + 1);
+  fs.symlinkSync('/etc', join(directory, 'out'));
+  const { messages } = read(['gone', 'huge:ro', 'nginx.conf', 'out:ro', 'pg'], {
+    remembered: { './gone': 'config' },
+    'x-shoal': { mounts: { './other': 'data' } },
+  });
+  expect(messages).toMatchInlineSnapshot(`
+    [
+      "the service does not mount ./other",
+      "./gone: it is configuration, and it does not exist",
+      "./nginx.conf: it does not exist, and it is named like a file: create it",
+      "./out: it is a link that leads out of the project: mount its target instead",
+      "./huge: it is larger than 256MiB",
+      "./pg: PostgreSQL runs in it or was not shut down: start it, then stop it with docker compose stop",
+    ]
+  `);
+});
