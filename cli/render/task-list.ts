@@ -56,7 +56,7 @@ export function sortTasks(tasks: readonly TaskView[], names: TaskNames): readonl
 }
 
 /** A task's display name: `web.1`, or `web.<node id>` for a task of a global service. */
-export function taskName(task: TaskView, names: TaskNames): string {
+function taskName(task: TaskView, names: TaskNames): string {
   const service = names.services.get(task.serviceId) ?? task.serviceId;
   return `${service}.${task.slot > 0 ? String(task.slot) : task.nodeId}`;
 }

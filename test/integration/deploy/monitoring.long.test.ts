@@ -174,6 +174,7 @@ test('the proxy counts connections', async () => {
 test("a published port that is one of the node's own counts as failed", async () => {
   await shoal('service create -d --name clash --replicas 0 -p 24920:80 web:1');
   await expectValues('shoal_proxy_failed_ports{host="m1"}', 'host', { m1: 1 });
+  expect(await shoal('status')).toContain('published port 24920/tcp is not served on node m1');
   await shoal('service rm clash');
 });
 
