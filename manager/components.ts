@@ -17,6 +17,7 @@ import { StreamBroker } from './calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { imageUsers } from './controlapi/services/image.ts';
+import { ReleaseDecider } from './controlapi/stacks/release-decider.ts';
 import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { RouteCertificates } from './https/route-certificates.ts';
@@ -128,6 +129,7 @@ export class Components {
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) => this.#takeBackup(signal),
       timeline: () => this.store.timeline(),
+      pendingView: () => new PendingView(this.store),
       wallMs: () => clock.wallMs(),
       leaderNodeId: () => this.#leaderNodeId,
       isReachable: ({ id }) => id === parts.nodeId || this.others.isAnswering(id),
@@ -324,8 +326,9 @@ export class Components {
   /** Creates the control loop of one leader term. */
   controlLoop(): ControlLoop {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
-    const cron = new CronDecider(this.#parts.calendar);
-    const deciders = [...(this.#parts.deciders ?? standardDeciders)(), cron];
+    const { calendar, deciders: standard = standardDeciders } = this.#parts;
+    const releases = new ReleaseDecider({ calendar, secrets: this.certificates?.secrets });
+    const deciders = [...standard(), new CronDecider(calendar), releases];
     const names = deciders.map(({ name }) => name);
     return new ControlLoop({
       deciders,

@@ -25,6 +25,7 @@ import type { ProblemApi } from './problem-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
+import type { StackApi } from './stack-api.ts';
 import type { StreamOpener } from './streams.ts';
 import type { TaskContainerApi } from './task-container-api.ts';
 import type { ImageApi, LoginApi } from './image-api.ts';
@@ -228,6 +229,7 @@ export interface ClusterApi {
   readonly containers: TaskContainerApi;
   readonly problems: ProblemApi;
   readonly routes: RouteApi;
+  readonly stacks: StackApi;
   readonly usage: UsageApi;
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;

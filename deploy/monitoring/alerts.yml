@@ -41,6 +41,13 @@ groups:
         annotations:
           summary: Global service {{ $labels.service }} has no task on any node. Run shoal status.
 
+      - alert: ShoalReleaseFailed
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck"}[45s]))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
+
       - alert: ShoalRolloutPaused
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-paused"}[45s]))
         for: 1m

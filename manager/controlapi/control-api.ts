@@ -67,6 +67,7 @@ import { MoveControl } from './moves/move-control.ts';
 import { RouteControl } from './routes/route-control.ts';
 import { SecretControl } from './secrets/secret-control.ts';
 import { ViewList } from './row-list.ts';
+import { StackControl, type StackParts } from './stacks/stack-control.ts';
 import { submitAnyway, submitChange } from './submit.ts';
 import { TaskContainers } from './tasks/task-containers.ts';
 import { taskView } from './tasks/task-view.ts';
@@ -89,7 +90,8 @@ import { runJobChange } from './services/job.ts';
 import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 
-export interface ControlApiParts extends ManagersSeen, DaemonFacts {
+export interface ControlApiParts
+  extends ManagersSeen, DaemonFacts, Pick<StackParts, 'pendingView'> {
   /** This manager's node. */
   readonly nodeId?: string;
   readonly proposer: ProposerPort;
@@ -132,6 +134,7 @@ export class ControlApi implements ClusterApi {
   readonly containers: TaskContainers;
   readonly problems: ProblemControl;
   readonly routes: RouteControl;
+  readonly stacks: StackControl;
   readonly usage: UsageControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
@@ -155,6 +158,7 @@ export class ControlApi implements ClusterApi {
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
     this.volumeBackups = new BackupControl(parts, this);
+    this.stacks = new StackControl(parts, this);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

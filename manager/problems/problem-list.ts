@@ -5,6 +5,7 @@ import { certificateFindings } from './certificates.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
+import { releaseFindings } from './releases.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 
@@ -12,6 +13,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   quorumFindings,
   nodeFindings,
   serviceFindings,
+  releaseFindings,
   networkFindings,
   certificateFindings,
   volumeFindings,

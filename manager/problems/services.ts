@@ -12,6 +12,7 @@ import { isActiveRun, isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { isFinishedOneShot } from './releases.ts';
 import {
   hasFailed,
   isServing,
@@ -57,7 +58,9 @@ class ServiceChecker {
       ? [failedJob(scope), stuckJob(scope)]
       : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope)];
     const findings = found.flatMap((one) =>
-      one === undefined ? [] : [{ ...one, subject: serviceSubject(service) }],
+      one === undefined || isFinishedOneShot(this.#sources, service)
+        ? []
+        : [{ ...one, subject: serviceSubject(service) }],
     );
     this.#known.set(service, findings);
     return findings;

@@ -56,6 +56,8 @@ export const featureLevel = {
   /** A new task changes the buckets of the secrets, configs and networks that it uses. */
   referenceBuckets: 2,
   registryLogins: 2,
+  /** Stacks and their releases. */
+  releases: 3,
   routes: 2,
   /** Secrets and configs. */
   secrets: 2,

@@ -13,6 +13,7 @@ import { pushedImages } from './tables/pushed-images.ts';
 import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
 import { services } from './tables/services.ts';
+import { releaseParts, stacks } from './tables/stacks.ts';
 import { tasks } from './tables/tasks.ts';
 import { volumes } from './tables/volumes.ts';
 
@@ -33,6 +34,8 @@ interface Registry {
   readonly certificates: typeof certificates;
   readonly volumes: typeof volumes;
   readonly backupRepositories: typeof backupRepositories;
+  readonly stacks: typeof stacks;
+  readonly releaseParts: typeof releaseParts;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -52,6 +55,8 @@ const registry: Registry = {
   certificates,
   volumes,
   backupRepositories,
+  stacks,
+  releaseParts,
   services,
   tasks,
 };

@@ -28,6 +28,7 @@ const noise: ReadonlySet<string> = new Set([
   'cron schedule set',
   'network allocated',
   'rebalance progress',
+  'release staging',
   'replacement is running',
   'replacement starts',
   'service allocated',
@@ -56,6 +57,8 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
   if (action === 'status report') return rows.flatMap(({ id }) => reportFact(history, record, id));
   const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
   if (access !== undefined) return [{ ...blank, kind: 'access', ...access }];
+  if (rows.some(({ table }) => table === 'stacks'))
+    return [{ ...blank, kind: 'release', text: line.reason }];
   const volume = rows.find(({ table }) => table === 'volumes');
   if (volume !== undefined) return [volumeFact(history, record, volume)];
   const [subject] = subjectTables.flatMap((name) => rows.find(({ table }) => table === name) ?? []);

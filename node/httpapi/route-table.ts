@@ -23,6 +23,7 @@ import { registryRoutes } from './routes/registries.ts';
 import { reportRoutes } from './routes/reports.ts';
 import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
+import { stackRoutes } from './routes/stacks.ts';
 import { summaryRoutes } from './routes/summary.ts';
 import { swarmRoutes } from './routes/swarm.ts';
 import { taskContainerRoutes } from './routes/task-containers.ts';
@@ -60,6 +61,7 @@ export function allRoutes(
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...reportRoutes(parts),
+    ...stackRoutes(parts, registries),
     ...jobRoutes(parts, lists),
     ...httpRouteRoutes(parts),
     ...backupRoutes(parts),

@@ -41,6 +41,8 @@ import {
   readPushedImageSpec,
   readRegistryLogin,
   readRegistryLoginSpec,
+  readReleasePart,
+  readReleaseStep,
   readSecret,
   readService,
   readServiceEndpoint,
@@ -48,6 +50,9 @@ import {
   readServiceLifecycle,
   readServicePlacement,
   readServiceRebalance,
+  readStack,
+  readStackMemory,
+  readStackReleases,
   readTask,
   readTaskAddress,
   readTaskDesired,
@@ -59,6 +64,8 @@ import {
   readVolumeOperation,
   type RegistryLogin,
   type RegistryLoginSpec,
+  type ReleasePart,
+  type ReleaseStep,
   type Secret,
   type Service,
   type ServiceEndpoint,
@@ -66,6 +73,9 @@ import {
   type ServiceLifecycle,
   type ServicePlacement,
   type ServiceRebalance,
+  type Stack,
+  type StackMemory,
+  type StackReleases,
   Table,
   type Task,
   type TaskAddress,
@@ -97,6 +107,8 @@ import {
   writePushedImageSpec,
   writeRegistryLogin,
   writeRegistryLoginSpec,
+  writeReleasePart,
+  writeReleaseStep,
   writeSecret,
   writeService,
   writeServiceEndpoint,
@@ -104,6 +116,9 @@ import {
   writeServiceLifecycle,
   writeServicePlacement,
   writeServiceRebalance,
+  writeStack,
+  writeStackMemory,
+  writeStackReleases,
   writeTask,
   writeTaskAddress,
   writeTaskDesired,
@@ -543,7 +558,9 @@ export type CreateObject =
   | { readonly kind: 'registryLogin'; readonly value: RegistryLogin }
   | { readonly kind: 'pushedImage'; readonly value: PushedImage }
   | { readonly kind: 'volume'; readonly value: Volume }
-  | { readonly kind: 'backupRepository'; readonly value: BackupRepository };
+  | { readonly kind: 'backupRepository'; readonly value: BackupRepository }
+  | { readonly kind: 'stack'; readonly value: Stack }
+  | { readonly kind: 'releasePart'; readonly value: ReleasePart };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -663,13 +680,25 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'stack': {
+      const mark = writer.begin(162);
+      writeStack(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'releasePart': {
+      const mark = writer.begin(170);
+      writeReleasePart(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -766,6 +795,18 @@ export function readCreate(reader: Reader): Create {
       case 154: {
         const outerEnd = reader.enter('backupRepository');
         value.object = { kind: 'backupRepository', value: readBackupRepository(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 162: {
+        const outerEnd = reader.enter('stack');
+        value.object = { kind: 'stack', value: readStack(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 170: {
+        const outerEnd = reader.enter('releasePart');
+        value.object = { kind: 'releasePart', value: readReleasePart(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -867,7 +908,11 @@ export type PutValue =
   | { readonly kind: 'volumeOperation'; readonly value: VolumeOperation }
   | { readonly kind: 'volumeBackups'; readonly value: BackupState }
   | { readonly kind: 'backupRepositorySpec'; readonly value: BackupRepositorySpec }
-  | { readonly kind: 'clusterBackups'; readonly value: BackupState };
+  | { readonly kind: 'clusterBackups'; readonly value: BackupState }
+  | { readonly kind: 'stackMemory'; readonly value: StackMemory }
+  | { readonly kind: 'stackReleases'; readonly value: StackReleases }
+  | { readonly kind: 'releaseBefore'; readonly value: ServiceSpec }
+  | { readonly kind: 'releaseStep'; readonly value: ReleaseStep };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1093,13 +1138,37 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'stackMemory': {
+      const mark = writer.begin(562);
+      writeStackMemory(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'stackReleases': {
+      const mark = writer.begin(570);
+      writeStackReleases(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'releaseBefore': {
+      const mark = writer.begin(578);
+      writeServiceSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'releaseStep': {
+      const mark = writer.begin(586);
+      writeReleaseStep(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1304,6 +1373,30 @@ export function readPut(reader: Reader): Put {
       case 458: {
         const outerEnd = reader.enter('clusterBackups');
         value.value = { kind: 'clusterBackups', value: readBackupState(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 562: {
+        const outerEnd = reader.enter('stackMemory');
+        value.value = { kind: 'stackMemory', value: readStackMemory(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 570: {
+        const outerEnd = reader.enter('stackReleases');
+        value.value = { kind: 'stackReleases', value: readStackReleases(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 578: {
+        const outerEnd = reader.enter('releaseBefore');
+        value.value = { kind: 'releaseBefore', value: readServiceSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 586: {
+        const outerEnd = reader.enter('releaseStep');
+        value.value = { kind: 'releaseStep', value: readReleaseStep(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -52,6 +52,8 @@ export const Table = {
   pushedImages: 17,
   volumes: 18,
   backupRepositories: 19,
+  stacks: 20,
+  releaseParts: 21,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -90,6 +92,10 @@ export function tableName(table: number): string {
       return 'volumes';
     case 19:
       return 'backupRepositories';
+    case 20:
+      return 'stacks';
+    case 21:
+      return 'releaseParts';
     default:
       return String(table);
   }
@@ -233,6 +239,91 @@ export function volumeOperationStateName(volumeOperationState: number): string {
       return 'operationFailed';
     default:
       return String(volumeOperationState);
+  }
+}
+
+export const ReleaseState = {
+  releaseRunning: 0,
+  releaseRollingBack: 1,
+  releaseSucceeded: 2,
+  releaseFailed: 3,
+  releaseRolledBack: 4,
+  releaseRollbackFailed: 5,
+} as const;
+export type ReleaseState = (typeof ReleaseState)[keyof typeof ReleaseState];
+
+/** Key of `releaseState` in `ReleaseState`; the number itself when this version does not know it. */
+export function releaseStateName(releaseState: number): string {
+  switch (releaseState) {
+    case 0:
+      return 'releaseRunning';
+    case 1:
+      return 'releaseRollingBack';
+    case 2:
+      return 'releaseSucceeded';
+    case 3:
+      return 'releaseFailed';
+    case 4:
+      return 'releaseRolledBack';
+    case 5:
+      return 'releaseRollbackFailed';
+    default:
+      return String(releaseState);
+  }
+}
+
+export const PartAction = {
+  partUnchanged: 0,
+  partCreate: 1,
+  partUpdate: 2,
+  /** Removes the service and creates it again. */
+  partReplace: 3,
+  /** Removes the service when the release succeeds. */
+  partRemove: 4,
+  /** The service is in the stack, but the release ignores it. */
+  partOrphan: 5,
+} as const;
+export type PartAction = (typeof PartAction)[keyof typeof PartAction];
+
+/** Key of `partAction` in `PartAction`; the number itself when this version does not know it. */
+export function partActionName(partAction: number): string {
+  switch (partAction) {
+    case 0:
+      return 'partUnchanged';
+    case 1:
+      return 'partCreate';
+    case 2:
+      return 'partUpdate';
+    case 3:
+      return 'partReplace';
+    case 4:
+      return 'partRemove';
+    case 5:
+      return 'partOrphan';
+    default:
+      return String(partAction);
+  }
+}
+
+export const StepState = {
+  stepWritten: 0,
+  /** The release has removed the service, in order to create it with another mode. */
+  stepRemoved: 1,
+  stepRestored: 2,
+} as const;
+export type StepState = (typeof StepState)[keyof typeof StepState];
+
+/** Key of `stepState` in `StepState`; the number itself when this version does not know it. */
+export function stepStateName(stepState: number): string {
+  switch (stepState) {
+    case 0:
+      return 'stepWritten';
+    case 1:
+      return 'stepRemoved';
+    case 2:
+      return 'stepRestored';
+    default:
+      return String(stepState);
   }
 }
 
@@ -3827,6 +3918,888 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A stack that `shoal deploy` manages. */
+export interface Stack {
+  /** The stack's name. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  /** The spec facet. */
+  readonly memory: StackMemory | undefined;
+  /** The lifecycle facet. */
+  readonly releases: StackReleases | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Stack of `fields`, with defaults for the rest. */
+export function newStack(fields: Partial<Stack> = {}): Stack {
+  const value: Stack = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    memory: fields.memory,
+    releases: fields.releases,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStack(value: Stack): Uint8Array {
+  const writer = new Writer();
+  writeStack(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStack(bytes: Uint8Array): Stack {
+  return readStack(new Reader(bytes, 'Stack'));
+}
+
+export function writeStack(writer: Writer, value: Stack): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Stack.createdAtMs');
+  if (value.memory !== undefined) {
+    const mark = writer.begin(26);
+    writeStackMemory(writer, value.memory);
+    writer.finish(mark);
+  }
+  if (value.releases !== undefined) {
+    const mark = writer.begin(34);
+    writeStackReleases(writer, value.releases);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackFields: readonly number[] = [1, 2, 3, 4];
+
+export function readStack(reader: Reader): Stack {
+  const value: Draft<Stack> = {
+    id: '',
+    createdAtMs: 0,
+    memory: undefined,
+    releases: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('memory');
+        value.memory = readStackMemory(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('releases');
+        value.releases = readStackReleases(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, stackFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a stack keeps across failed releases and after its removal. */
+export interface StackMemory {
+  /** The key of the hash in the names of the stack's secrets and configs. No API returns it. */
+  readonly nameKey: Uint8Array;
+  /** The class of each project path, as the client has decided it. */
+  readonly pathClasses: ReadonlyMap<string, string>;
+  /** The volumes that the stack's services have mounted, other than external ones. */
+  readonly volumes: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackMemory of `fields`, with defaults for the rest. */
+export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
+  const value: StackMemory = {
+    nameKey: fields.nameKey ?? noBytes,
+    pathClasses: fields.pathClasses ?? noEntries,
+    volumes: fields.volumes ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackMemory(value: StackMemory): Uint8Array {
+  const writer = new Writer();
+  writeStackMemory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackMemory(bytes: Uint8Array): StackMemory {
+  return readStackMemory(new Reader(bytes, 'StackMemory'));
+}
+
+export function writeStackMemory(writer: Writer, value: StackMemory): void {
+  if (value.nameKey.length > 0) writer.bytes(10, value.nameKey);
+  writer.stringMap(18, value.pathClasses);
+  for (const item of value.volumes) writer.string(26, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackMemoryFields: readonly number[] = [1, 2, 3];
+
+export function readStackMemory(reader: Reader): StackMemory {
+  const value: Draft<StackMemory> = {
+    nameKey: noBytes,
+    pathClasses: noEntries,
+    volumes: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nameKey = reader.bytes('nameKey');
+        break;
+      case 18:
+        value.pathClasses = reader.stringEntry('pathClasses', value.pathClasses);
+        break;
+      case 26:
+        value.volumes = reader.added('volumes', value.volumes, reader.string('volumes'));
+        break;
+      default:
+        unknown = reader.skip(tag, stackMemoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StackReleases {
+  /** Oldest first. Only the last one can be in progress. */
+  readonly history: readonly Release[];
+  /** Present while a manager stages a release or removes the stack. */
+  readonly lock: StackLock | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackReleases of `fields`, with defaults for the rest. */
+export function newStackReleases(fields: Partial<StackReleases> = {}): StackReleases {
+  const value: StackReleases = {
+    history: fields.history ?? noItems,
+    lock: fields.lock,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackReleases(value: StackReleases): Uint8Array {
+  const writer = new Writer();
+  writeStackReleases(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackReleases(bytes: Uint8Array): StackReleases {
+  return readStackReleases(new Reader(bytes, 'StackReleases'));
+}
+
+export function writeStackReleases(writer: Writer, value: StackReleases): void {
+  for (const item of value.history) {
+    const mark = writer.begin(10);
+    writeRelease(writer, item);
+    writer.finish(mark);
+  }
+  if (value.lock !== undefined) {
+    const mark = writer.begin(18);
+    writeStackLock(writer, value.lock);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackReleasesFields: readonly number[] = [1, 2];
+
+export function readStackReleases(reader: Reader): StackReleases {
+  const value: Draft<StackReleases> = {
+    history: noItems,
+    lock: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('history');
+        value.history = reader.added('history', value.history, readRelease(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('lock');
+        value.lock = readStackLock(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, stackReleasesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StackLock {
+  /** The id of the release that is staged. */
+  readonly id: string;
+  /** Cluster time at which the leader considers the lock abandoned. */
+  readonly untilMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackLock of `fields`, with defaults for the rest. */
+export function newStackLock(fields: Partial<StackLock> = {}): StackLock {
+  const value: StackLock = {
+    id: fields.id ?? '',
+    untilMs: fields.untilMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackLock(value: StackLock): Uint8Array {
+  const writer = new Writer();
+  writeStackLock(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackLock(bytes: Uint8Array): StackLock {
+  return readStackLock(new Reader(bytes, 'StackLock'));
+}
+
+export function writeStackLock(writer: Writer, value: StackLock): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.untilMs !== 0) writer.uint64(16, value.untilMs, 'StackLock.untilMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackLockFields: readonly number[] = [1, 2];
+
+export function readStackLock(reader: Reader): StackLock {
+  const value: Draft<StackLock> = {
+    id: '',
+    untilMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.untilMs = reader.uint64('untilMs');
+        break;
+      default:
+        unknown = reader.skip(tag, stackLockFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface Release {
+  readonly id: string;
+  readonly number: number;
+  readonly state: ReleaseState;
+  readonly actor: string;
+  /** The API role with which its specs are admitted. */
+  readonly role: string;
+  readonly summary: string;
+  readonly timeoutMs: number;
+  /** Cluster time. */
+  readonly startedAtMs: number;
+  readonly failedAtMs: number;
+  readonly endedAtMs: number;
+  /** The number of the release whose specs this one restores; 0 for a deploy. */
+  readonly rollbackTo: number;
+  /** False if there was nothing that worked to roll back to. */
+  readonly hasFallback: boolean;
+  readonly failure: ReleaseFault | undefined;
+  readonly rollbackFailure: ReleaseFault | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Release of `fields`, with defaults for the rest. */
+export function newRelease(fields: Partial<Release> = {}): Release {
+  const value: Release = {
+    id: fields.id ?? '',
+    number: fields.number ?? 0,
+    state: fields.state ?? ReleaseState.releaseRunning,
+    actor: fields.actor ?? '',
+    role: fields.role ?? '',
+    summary: fields.summary ?? '',
+    timeoutMs: fields.timeoutMs ?? 0,
+    startedAtMs: fields.startedAtMs ?? 0,
+    failedAtMs: fields.failedAtMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+    rollbackTo: fields.rollbackTo ?? 0,
+    hasFallback: fields.hasFallback ?? false,
+    failure: fields.failure,
+    rollbackFailure: fields.rollbackFailure,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRelease(value: Release): Uint8Array {
+  const writer = new Writer();
+  writeRelease(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRelease(bytes: Uint8Array): Release {
+  return readRelease(new Reader(bytes, 'Release'));
+}
+
+export function writeRelease(writer: Writer, value: Release): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.number !== 0) writer.uint64(16, value.number, 'Release.number');
+  if (value.state !== ReleaseState.releaseRunning) writer.int32(24, value.state, 'Release.state');
+  if (value.actor !== '') writer.string(34, value.actor);
+  if (value.role !== '') writer.string(42, value.role);
+  if (value.summary !== '') writer.string(50, value.summary);
+  if (value.timeoutMs !== 0) writer.uint64(56, value.timeoutMs, 'Release.timeoutMs');
+  if (value.startedAtMs !== 0) writer.uint64(64, value.startedAtMs, 'Release.startedAtMs');
+  if (value.failedAtMs !== 0) writer.uint64(72, value.failedAtMs, 'Release.failedAtMs');
+  if (value.endedAtMs !== 0) writer.uint64(80, value.endedAtMs, 'Release.endedAtMs');
+  if (value.rollbackTo !== 0) writer.uint64(88, value.rollbackTo, 'Release.rollbackTo');
+  if (value.hasFallback) writer.bool(96, value.hasFallback);
+  if (value.failure !== undefined) {
+    const mark = writer.begin(106);
+    writeReleaseFault(writer, value.failure);
+    writer.finish(mark);
+  }
+  if (value.rollbackFailure !== undefined) {
+    const mark = writer.begin(114);
+    writeReleaseFault(writer, value.rollbackFailure);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+
+export function readRelease(reader: Reader): Release {
+  const value: Draft<Release> = {
+    id: '',
+    number: 0,
+    state: ReleaseState.releaseRunning,
+    actor: '',
+    role: '',
+    summary: '',
+    timeoutMs: 0,
+    startedAtMs: 0,
+    failedAtMs: 0,
+    endedAtMs: 0,
+    rollbackTo: 0,
+    hasFallback: false,
+    failure: undefined,
+    rollbackFailure: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.number = reader.uint64('number');
+        break;
+      case 24:
+        value.state = reader.int32('state') as ReleaseState;
+        break;
+      case 34:
+        value.actor = reader.string('actor');
+        break;
+      case 42:
+        value.role = reader.string('role');
+        break;
+      case 50:
+        value.summary = reader.string('summary');
+        break;
+      case 56:
+        value.timeoutMs = reader.uint64('timeoutMs');
+        break;
+      case 64:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 72:
+        value.failedAtMs = reader.uint64('failedAtMs');
+        break;
+      case 80:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      case 88:
+        value.rollbackTo = reader.uint64('rollbackTo');
+        break;
+      case 96:
+        value.hasFallback = reader.bool('hasFallback');
+        break;
+      case 106: {
+        const outerEnd = reader.enter('failure');
+        value.failure = readReleaseFault(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 114: {
+        const outerEnd = reader.enter('rollbackFailure');
+        value.rollbackFailure = readReleaseFault(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, releaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReleaseFault {
+  /** The service's name in the Compose file. */
+  readonly service: string;
+  readonly cause: string;
+  readonly timedOut: boolean;
+  readonly taskIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReleaseFault of `fields`, with defaults for the rest. */
+export function newReleaseFault(fields: Partial<ReleaseFault> = {}): ReleaseFault {
+  const value: ReleaseFault = {
+    service: fields.service ?? '',
+    cause: fields.cause ?? '',
+    timedOut: fields.timedOut ?? false,
+    taskIds: fields.taskIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReleaseFault(value: ReleaseFault): Uint8Array {
+  const writer = new Writer();
+  writeReleaseFault(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReleaseFault(bytes: Uint8Array): ReleaseFault {
+  return readReleaseFault(new Reader(bytes, 'ReleaseFault'));
+}
+
+export function writeReleaseFault(writer: Writer, value: ReleaseFault): void {
+  if (value.service !== '') writer.string(10, value.service);
+  if (value.cause !== '') writer.string(18, value.cause);
+  if (value.timedOut) writer.bool(24, value.timedOut);
+  for (const item of value.taskIds) writer.string(34, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releaseFaultFields: readonly number[] = [1, 2, 3, 4];
+
+export function readReleaseFault(reader: Reader): ReleaseFault {
+  const value: Draft<ReleaseFault> = {
+    service: '',
+    cause: '',
+    timedOut: false,
+    taskIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.service = reader.string('service');
+        break;
+      case 18:
+        value.cause = reader.string('cause');
+        break;
+      case 24:
+        value.timedOut = reader.bool('timedOut');
+        break;
+      case 34:
+        value.taskIds = reader.added('taskIds', value.taskIds, reader.string('taskIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, releaseFaultFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** One service of a release. A release is split into rows, because it may exceed a change set. */
+export interface ReleasePart {
+  /** `<release id>/<position>`. A part comes after those that it depends on. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: ReleasePartSpec | undefined;
+  /** The desired facet: the spec that a failure restores. Absent unless the release changes an existing service. */
+  readonly before: ServiceSpec | undefined;
+  /** The status facet. Absent until the release has touched the service. */
+  readonly step: ReleaseStep | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReleasePart of `fields`, with defaults for the rest. */
+export function newReleasePart(fields: Partial<ReleasePart> = {}): ReleasePart {
+  const value: ReleasePart = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+    before: fields.before,
+    step: fields.step,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReleasePart(value: ReleasePart): Uint8Array {
+  const writer = new Writer();
+  writeReleasePart(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReleasePart(bytes: Uint8Array): ReleasePart {
+  return readReleasePart(new Reader(bytes, 'ReleasePart'));
+}
+
+export function writeReleasePart(writer: Writer, value: ReleasePart): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'ReleasePart.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeReleasePartSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.before !== undefined) {
+    const mark = writer.begin(34);
+    writeServiceSpec(writer, value.before);
+    writer.finish(mark);
+  }
+  if (value.step !== undefined) {
+    const mark = writer.begin(42);
+    writeReleaseStep(writer, value.step);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releasePartFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readReleasePart(reader: Reader): ReleasePart {
+  const value: Draft<ReleasePart> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+    before: undefined,
+    step: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readReleasePartSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('before');
+        value.before = readServiceSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 42: {
+        const outerEnd = reader.enter('step');
+        value.step = readReleaseStep(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, releasePartFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReleasePartSpec {
+  readonly stack: string;
+  readonly releaseId: string;
+  /** The service's name in the Compose file. */
+  readonly name: string;
+  readonly action: PartAction;
+  /** As admitted, with ids. A service that is removed or ignored has only its name here. */
+  readonly service: ServiceSpec | undefined;
+  /** The id of the service, or the one that it gets. */
+  readonly serviceId: string;
+  readonly dependsOn: readonly PartDependency[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReleasePartSpec of `fields`, with defaults for the rest. */
+export function newReleasePartSpec(fields: Partial<ReleasePartSpec> = {}): ReleasePartSpec {
+  const value: ReleasePartSpec = {
+    stack: fields.stack ?? '',
+    releaseId: fields.releaseId ?? '',
+    name: fields.name ?? '',
+    action: fields.action ?? PartAction.partUnchanged,
+    service: fields.service,
+    serviceId: fields.serviceId ?? '',
+    dependsOn: fields.dependsOn ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReleasePartSpec(value: ReleasePartSpec): Uint8Array {
+  const writer = new Writer();
+  writeReleasePartSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReleasePartSpec(bytes: Uint8Array): ReleasePartSpec {
+  return readReleasePartSpec(new Reader(bytes, 'ReleasePartSpec'));
+}
+
+export function writeReleasePartSpec(writer: Writer, value: ReleasePartSpec): void {
+  if (value.stack !== '') writer.string(10, value.stack);
+  if (value.releaseId !== '') writer.string(18, value.releaseId);
+  if (value.name !== '') writer.string(26, value.name);
+  if (value.action !== PartAction.partUnchanged) writer.int32(32, value.action, 'ReleasePartSpec.action');
+  if (value.service !== undefined) {
+    const mark = writer.begin(42);
+    writeServiceSpec(writer, value.service);
+    writer.finish(mark);
+  }
+  if (value.serviceId !== '') writer.string(50, value.serviceId);
+  for (const item of value.dependsOn) {
+    const mark = writer.begin(58);
+    writePartDependency(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releasePartSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readReleasePartSpec(reader: Reader): ReleasePartSpec {
+  const value: Draft<ReleasePartSpec> = {
+    stack: '',
+    releaseId: '',
+    name: '',
+    action: PartAction.partUnchanged,
+    service: undefined,
+    serviceId: '',
+    dependsOn: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.stack = reader.string('stack');
+        break;
+      case 18:
+        value.releaseId = reader.string('releaseId');
+        break;
+      case 26:
+        value.name = reader.string('name');
+        break;
+      case 32:
+        value.action = reader.int32('action') as PartAction;
+        break;
+      case 42: {
+        const outerEnd = reader.enter('service');
+        value.service = readServiceSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 50:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 58: {
+        const outerEnd = reader.enter('dependsOn');
+        value.dependsOn = reader.added('dependsOn', value.dependsOn, readPartDependency(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, releasePartSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PartDependency {
+  readonly name: string;
+  /** `started`, `healthy` or `completed`. */
+  readonly condition: string;
+  readonly required: boolean;
+  readonly restart: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PartDependency of `fields`, with defaults for the rest. */
+export function newPartDependency(fields: Partial<PartDependency> = {}): PartDependency {
+  const value: PartDependency = {
+    name: fields.name ?? '',
+    condition: fields.condition ?? '',
+    required: fields.required ?? false,
+    restart: fields.restart ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePartDependency(value: PartDependency): Uint8Array {
+  const writer = new Writer();
+  writePartDependency(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePartDependency(bytes: Uint8Array): PartDependency {
+  return readPartDependency(new Reader(bytes, 'PartDependency'));
+}
+
+export function writePartDependency(writer: Writer, value: PartDependency): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.condition !== '') writer.string(18, value.condition);
+  if (value.required) writer.bool(24, value.required);
+  if (value.restart) writer.bool(32, value.restart);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const partDependencyFields: readonly number[] = [1, 2, 3, 4];
+
+export function readPartDependency(reader: Reader): PartDependency {
+  const value: Draft<PartDependency> = {
+    name: '',
+    condition: '',
+    required: false,
+    restart: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.condition = reader.string('condition');
+        break;
+      case 24:
+        value.required = reader.bool('required');
+        break;
+      case 32:
+        value.restart = reader.bool('restart');
+        break;
+      default:
+        unknown = reader.skip(tag, partDependencyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReleaseStep {
+  readonly state: StepState;
+  /** Why the service could not be restored. */
+  readonly error: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReleaseStep of `fields`, with defaults for the rest. */
+export function newReleaseStep(fields: Partial<ReleaseStep> = {}): ReleaseStep {
+  const value: ReleaseStep = {
+    state: fields.state ?? StepState.stepWritten,
+    error: fields.error ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReleaseStep(value: ReleaseStep): Uint8Array {
+  const writer = new Writer();
+  writeReleaseStep(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReleaseStep(bytes: Uint8Array): ReleaseStep {
+  return readReleaseStep(new Reader(bytes, 'ReleaseStep'));
+}
+
+export function writeReleaseStep(writer: Writer, value: ReleaseStep): void {
+  if (value.state !== StepState.stepWritten) writer.int32(8, value.state, 'ReleaseStep.state');
+  if (value.error !== '') writer.string(18, value.error);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releaseStepFields: readonly number[] = [1, 2];
+
+export function readReleaseStep(reader: Reader): ReleaseStep {
+  const value: Draft<ReleaseStep> = {
+    state: StepState.stepWritten,
+    error: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.state = reader.int32('state') as StepState;
+        break;
+      case 18:
+        value.error = reader.string('error');
+        break;
+      default:
+        unknown = reader.skip(tag, releaseStepFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

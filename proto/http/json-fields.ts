@@ -34,6 +34,11 @@ export class JsonFields<Name extends string = string> {
     this.#keys = Object.keys(value);
   }
 
+  /** The whole object, for code that reads plain JSON. */
+  get object(): JsonObject {
+    return this.#object;
+  }
+
   has(name: Name): boolean {
     return this.#value(name) !== undefined;
   }

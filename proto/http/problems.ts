@@ -15,6 +15,8 @@ export const problemKinds = {
   'allocation-failed': 'warning',
   'service-degraded': 'warning',
   'global-service-empty': 'warning',
+  'release-failed': 'warning',
+  'release-stuck': 'warning',
   'job-failed': 'warning',
   'job-stuck': 'warning',
   'update-paused': 'warning',
@@ -37,8 +39,8 @@ export type ProblemKind = keyof typeof problemKinds;
 
 /** The object that has a problem. */
 export interface ProblemSubject {
-  readonly Type: 'cluster' | 'node' | 'service' | 'network' | 'volume' | 'domain';
-  /** The name, for a volume or a domain. Empty for the cluster. */
+  readonly Type: 'cluster' | 'node' | 'service' | 'stack' | 'network' | 'volume' | 'domain';
+  /** The name, for a stack, a volume or a domain. Empty for the cluster. */
   readonly ID: string;
   /** Empty for the cluster. */
   readonly Name: string;

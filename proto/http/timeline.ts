@@ -12,7 +12,7 @@ export interface TimelineEntry {
   readonly Time: string;
   /** `user:NAME`, `controller:NAME`, `node:NAME`, or `nodes` for the folded reports of several nodes. */
   readonly Actor: string;
-  /** What changed: `service`, `task`, `node`, `network`, `secret`, `config`, `access` for an exec, a copy or a kill, or `cluster` for anything else. */
+  /** What changed: `service`, `task`, `node`, `network`, `secret`, `config`, `release`, `access` for an exec, a copy or a kill, or `cluster` for anything else. */
   readonly Kind: string;
   /** The name of the service that the entry is about, or empty. */
   readonly Service: string;

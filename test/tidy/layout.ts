@@ -43,7 +43,7 @@ const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
 const model = ['manager/store', 'manager/specs', 'manager/homes'];
-const reports = ['manager/explain', 'manager/timeline'];
+const reports = ['manager/explain', 'manager/timeline', 'manager/releases'];
 const aboveReports = ['manager/relocation', 'manager/problems'];
 const managerPure = [...model, 'manager/liveness', ...deciders, ...reports, ...aboveReports];
 const aboveApi = ['manager/bootstrap', 'manager/rpc', 'manager/metrics'];
@@ -143,6 +143,7 @@ function manager(): Folder[] {
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),
     folder('pure', 'manager/explain', [...shapes, ...model, ...deciders, 'manager/timeline']),
+    folder('pure', 'manager/releases', [...shapes, ...model, ...deciders, 'manager/timeline']),
     folder('pure', 'manager/timeline', [...shapes, ...model]),
     ...aboveReports.map((path) =>
       folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),

@@ -82,6 +82,8 @@ function describe(
     case Table.certificates:
     case Table.volumes:
     case Table.backupRepositories:
+    case Table.stacks:
+    case Table.releaseParts:
       return undefined;
   }
 }

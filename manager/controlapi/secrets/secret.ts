@@ -64,9 +64,9 @@ export function createSecretChange(
   view: StoreView,
   kind: FileKind,
   id: string,
-  { spec, data }: SecretInput,
+  { spec, data, mayBeEmpty }: SecretInput & { readonly mayBeEmpty?: boolean },
 ): Change<string> {
-  checkSecret(kind, spec, data);
+  checkSecret(kind, spec, data, mayBeEmpty);
   const [taken] = view.named(tables[kind], spec.name);
   if (taken !== undefined) {
     throw new ShoalError('nameConflict', `${kind} name is taken`, {

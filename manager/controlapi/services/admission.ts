@@ -39,7 +39,9 @@ export type ServiceRequest =
       readonly version: number;
       readonly spec: ServiceSpec;
     }
-  | { readonly kind: 'rollback'; readonly ref: string; readonly version: number };
+  | { readonly kind: 'rollback'; readonly ref: string; readonly version: number }
+  /** Gives the service a spec that was stored before, and creates it if there is none with that id. */
+  | { readonly kind: 'restore'; readonly id: ServiceId; readonly spec: ServiceSpec };
 
 export interface AdmissionParts {
   readonly calendar: Calendar;
@@ -62,9 +64,8 @@ export function admitService(
   if (row !== undefined) checkRunsAtHome(view, row, given);
   checkDependencies(view, given, before);
   const { spec, ...networks } = resolveNetworks(view, given, before);
-  const write = row
-    ? updateWrite(row, spec, request.kind === 'rollback')
-    : createWrite(view, id, spec);
+  const isBack = request.kind === 'rollback' || request.kind === 'restore';
+  const write = row ? updateWrite(row, spec, isBack) : createWrite(view, id, spec);
   checkPortsFree(view, spec, id);
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange);
@@ -88,7 +89,9 @@ export function admitService(
         ? spec.volumes !== undefined
         : !hasFeature(view, 'volumes') && localMountsOf(spec).length > 0),
   };
-  if (request.kind !== 'rollback') checkRouteSecret(view, parts.secrets, spec, before);
+  // As in an automatic rollback, the retention that is stored with the volumes stays.
+  if (request.kind === 'restore') return { ...change, spec };
+  if (!isBack) checkRouteSecret(view, parts.secrets, spec, before);
   return { ...withBackups(view, change, { ...parts, serviceId: id, spec, before: row }), spec };
 }
 
@@ -97,7 +100,9 @@ function subjectOf(
   view: StoreView,
   request: ServiceRequest,
   parts: AdmissionParts,
-): { readonly id: ServiceId; readonly row?: ServiceRow; readonly given: ServiceSpec } {
+): { readonly id: ServiceId; readonly row?: ServiceRow | undefined; readonly given: ServiceSpec } {
+  if (request.kind === 'restore')
+    return { id: request.id, row: view.service(request.id), given: request.spec };
   if (request.kind === 'create')
     return { id: request.id, given: completeSpec(view, request.spec, parts) };
   const row = findService(view, request.ref);

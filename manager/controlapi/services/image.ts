@@ -1,6 +1,7 @@
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, newPlatform, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { keptSpecs } from '../../releases/stack.ts';
 import { imageIdKey, tagKey } from '../../store/tables/pushed-images.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -57,6 +58,10 @@ export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string
     });
     for (const image of new Set(images))
       users.set(image, [...(users.get(image) ?? []), current.spec.name]);
+  }
+  for (const { name, task } of keptSpecs(view)) {
+    const { image = '', pushedImage = false } = task?.container ?? {};
+    if (pushedImage) users.set(image, [...new Set(users.get(image)).add(name)]);
   }
   return users;
 }

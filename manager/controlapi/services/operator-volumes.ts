@@ -19,6 +19,9 @@ export function withOperatorVolumes(
     .filter(({ volumeDriver }) => volumeDriver === '' || volumeDriver === 'local')
     .filter(({ volumeDriverOptions }) => volumeDriverOptions.size === 0)
     .map(({ source }) => source)
-    .filter((source) => role === 'operator' || current?.operatorVolumes.includes(source));
+    .filter(
+      (source) =>
+        role === 'operator' || [spec, current].some((one) => one?.operatorVolumes.includes(source)),
+    );
   return { ...spec, operatorVolumes };
 }

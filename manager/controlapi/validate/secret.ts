@@ -7,7 +7,12 @@ import { encodeSecretSpec, type SecretSpec } from '../../../proto/gen/specs.ts';
 const dataBytes = { secret: limits.secretBytes, config: limits.configBytes } as const;
 
 /** Checks a new secret or config. Texts are the Docker API's. @throws ShoalError `invalidSpec {field}` */
-export function checkSecret(kind: FileKind, spec: SecretSpec, data: Uint8Array): void {
+export function checkSecret(
+  kind: FileKind,
+  spec: SecretSpec,
+  data: Uint8Array,
+  mayBeEmpty = false,
+): void {
   if (spec.name === '') refuse('Name', 'name must be provided');
   if (!/^[a-zA-Z0-9](?:[\w.-]{0,62}[a-zA-Z0-9])?$/.test(spec.name)) {
     refuse(
@@ -15,7 +20,7 @@ export function checkSecret(kind: FileKind, spec: SecretSpec, data: Uint8Array):
       'invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]',
     );
   }
-  if (data.length === 0 || data.length >= dataBytes[kind])
+  if ((data.length === 0 && !mayBeEmpty) || data.length >= dataBytes[kind])
     refuse('Data', `${kind} data must be larger than 0 and less than ${dataBytes[kind]} bytes`);
   checkSecretSize(kind, spec);
   if (spec.templating !== '') checkTemplate(kind, spec.templating, data);

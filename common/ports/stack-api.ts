@@ -1,0 +1,68 @@
+import type { NetworkSpec, Platform, ServiceSpec } from '../../proto/gen/specs.ts';
+import type { ReleaseDependency } from '../../proto/http/release-request.ts';
+import type * as http from '../../proto/http/stacks.ts';
+import type { FileKind } from '../pure/file-references.ts';
+import type { RequestContext } from './api-call.ts';
+import type { SecretInput } from './secret-api.ts';
+
+export interface ProjectService {
+  /** The service's name in the Compose file. */
+  readonly name: string;
+  readonly spec: ServiceSpec;
+  readonly dependsOn: readonly ReleaseDependency[];
+  readonly pull: boolean;
+}
+
+/** A `DeployRequest` whose specs have been read. An external network or file has only its name. */
+export interface Project {
+  readonly services: readonly ProjectService[];
+  readonly networks: readonly { readonly name: string; readonly spec?: NetworkSpec | undefined }[];
+  readonly files: readonly {
+    readonly kind: FileKind;
+    readonly name: string;
+    readonly input?: SecretInput | undefined;
+  }[];
+  readonly externalVolumes: readonly string[];
+  readonly prune: boolean;
+  readonly pathClasses: ReadonlyMap<string, string>;
+  /** The id, or an empty text, by tag. */
+  readonly pendingImages: ReadonlyMap<string, string>;
+  readonly pendingTrees: readonly string[];
+  /** What was wrong with the parts of the request that are left out. */
+  readonly errors: readonly http.PlanNote[];
+}
+
+/** What a registry says about a tag. `unpinned` leaves it to each node to find the image, and warns unless its message is empty. */
+export type ImageAnswer =
+  | { readonly kind: 'found'; readonly digest: string; readonly platforms: readonly Platform[] }
+  | { readonly kind: 'unpinned' | 'missing'; readonly message: string };
+
+/** What a release needs of the server that received the request. */
+export interface ReleaseCaller {
+  readonly context: RequestContext;
+  lookUpImage(image: string, registryAuth: string): Promise<ImageAnswer>;
+  /** @throws ShoalError `permissionDenied` unless the caller may run the spec */
+  authorizeSpec(spec: ServiceSpec): Promise<unknown>;
+  /** @throws ShoalError `permissionDenied` unless the caller may remove the service */
+  authorizeRemoval(serviceId: string): Promise<unknown>;
+}
+
+/** Stacks and their releases. The routes of `/shoal/stacks` describe each method. */
+export interface StackApi {
+  list(context: RequestContext): Promise<readonly http.StackSummary[]>;
+  get(context: RequestContext, stack: string): Promise<http.Stack>;
+  status(context: RequestContext, stack: string, number: number): Promise<http.ReleaseStatus>;
+  plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan>;
+  deploy(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    options: http.ReleaseOptions,
+  ): Promise<http.ReleaseStart>;
+  rollBack(
+    caller: ReleaseCaller,
+    stack: string,
+    request: http.RollbackRequest,
+  ): Promise<http.ReleaseStart>;
+  remove(caller: ReleaseCaller, stack: string, withVolumes: boolean): Promise<http.StackRemoval>;
+}

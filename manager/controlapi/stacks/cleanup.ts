@@ -1,0 +1,72 @@
+// What a stack no longer needs, once no release is staged or in progress.
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { NetworkSpec } from '../../../proto/gen/specs.ts';
+import { keptReleases, managedLabel, readReleases, stackOf } from '../../releases/stack.ts';
+import type { Draft } from '../../store/decider.ts';
+import { deleteOp } from '../../store/ops.ts';
+import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { removeNetworkChange } from '../networks/network.ts';
+import { removeSecretChange } from '../secrets/secret.ts';
+import type { Change } from '../submit.ts';
+import { attempt } from './draft.ts';
+import { fileTables } from './plan-objects.ts';
+
+interface StackObject {
+  readonly kind: 'network' | 'secret' | 'config';
+  readonly id: string;
+  readonly spec: Pick<NetworkSpec, 'name' | 'labels'>;
+  /** @throws ShoalError if the object is in use */
+  readonly removal: (view: StoreView) => Change<void>;
+}
+
+/** The secrets, configs and networks that carry a stack's label. */
+export function objectsOfStack(view: StoreView, stack: string): readonly StackObject[] {
+  const isOwn = ({ spec }: Pick<StackObject, 'spec'>): boolean => stackOf(spec) === stack;
+  const files = fileKinds.flatMap((kind) =>
+    view
+      .rows(fileTables[kind])
+      .filter(isOwn)
+      .map(({ id, spec }): StackObject => {
+        return { kind, id, spec, removal: (now) => removeSecretChange(now, kind, id) };
+      }),
+  );
+  const networks = view
+    .networks()
+    .filter((row) => isOwn(row) && !row.spec.ingress)
+    .map(({ id, spec }): StackObject => {
+      return { kind: 'network', id, spec, removal: (now) => removeNetworkChange(now, id) };
+    });
+  return [...files, ...networks];
+}
+
+/** Removes the parts of releases that are not kept, then what only they used, and at last a row that remembers nothing. */
+export function nextCleanup(view: StoreView, stack: StackRow): Draft | undefined {
+  const draft = { reason: 'release staging', reads: [readReleases(stack)], claims: [] };
+  const kept = new Set(keptReleases(stack.releases).map(({ id }) => id));
+  const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
+  const old = parts
+    .filter(({ spec }) => !kept.has(spec.releaseId))
+    .slice(0, limits.deciderChunkOps);
+  if (old.length > 0)
+    return { ...draft, ops: old.map(({ id }) => deleteOp(Table.releaseParts, id)) };
+  const used = new Set(
+    parts.flatMap(({ spec: { service } }) => [
+      ...fileReferences(service?.task?.container).map(({ id }) => id),
+      ...(service?.task?.networks ?? []).map(({ target }) => target),
+    ]),
+  );
+  for (const { id, spec, removal } of objectsOfStack(view, stack.id)) {
+    if (used.has(id) || !spec.labels.has(managedLabel)) continue;
+    const change = attempt(() => removal(view));
+    if (isShoalError(change)) continue;
+    const { reason, reads, claims, ops } = change;
+    return { reason, reads: [...reads, ...draft.reads], claims, ops };
+  }
+  const { memory, releases } = stack;
+  const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
+  return remembered > 0 ? undefined : { ...draft, ops: [deleteOp(Table.stacks, stack.id)] };
+}

@@ -1,0 +1,74 @@
+import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { invariant } from '../../../common/pure/invariant.ts';
+import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
+import type { PendingView } from '../../store/pending-view.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Change } from '../submit.ts';
+
+/** A plan while it is computed: its notes, and a private view on which its changes are tried. */
+export class PlanDraft {
+  readonly stack: string;
+  readonly errors: PlanNote[] = [];
+  readonly warnings: PlanNote[] = [];
+  readonly questions: StackPlan['Questions'][number][] = [];
+  readonly creates: StackPlan['Creates'][number][] = [];
+  /** Computes the change of each of `creates`. */
+  readonly creations: ((view: StoreView) => Change<unknown>)[] = [];
+  readonly #scratch: PendingView;
+
+  constructor(stack: string, scratch: PendingView) {
+    this.stack = stack;
+    this.#scratch = scratch;
+  }
+
+  /** The store with the changes that were tried so far. */
+  get view(): StoreView {
+    return this.#scratch;
+  }
+
+  apply({ reads, claims, ops }: Change<unknown>): void {
+    const refusal = this.#scratch.add({
+      id: `plan-${this.#scratch.size}`,
+      minLevel: 0,
+      reads,
+      claims,
+      ops,
+    });
+    invariant(refusal === undefined, 'a change applies to the view that it was computed on');
+  }
+
+  /** Tries the creation of a network, secret or config. Returns false after noting its error. */
+  create(
+    what: StackPlan['Creates'][number],
+    compute: (view: StoreView) => Change<unknown>,
+  ): boolean {
+    const change = attempt(() => compute(this.view));
+    if (isShoalError(change)) {
+      this.errors.push({ Message: `${what.Kind} ${what.Name}: ${errorText(change)}` });
+      return false;
+    }
+    this.apply(change);
+    this.creates.push(what);
+    this.creations.push(compute);
+    return true;
+  }
+}
+
+/** Returns the expected error of `work` instead of throwing it. */
+export function attempt<Result>(work: () => Result): Result | ShoalError {
+  try {
+    return work();
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return error;
+  }
+}
+
+/** An error's message, with the names that Docker's texts take from its fields. */
+export function errorText({ code, message, fields }: ShoalError): string {
+  const { kind, ref, name, port, service, userKind, userId } = fields;
+  if (code === 'portConflict') return `port ${port} is taken by the service ${service}`;
+  if (code === 'nameConflict') return `another ${kind} has the name ${name}`;
+  if (code === 'notFound' && kind !== undefined) return `${kind} ${ref} not found`;
+  return userKind === undefined ? message : `${message} by ${userKind} ${userId}`;
+}

@@ -1,0 +1,55 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ImageAnswer } from '../../../common/ports/stack-api.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { newDescribeImageRequest } from '../../../proto/gen/images.ts';
+import { nodeImagesClient } from '../../../proto/rpc/images.ts';
+import { isReporting, nodeName } from '../../homes/copies.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** Nodes that a plan asks for an image, and how long it waits for them. */
+const nodesAsked = 32;
+const answerMs = 2000;
+
+interface Nodes extends Pick<ClusterApi, 'channelTo'> {
+  readonly view: StoreView;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Refines the answer about an image that no registry has pinned. It is no error if a node's engine
+ * has the image, and no warning if all have it.
+ */
+export async function withLocalCopies(
+  nodes: Nodes,
+  image: string,
+  answer: ImageAnswer,
+): Promise<ImageAnswer> {
+  if (answer.kind === 'found') return answer;
+  const reporting = nodes.view.nodes().filter(isReporting);
+  const asked = reporting.slice(0, nodesAsked);
+  const has = await Promise.all(asked.map((node) => hasImage(nodes, node, image)));
+  const holders = asked.filter((_, index) => has[index]).map(nodeName);
+  const [first] = holders;
+  if (first === undefined) return answer;
+  if (holders.length === reporting.length) return { kind: 'unpinned', message: '' };
+  const message = `${answer.message}, and only some nodes have it: run "shoal push --from ${first} ${image}"`;
+  return { kind: 'unpinned', message };
+}
+
+async function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {
+  const request = newDescribeImageRequest({ reference });
+  try {
+    await withDeadline({ ...nodes, durationMs: answerMs }, (signal) =>
+      nodeImagesClient(nodes.channelTo(id)).describeImage(request, { signal }),
+    );
+    return true;
+  } catch (error) {
+    nodes.signal.throwIfAborted();
+    if (!isShoalError(error)) throw error;
+    return false;
+  }
+}

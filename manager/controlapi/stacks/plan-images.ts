@@ -1,0 +1,105 @@
+// Decides which image each service of a project runs.
+import type {
+  ImageAnswer,
+  Project,
+  ProjectService,
+  ReleaseCaller,
+} from '../../../common/ports/stack-api.ts';
+import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
+import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { stackOf } from '../../releases/stack.ts';
+import type { StoreView } from '../../store/view.ts';
+import { pushedVersion } from '../services/image.ts';
+import { serviceNamed } from '../services/service.ts';
+import { isImageReference } from '../validate/image-reference.ts';
+
+export interface ImageChoice {
+  /** The service's spec with the image that it is to run. */
+  readonly spec: ServiceSpec;
+  /** True if the image changes, but is yet to be pushed. */
+  readonly isPending?: boolean;
+  /** A lookup that found no digest. */
+  readonly doubt?: Exclude<ImageAnswer, { kind: 'found' }>;
+}
+
+/** Chooses the images, and asks the registries about new tags only. The result is by service name. */
+export async function chooseImages(
+  view: StoreView,
+  lookUp: ReleaseCaller['lookUpImage'],
+  { stack, project }: { readonly stack: string; readonly project: Project },
+): Promise<ReadonlyMap<string, ImageChoice>> {
+  const pending = new Map([...project.pendingImages].map(([tag, id]) => [canonicalTag(tag), id]));
+  const choose = async (service: ProjectService): Promise<ImageChoice> => {
+    const row = serviceNamed(view, service.spec.name);
+    const current = row && stackOf(row.current.spec) === stack ? row.current.spec : undefined;
+    const spec = withLoginOf(current, service.spec);
+    const known = knownChoice(view, { ...service, spec }, current, pending);
+    if (known !== undefined) return known;
+    const { image = '', registryAuth = '' } = spec.task?.container ?? {};
+    const answer = await lookUp(image, registryAuth);
+    if (answer.kind !== 'found') return { spec: keptImage(spec, current) ?? spec, doubt: answer };
+    if (digestOf(image) !== '') return { spec: withImage(spec, image, answer.platforms) };
+    return { spec: withImage(spec, `${canonicalTag(image)}@${answer.digest}`, answer.platforms) };
+  };
+  const choices = project.services.map(async (one) => [one.name, await choose(one)] as const);
+  return new Map(await Promise.all(choices));
+}
+
+/** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */
+function knownChoice(
+  view: StoreView,
+  { spec, pull }: ProjectService,
+  current: ServiceSpec | undefined,
+  pending: ReadonlyMap<string, string>,
+): ImageChoice | undefined {
+  const image = imageOf(spec);
+  if (!isImageReference(image)) return { spec };
+  const pushed = pushedVersion(view, image);
+  const pendingId = pending.get(canonicalTag(image));
+  if (pendingId !== undefined && pendingId !== pushed?.imageId) {
+    const isSameTag = current && canonicalTag(imageOf(current)) === canonicalTag(image);
+    const kept = isSameTag && withImage(spec, imageOf(current), platformsOf(current));
+    return {
+      spec: kept || spec,
+      isPending: !kept || digestOf(imageOf(current)) !== pendingId || pendingId === '',
+    };
+  }
+  if (pushed !== undefined) return { spec };
+  const kept = pull ? undefined : keptImage(spec, current);
+  return kept && { spec: kept };
+}
+
+/** The spec with the image that the service runs now, if that is what its reference names. */
+function keptImage(spec: ServiceSpec, current: ServiceSpec | undefined): ServiceSpec | undefined {
+  if (current === undefined || current.task?.container?.pushedImage === true) return undefined;
+  const [wanted, running] = [imageOf(spec), imageOf(current)];
+  const isSame =
+    canonicalTag(wanted) === canonicalTag(running) &&
+    ['', digestOf(running)].includes(digestOf(wanted));
+  return isSame ? withImage(spec, running, platformsOf(current)) : undefined;
+}
+
+/** Keeps the login that `docker stack deploy --with-registry-auth` stored, for the same registry only. */
+function withLoginOf(current: ServiceSpec | undefined, spec: ServiceSpec): ServiceSpec {
+  const { task } = spec;
+  const { image = '', registryAuth = '' } = current?.task?.container ?? {};
+  if (task?.container === undefined || registryOf(image) !== registryOf(imageOf(spec))) return spec;
+  return { ...spec, task: { ...task, container: { ...task.container, registryAuth } } };
+}
+
+function imageOf({ task }: ServiceSpec): string {
+  return task?.container?.image ?? '';
+}
+
+function platformsOf({ task }: ServiceSpec): readonly Platform[] {
+  return task?.placement?.platforms ?? [];
+}
+
+/** Platforms that the spec names win over those of the image. */
+function withImage(spec: ServiceSpec, image: string, platforms: readonly Platform[]): ServiceSpec {
+  const { task } = spec;
+  if (task?.container === undefined) return spec;
+  const isDecided = platformsOf(spec).length > 0 || platforms.length === 0;
+  const placement = isDecided ? task.placement : newPlacement({ ...task.placement, platforms });
+  return { ...spec, task: { ...task, placement, container: { ...task.container, image } } };
+}

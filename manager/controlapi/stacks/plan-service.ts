@@ -1,0 +1,232 @@
+// Decides what a release does with one service, by admitting its spec on the plan's view.
+import type { ProjectService } from '../../../common/ports/stack-api.ts';
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { UpdateOrder, encodeServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
+import type { ServiceSpec, UpdateConfig } from '../../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type { PlannedService } from '../../../proto/http/stacks.ts';
+import { settingsOf } from '../../orchestrator/update/update-config.ts';
+import { conditionOf } from '../../releases/condition.ts';
+import { stackOf } from '../../releases/stack.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { isSameContainer } from '../../specs/same-container.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { serviceChanges, serviceOutline } from '../../timeline/spec-changes.ts';
+import { admitService, type AdmissionParts } from '../services/admission.ts';
+import { removeServiceChange, serviceNamed } from '../services/service.ts';
+import type { PlanDraft } from './draft.ts';
+
+/** A service whose spec refers to stored objects, and has the image that it is to run. */
+export interface WantedService extends ProjectService {
+  readonly isImagePending?: boolean | undefined;
+}
+
+export interface ServicePlan extends Pick<ProjectService, 'name' | 'spec' | 'dependsOn'> {
+  readonly action: PlannedService['Action'];
+  readonly id: string;
+  readonly before: ServiceRow | undefined;
+  readonly changes: readonly string[];
+  /** True if the service gets new tasks. */
+  readonly restarts: boolean;
+  readonly downtime: PlannedService['Downtime'];
+}
+
+export interface ServiceContext {
+  readonly draft: PlanDraft;
+  readonly admission: AdmissionParts;
+  readonly newId: () => string;
+  readonly nowMs: number;
+  /** False for a rollback. */
+  readonly runsJobs: boolean;
+  /** The services that are planned so far. */
+  readonly planned: ReadonlyMap<string, ServicePlan>;
+}
+
+/** Plans a service, and applies its change to the plan's view. @throws ShoalError if it is not admitted */
+export function planService(context: ServiceContext, wanted: WantedService): ServicePlan {
+  const { draft } = context;
+  const spec = ownedSpec(draft.stack, wanted.spec);
+  const before = serviceNamed(draft.view, spec.name);
+  if (before === undefined) return planCreation(context, { ...wanted, spec });
+  if (stackOf(before.current.spec) !== draft.stack) {
+    const message = `the service ${spec.name} exists outside this stack: remove it, or choose another name`;
+    throw new ShoalError('conflict', message);
+  }
+  const [was, is] = [modeOf(before.current.spec), modeOf(spec)];
+  if (was === is) return planUpdate(context, { ...wanted, spec }, before);
+  const downtime = isServing(draft.view, before) ? 'brief' : 'none';
+  const Text = `${wanted.name} changes from ${was} to ${is}, which an update cannot do. Remove the service and create it again? Its volumes stay.`;
+  draft.questions.push({ ID: `replace/${wanted.name}`, Text });
+  draft.apply(removeServiceChange(draft.view, before.id));
+  const created = planCreation(context, { ...wanted, spec });
+  return { ...created, action: 'replace', before, downtime, changes: [`mode ${was} → ${is}`] };
+}
+
+function modeOf({ mode }: ServiceSpec): string {
+  return (mode?.mode?.kind ?? 'replicated').replace('Job', '-job');
+}
+
+/** Gives a spec the stack's label. Its updates pause on a failure, because the release rolls everything back itself. */
+function ownedSpec(stack: string, spec: ServiceSpec): ServiceSpec {
+  const pausing = (config: UpdateConfig | undefined): UpdateConfig | undefined =>
+    config && { ...config, failureAction: UpdateFailureAction.updatePause };
+  const labels = new Map([...spec.labels, [stackNamespaceLabel, stack]]);
+  return { ...spec, labels, update: pausing(spec.update), rollback: pausing(spec.rollback) };
+}
+
+function planCreation(context: ServiceContext, wanted: WantedService): ServicePlan {
+  const { draft, admission } = context;
+  const id = asId<'service'>(context.newId());
+  const change = admitService(draft.view, { kind: 'create', id, spec: wanted.spec }, admission);
+  accept(draft, wanted, change);
+  const { spec } = change;
+  const changes = serviceOutline(spec);
+  return {
+    ...wanted,
+    id,
+    spec,
+    action: 'create',
+    before: undefined,
+    changes,
+    restarts: true,
+    downtime: 'none',
+  };
+}
+
+function planUpdate(
+  context: ServiceContext,
+  wanted: WantedService,
+  before: ServiceRow,
+): ServicePlan {
+  const { draft, admission } = context;
+  const { id, current } = before;
+  const admit = (forced: number): ReturnType<typeof admitService> => {
+    const spec = withForce(wanted.spec, current.spec, forced);
+    return admitService(
+      draft.view,
+      { kind: 'update', ref: id, version: current.version, spec },
+      admission,
+    );
+  };
+  const plain = admit(0);
+  const pending = wanted.isImagePending === true ? ['a new image is pushed'] : [];
+  const differs = pending.length > 0 || !isSameSpec(current.spec, plain.spec);
+  const rolls =
+    pending.length > 0 ||
+    replacesTasks(current.spec, plain.spec) ||
+    (differs && before.job !== undefined);
+  const causes = rolls ? [] : restartCauses(context, wanted, before);
+  const base = { ...wanted, id, before };
+  if (!differs && causes.length === 0)
+    return {
+      ...base,
+      spec: current.spec,
+      action: 'unchanged',
+      changes: [],
+      restarts: false,
+      downtime: 'none',
+    };
+  const change = causes.length > 0 && before.job === undefined ? admit(1) : plain;
+  const restarts = rolls || causes.length > 0;
+  const downtime = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
+  accept(draft, wanted, change);
+  const changes = [...pending, ...shownChanges(current.spec, plain.spec), ...causes];
+  return {
+    ...base,
+    spec: change.spec,
+    action: differs ? 'update' : 'restart',
+    changes: changes.length > 0 ? changes : ['other settings'],
+    restarts,
+    downtime,
+  };
+}
+
+function accept(
+  draft: PlanDraft,
+  { name }: WantedService,
+  change: ReturnType<typeof admitService>,
+): void {
+  draft.apply(change);
+  const shown = change.result.filter((text) => !text.includes('--detach'));
+  draft.warnings.push(...shown.map((Message) => ({ Service: name, Message })));
+}
+
+/** Keeps the count of forced updates, so that an earlier `service update --force` is no difference. */
+function withForce(spec: ServiceSpec, { task }: ServiceSpec, added: number): ServiceSpec {
+  const forceUpdate = ((task?.forceUpdate ?? 0) % Number.MAX_SAFE_INTEGER) + added;
+  const force = added === 0 ? task : { forceUpdate, forceUpdateDigits: '' };
+  const { forceUpdate: count = 0, forceUpdateDigits = '' } = force ?? {};
+  return { ...spec, task: spec.task && { ...spec.task, forceUpdate: count, forceUpdateDigits } };
+}
+
+/** Ignores what admission derives from the caller's role and from the running tasks. */
+export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
+  const bytes = (spec: ServiceSpec): Uint8Array =>
+    encodeServiceSpec({
+      ...spec,
+      operatorVolumes: [],
+      volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
+    });
+  return equalBytes(bytes(one), bytes(other));
+}
+
+function replacesTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  const rest = { ...before, endpoint: after.endpoint };
+  return (
+    !isSameContainer(before.task, after.task) ||
+    before.route?.port !== after.route?.port ||
+    !isSameSpec(before, rest)
+  );
+}
+
+/** Names a secret or config as the Compose file does, without its hash. */
+function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
+  const plain = (spec: ServiceSpec): ServiceSpec => {
+    const container = spec.task?.container;
+    if (spec.task === undefined || container === undefined) return spec;
+    const [secrets = [], configs = []] = [container.secrets, container.configs].map((files) =>
+      files.map((file) => ({ ...file, name: file.name.replace(/-[\da-f]{16}$/, '') })),
+    );
+    const labels = new Map([...spec.labels].filter(([key]) => key !== 'com.docker.stack.image'));
+    return {
+      ...spec,
+      labels,
+      task: { ...spec.task, container: { ...container, secrets, configs } },
+    };
+  };
+  return serviceChanges(plain(before), plain(after));
+}
+
+/** Why a service gets new tasks, or a job a new run, although its containers stay the same. */
+function restartCauses(
+  { draft, planned, nowMs, runsJobs }: ServiceContext,
+  { dependsOn }: WantedService,
+  service: ServiceRow,
+): readonly string[] {
+  if (service.job !== undefined && (!runsJobs || isScheduled(service.current.spec))) return [];
+  const restarting = dependsOn
+    .filter(({ Service, Restart }) => Restart && planned.get(Service)?.restarts === true)
+    .map(({ Service }) => `${Service} changes`);
+  const { state, message } = conditionOf(draft.view, service, { sinceRevision: Infinity, nowMs });
+  return state === 'failed' ? [...restarting, message] : restarting;
+}
+
+function isServing(view: StoreView, { id, job }: ServiceRow): boolean {
+  return job === undefined && view.tasksOfService(id).some(isLive);
+}
+
+function downtimeOf(
+  view: StoreView,
+  before: ServiceRow,
+  spec: ServiceSpec,
+): ServicePlan['downtime'] {
+  const { order, parallelism } = settingsOf(spec, undefined);
+  if (isJobSpec(spec) || !isServing(view, before) || order === UpdateOrder.startFirst)
+    return 'none';
+  return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';
+}

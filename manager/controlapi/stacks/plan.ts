@@ -1,0 +1,223 @@
+// Computes the plan of a release. Nothing here writes to the store.
+import type { Project } from '../../../common/ports/stack-api.ts';
+import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import type { FileKind } from '../../../common/pure/file-references.ts';
+import { RouteLabel } from '../../../common/pure/labels.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
+import { conditionOf } from '../../releases/condition.ts';
+import { currentRelease, latestRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
+import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { attempt, errorText, type PlanDraft } from './draft.ts';
+import { inDependencyOrder } from './order.ts';
+import type { ImageChoice } from './plan-images.ts';
+import {
+  hashOfText,
+  planExternalVolumes,
+  planFiles,
+  planNetworks,
+  type Naming,
+  type StoredFiles,
+} from './plan-objects.ts';
+import {
+  planService,
+  type ServiceContext,
+  type ServicePlan,
+  type WantedService,
+} from './plan-service.ts';
+
+export interface PlanContext extends Omit<ServiceContext, 'planned'>, Naming {
+  /** The store without the plan's changes. */
+  readonly stored: StoreView;
+}
+
+/** What a stack is to run. */
+export interface Goal {
+  readonly services: readonly WantedService[];
+  /** The names of the services in the cluster that must stay although they are not planned. */
+  readonly spared: readonly string[];
+  readonly prune: boolean;
+}
+
+/** A plan with what is needed to stage its release. */
+export interface Planned {
+  readonly plan: StackPlan;
+  readonly services: readonly ServicePlan[];
+  readonly creations: PlanDraft['creations'];
+}
+
+/** Changes with every release of the stack, and with every change to a spec of its services. */
+export function basisOf(view: StoreView, stack: string, naming: Pick<Naming, 'sha256'>): string {
+  const versions = servicesOfStack(view, stack).map(({ id, current }) => [id, current.version]);
+  const latest = latestRelease(view.row(Table.stacks, stack));
+  return hashOfText(naming, JSON.stringify([stack, latest?.id, versions]));
+}
+
+/** Plans a project's networks and files, and points its services at them. */
+export function goalOfProject(
+  context: PlanContext,
+  project: Project,
+  images: ReadonlyMap<string, ImageChoice>,
+): Goal {
+  const { draft } = context;
+  draft.errors.push(...project.errors);
+  const unusable = planNetworks(draft, project, context);
+  const files = planFiles(draft, project, context);
+  planExternalVolumes(draft, project);
+  const services = project.services.map((service) => {
+    const { spec = service.spec, doubt, isPending } = images.get(service.name) ?? {};
+    const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;
+    if (doubt?.message) notes.push({ Service: service.name, Message: doubt.message });
+    return { ...service, spec: withStored(spec, files, unusable), isImagePending: isPending };
+  });
+  return { services, spared: [], prune: project.prune && project.errors.length === 0 };
+}
+
+/** A file or network with an error is left out, so that the service's other errors show in the same run. */
+function withStored(spec: ServiceSpec, files: StoredFiles, unusable: Set<string>): ServiceSpec {
+  const { task } = spec;
+  if (task?.container === undefined) return spec;
+  const stored = (kind: FileKind, references: readonly FileReference[]): FileReference[] =>
+    references.flatMap((reference) => {
+      const key = `${kind}/${reference.name}`;
+      const file = files.get(key);
+      return files.has(key) && file === undefined ? [] : { ...reference, ...file };
+    });
+  const secrets = stored('secret', task.container.secrets);
+  const configs = stored('config', task.container.configs);
+  const networks = task.networks.filter(({ target }) => !unusable.has(target));
+  return {
+    ...spec,
+    task: { ...task, networks, container: { ...task.container, secrets, configs } },
+  };
+}
+
+export function planGoal(context: PlanContext, goal: Goal): Planned {
+  const { draft, stored } = context;
+  const wanted = inDependencyOrder(goal.services, draft.errors);
+  const names = new Set(wanted.map(({ spec }) => spec.name.toLowerCase()));
+  const others = servicesOfStack(stored, draft.stack)
+    .filter(({ current }) => !names.has(current.spec.name.toLowerCase()))
+    .map((row) => planOther(draft.stack, row, goal));
+  const members = planMembers(context, wanted, others);
+  const changed = members.filter(({ action }) => action !== 'unchanged');
+  const outcomes = trySchedule(
+    draft.view,
+    members.map((member) => ({ ...member, isChanged: changed.includes(member) })),
+    new Set(changed.flatMap(({ before }) => before?.id ?? [])),
+  );
+  for (const [Service, { error, warnings }] of outcomes) {
+    if (error !== undefined) draft.errors.push({ Service, Message: error });
+    draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
+  }
+  const services = [...members, ...others];
+  const isWorking = checkUnchanged(context, members);
+  const plan = {
+    Stack: draft.stack,
+    Basis: basisOf(stored, draft.stack, context),
+    Unchanged:
+      isWorking &&
+      draft.errors.length + draft.creates.length === 0 &&
+      currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
+      services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
+    Services: services.map((service) => shown(service, outcomes.get(service.name))),
+    Creates: draft.creates,
+    Questions: draft.questions,
+    Errors: draft.errors,
+    Warnings: draft.warnings,
+  };
+  return { plan, services, creations: draft.creations };
+}
+
+function planOther(stack: string, before: ServiceRow, { prune, spared }: Goal): ServicePlan {
+  const { spec } = before.current;
+  const action = prune && !spared.includes(spec.name) ? 'remove' : 'orphan';
+  const [id, name] = [before.id, shortName(stack, spec)];
+  return {
+    id,
+    name,
+    spec,
+    before,
+    action,
+    dependsOn: [],
+    changes: [],
+    restarts: false,
+    downtime: 'none',
+  };
+}
+
+/** Plans each service after its dependencies. One that is refused is tried again, because a later one may give up a port or a route. */
+function planMembers(
+  context: PlanContext,
+  wanted: readonly WantedService[],
+  others: readonly ServicePlan[],
+): readonly ServicePlan[] {
+  const planned = new Map<string, ServicePlan>();
+  const tryOne = (service: WantedService): ShoalError | undefined => {
+    const plan = attempt(() => planService({ ...context, planned }, service));
+    if (isShoalError(plan)) return plan;
+    planned.set(service.name, plan);
+    return undefined;
+  };
+  const isDue = ({ name, dependsOn }: WantedService): boolean =>
+    !planned.has(name) && dependsOn.every(({ Service }) => planned.has(Service));
+  for (let count = -1; count < planned.size;) {
+    count = planned.size;
+    for (const service of wanted) if (isDue(service)) tryOne(service);
+  }
+  for (const service of wanted.filter(({ name }) => !planned.has(name))) {
+    const error = tryOne(service);
+    if (error === undefined) continue;
+    const Message = errorText(error) + adviceFor(error, service, { wanted, others });
+    context.draft.errors.push({ Service: service.name, Message });
+  }
+  return wanted.flatMap(({ name }) => planned.get(name) ?? []);
+}
+
+/** What to do about a published port that is taken. */
+function adviceFor(
+  { code, message, fields }: ShoalError,
+  { spec }: WantedService,
+  stack: Record<'wanted' | 'others', readonly { readonly spec: ServiceSpec }[]>,
+): string {
+  const routedPort = /^port (\d+) cannot be published: label/.exec(message)?.[1];
+  if (code !== 'portConflict' && routedPort === undefined) return '';
+  const holds = (service: { readonly spec: ServiceSpec }): boolean =>
+    service.spec.name === fields['service'];
+  if (stack.others.some(holds))
+    return `, which --prune removes only after the release has succeeded: first run "shoal service rm ${fields['service']}"`;
+  if (stack.wanted.some(holds) || fields['protocol'] === 'udp') return '';
+  const published = Number(routedPort ?? fields['port']);
+  const port = spec.endpoint?.ports.find(({ publishedPort }) => publishedPort === published);
+  return `. To share an HTTP port, publish none and set the labels ${RouteLabel.host}=NAME and ${RouteLabel.port}=${port?.targetPort}`;
+}
+
+/** Warns about unchanged services that do not run. Returns false if there is one: a release must then give the verdict. */
+function checkUnchanged(
+  { draft, stored, nowMs }: PlanContext,
+  members: readonly ServicePlan[],
+): boolean {
+  const down = members.flatMap(({ name, action, before }) => {
+    if (action !== 'unchanged' || before === undefined || before.job !== undefined) return [];
+    const { isUp, message } = conditionOf(stored, before, { sinceRevision: Infinity, nowMs });
+    return isUp ? [] : { Service: name, Message: `it is unchanged, but not ready: ${message}` };
+  });
+  draft.warnings.push(...down);
+  return down.length === 0;
+}
+
+function shown(service: ServicePlan, outcome: TrialOutcome | undefined): PlannedService {
+  return {
+    Name: service.name,
+    Action: service.action,
+    Job: isJobSpec(service.spec),
+    Changes: service.changes,
+    Node: outcome?.node,
+    SharesNodeWith: outcome?.sharesNodeWith ?? [],
+    Downtime: service.downtime,
+  };
+}

@@ -1,0 +1,136 @@
+import type { ReleaseCaller } from '../../../common/ports/stack-api.ts';
+import type { VolumeApi } from '../../../common/ports/volume-api.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { StackRemoval } from '../../../proto/http/stacks.ts';
+import { copiesOf, isDown } from '../../homes/copies.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { volumesOfStack } from '../../releases/stack-volumes.ts';
+import { putReleases, servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
+import { homeOf, putOp } from '../../store/ops.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import { isOver } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { removeServiceChange } from '../services/service.ts';
+import { submitAnyway } from '../submit.ts';
+import { objectsOfStack } from './cleanup.ts';
+import { errorText } from './draft.ts';
+import { putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
+
+/** How long a removal waits for the tasks to stop before it removes volumes, and how often it looks. */
+const taskStopMs = 35_000;
+const taskPollMs = 100;
+
+export interface RemovalParts extends StagingParts {
+  readonly volumes: VolumeApi;
+  readonly clock: Clock;
+}
+
+/** Removes a stack. A release in progress ends with it. A removal that is interrupted can be repeated. */
+export async function removeStack(
+  parts: RemovalParts,
+  caller: ReleaseCaller,
+  { stack, withVolumes }: { readonly stack: string; readonly withVolumes: boolean },
+): Promise<StackRemoval> {
+  const { view } = parts.proposer;
+  for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
+  const lock = new StackLock(parts, caller.context, stack);
+  const prepare = (_: StoreView, row: StackRow | undefined): [] => {
+    if (row?.releases.lock === undefined) return [];
+    throw new ShoalError('conflict', `another request is changing the stack ${stack}: try again`);
+  };
+  const work = async (): Promise<StackRemoval> => {
+    const volumes = volumesOfStack(view, stack);
+    await lock.write((_, row) => stagingChange([putMemory(row, { volumes })]));
+    const services = servicesOfStack(view, stack);
+    for (const { id } of services) await caller.authorizeRemoval(id);
+    const Warnings: string[] = [];
+    const remove = (what: string, removal: Promise<unknown>): Promise<boolean> =>
+      removal.then(
+        () => true,
+        (error: unknown) => noteKept(Warnings, what, error),
+      );
+    await Promise.all(services.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
+    for (const { kind, spec, removal } of objectsOfStack(view, stack))
+      await remove(`the ${kind} ${spec.name}`, lock.write(removal));
+    if (withVolumes && volumes.length > 0) await awaitTasks(parts, stack, caller.context.signal);
+    const existing = volumes.filter((name) => isStored(view, name));
+    const RemovedVolumes: string[] = [];
+    for (const name of withVolumes ? existing : []) {
+      if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
+        RemovedVolumes.push(name);
+    }
+    const KeptVolumes = existing.filter((name) => !RemovedVolumes.includes(name));
+    await lock.write((_, row) => {
+      const isGone = withVolumes && KeptVolumes.length === 0;
+      const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
+      const value = { ...row.memory, pathClasses, volumes: withVolumes ? KeptVolumes : volumes };
+      const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
+      const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
+      return { ...change, reason: `stack ${stack} removed` };
+    });
+    const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();
+    return { Services, RemovedVolumes, KeptVolumes, Warnings };
+  };
+  return await lock.hold(prepare, work, submitAnyway);
+}
+
+function isStored(view: StoreView, name: string): boolean {
+  return volumeRow(view, name) !== undefined || copiesOf(view, name).length > 0;
+}
+
+/** An object that is in use stays, and does not stop the removal. */
+function noteKept(warnings: string[], what: string, error: unknown): false {
+  const isRefusal = [
+    'failedPrecondition',
+    'invalidSpec',
+    'notFound',
+    'unavailable',
+    'engineRefused',
+  ];
+  if (!isShoalError(error) || !isRefusal.includes(error.code)) throw error;
+  warnings.push(`${what} stays: ${errorText(error)}`);
+  return false;
+}
+
+async function awaitTasks(parts: RemovalParts, stack: string, signal: AbortSignal): Promise<void> {
+  const {
+    clock,
+    proposer: { view },
+  } = parts;
+  const isStopping = (): boolean =>
+    [...view.servicesWithTasks()]
+      .filter((id) => view.row(Table.services, id) === undefined)
+      .flatMap((id) => view.tasksOfService(id))
+      .some(
+        (task) =>
+          stackOf(task.revision.spec) === stack && !isOver(task) && !isDown(view.node(task.nodeId)),
+      );
+  const untilMs = clock.nowMs() + taskStopMs;
+  while (isStopping() && clock.nowMs() < untilMs) await clock.sleep(taskPollMs, signal);
+}
+
+/** A volume without a home has independent copies, which are removed one by one. */
+async function removeVolume(
+  parts: RemovalParts,
+  { context }: ReleaseCaller,
+  name: string,
+): Promise<void> {
+  const { view } = parts.proposer;
+  const nodes = volumeRow(view, name) ? [''] : copiesOf(view, name).map(({ node }) => node.id);
+  for (const node of nodes) {
+    const { Kept, Failed } = await parts.volumes.remove(context, {
+      name,
+      node,
+      dryRun: false,
+      token: '',
+    });
+    const [left] = [...Kept, ...Failed];
+    if (left !== undefined)
+      throw new ShoalError(
+        'failedPrecondition',
+        `its copy on ${left.Node} was kept: ${left.Reason}`,
+      );
+  }
+}

@@ -1,0 +1,39 @@
+// A rollback that a user asks for is a new release with the specs of an earlier one.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { PartAction, type Release } from '../../../proto/gen/objects.ts';
+import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
+import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/stack.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Goal } from './plan.ts';
+
+/** @throws ShoalError `notFound` if the release is not kept */
+export function rollbackTarget(
+  name: string,
+  stack: StackRow | undefined,
+  to: number | undefined,
+): Release {
+  const kept = stack === undefined ? [] : keptReleases(stack.releases);
+  const target = kept.findLast((one) => (to ? one.number === to : one !== currentRelease(stack)));
+  if (target !== undefined) return target;
+  const numbers = kept.map(({ number }) => number).join(', ') || 'none';
+  const message = to
+    ? `stack ${name} cannot return to release ${to}: the releases that succeeded and are kept are ${numbers}`
+    : `stack ${name} has no earlier release that succeeded`;
+  throw new ShoalError('notFound', message);
+}
+
+export function goalOfRelease(view: StoreView, release: Release): Goal {
+  const parts = partsOf(view, release);
+  const services = parts.filter(isMember).flatMap(({ spec: { name, service, dependsOn } }) => {
+    const dependencies = dependsOn.map((on) => ({
+      Service: on.name,
+      Condition: on.condition as ReleaseDependency['Condition'],
+      Required: on.required,
+      Restart: on.restart,
+    }));
+    return service ? { name, spec: service, dependsOn: dependencies, pull: false } : [];
+  });
+  const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
+  return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
+}

@@ -1,0 +1,298 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import { actorName } from '../../../common/ports/identity.ts';
+import type { Project, ReleaseCaller, StackApi } from '../../../common/ports/stack-api.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import type * as http from '../../../proto/http/stacks.ts';
+import type { RouteCertificates } from '../../https/route-certificates.ts';
+import { afterFailure, faultWith } from '../../releases/progress.ts';
+import { activeRelease, readReleases } from '../../releases/stack.ts';
+import { verdictDraft } from '../../releases/verdict.ts';
+import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { PendingView } from '../../store/pending-view.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { authorizePlan, authorizeStop } from './authorize.ts';
+import { PlanDraft } from './draft.ts';
+import { withLocalCopies } from './local-images.ts';
+import { chooseImages } from './plan-images.ts';
+import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
+import { removeStack } from './removal.ts';
+import { goalOfRelease, rollbackTarget } from './rollback.ts';
+import {
+  busyText,
+  putMemory,
+  stalePlan,
+  startRelease,
+  type Staged,
+  type StagingParts,
+} from './staging.ts';
+
+const timeoutSecondsDefault = 600;
+const keyBytes = 32;
+
+export interface StackParts extends SubmitParts {
+  readonly ca: CaParts;
+  readonly calendar: Calendar;
+  readonly certificates?: RouteCertificates | undefined;
+  readonly wallMs: () => number;
+  readonly newServiceId: () => string;
+  /** Returns a private view on which a plan tries its changes. If absent, plans throw. */
+  readonly pendingView?: () => PendingView;
+}
+
+/** A plan, and whether the caller's role is among its errors. */
+interface Checked extends Planned {
+  readonly isDenied: boolean;
+}
+
+/** Implements the API for stacks on a manager. `ReleaseDecider` carries out the releases that it starts. */
+export class StackControl implements StackApi {
+  readonly #parts: StackParts;
+  readonly #cluster: Pick<ClusterApi, 'volumes' | 'channelTo'>;
+
+  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'volumes' | 'channelTo'>) {
+    this.#parts = parts;
+    this.#cluster = cluster;
+  }
+
+  async list(context: RequestContext): Promise<readonly http.StackSummary[]> {
+    return listStacks(await this.#fresh(context));
+  }
+
+  async get(context: RequestContext, stack: string): Promise<http.Stack> {
+    const details = stackDetails(await this.#fresh(context), stack);
+    if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
+    return details;
+  }
+
+  async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
+    const view = await this.#fresh(context);
+    const stack = view.row(Table.stacks, name);
+    const release = stack?.releases.history.find((one) => one.number === number);
+    if (stack === undefined || release === undefined)
+      throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
+    return releaseStatus(view, stack, release, this.#nowMs());
+  }
+
+  async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {
+    const staging = await this.#staging(caller.context, stack);
+    return this.#shown(await this.#planProject(staging, caller, stack, project));
+  }
+
+  async deploy(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    options: http.ReleaseOptions,
+  ): Promise<http.ReleaseStart> {
+    const staging = await this.#staging(caller.context, stack);
+    const stored = { ...project, pendingImages: new Map<string, string>(), pendingTrees: [] };
+    const checked = await this.#planProject(staging, caller, stack, stored);
+    const { pathClasses } = project;
+    return await this.#start(staging, caller, { ...checked, pathClasses, rollbackTo: 0 }, options);
+  }
+
+  async rollBack(
+    caller: ReleaseCaller,
+    stack: string,
+    request: http.RollbackRequest,
+  ): Promise<http.ReleaseStart> {
+    const staging = await this.#staging(caller.context, stack);
+    await this.get(caller.context, stack);
+    const row = staging.proposer.view.row(Table.stacks, stack);
+    if (activeRelease(row) !== undefined && request.To === undefined)
+      return await this.#stop(caller, stack, request);
+    const target = rollbackTarget(stack, row, request.To);
+    const goalOf = ({ stored }: PlanContext): Goal => goalOfRelease(stored, target);
+    const checked = await this.#plan(staging, caller, { stack, runsJobs: false }, goalOf);
+    if (request.PlanOnly === true) return { Plan: this.#shown(checked) };
+    const staged = { ...checked, pathClasses: new Map(), rollbackTo: target.number };
+    return await this.#start(staging, caller, staged, request);
+  }
+
+  async remove(
+    caller: ReleaseCaller,
+    stack: string,
+    withVolumes: boolean,
+  ): Promise<http.StackRemoval> {
+    const staging = await this.#staging(caller.context, stack);
+    await this.get(caller.context, stack);
+    const parts = { ...staging, volumes: this.#cluster.volumes, clock: this.#parts.ca.clock };
+    return await removeStack(parts, caller, { stack, withVolumes });
+  }
+
+  async #fresh({ signal }: RequestContext): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+
+  #nowMs(): number {
+    return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
+  }
+
+  /** Checks that the stack can have releases, and gathers what a request needs to store one. */
+  async #staging(context: RequestContext, stack: string): Promise<StagingParts> {
+    const { ca, newServiceId: newId } = this.#parts;
+    if (!/^[a-z\d][\w.-]{0,127}$/i.test(stack)) {
+      const rule =
+        'at most 128 letters, digits and the characters _ . -, and starts with a letter or digit';
+      throw new ShoalError('invalidArgument', `invalid stack name: a name has ${rule}`);
+    }
+    const view = await this.#fresh(context);
+    if (!hasFeature(view, 'releases')) {
+      const message =
+        'releases need a newer version of Shoal on every manager: upgrade all managers';
+      throw new ShoalError('levelTooLow', message);
+    }
+    const key = view.row(Table.stacks, stack)?.memory.nameKey ?? ca.entropy.bytes(keyBytes);
+    const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
+    return { ...this.#parts, newId, key, sha256, nowMs: () => this.#nowMs() };
+  }
+
+  async #planProject(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+  ): Promise<Checked> {
+    const { view } = staging.proposer;
+    const { signal } = caller.context;
+    const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
+    const nodes = { view, signal, channelTo, clock: this.#parts.ca.clock };
+    const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
+      await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
+    const images = await chooseImages(view, lookUp, { stack, project });
+    const goalOf = (context: PlanContext): Goal => goalOfProject(context, project, images);
+    return await this.#plan(staging, caller, { stack, runsJobs: true }, goalOf);
+  }
+
+  async #plan(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    { stack, runsJobs }: { readonly stack: string; readonly runsJobs: boolean },
+    goalOf: (context: PlanContext) => Goal,
+  ): Promise<Checked> {
+    const { calendar, certificates, pendingView, proposer } = this.#parts;
+    if (pendingView === undefined) throw new ShoalError('unavailable', 'this manager cannot plan');
+    const admission = { calendar, role: caller.context.role, secrets: certificates?.secrets };
+    const scratch = pendingView();
+    let planned;
+    try {
+      const draft = new PlanDraft(stack, scratch);
+      const context = {
+        ...staging,
+        draft,
+        admission,
+        runsJobs,
+        stored: proposer.view,
+        nowMs: this.#nowMs(),
+      };
+      planned = planGoal(context, goalOf(context));
+    } finally {
+      scratch.close();
+    }
+    const denials = await authorizePlan(proposer.view, caller, planned.services);
+    return { ...planned, plan: withErrors(planned.plan, denials), isDenied: denials.length > 0 };
+  }
+
+  /** A plan also says that the stack is busy, which a release reports as a conflict. */
+  #shown({ plan }: Planned): http.StackPlan {
+    const Message = busyText(this.#parts.proposer.view.row(Table.stacks, plan.Stack));
+    return withErrors(plan, Message === undefined ? [] : [{ Message }]);
+  }
+
+  async #start(
+    staging: StagingParts,
+    { context }: ReleaseCaller,
+    checked: Checked & Omit<Staged, 'timeoutMs'>,
+    options: http.ReleaseOptions,
+  ): Promise<http.ReleaseStart> {
+    const { plan, pathClasses } = checked;
+    const busy = busyText(staging.proposer.view.row(Table.stacks, plan.Stack));
+    if (busy !== undefined) throw new ShoalError('conflict', busy);
+    checkAccepted(checked, options);
+    if (plan.Unchanged) {
+      await this.#remember(context, plan.Stack, pathClasses);
+      return { Plan: plan };
+    }
+    const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds || timeoutSecondsDefault));
+    return { Plan: plan, Release: await startRelease(staging, context, { ...checked, timeoutMs }) };
+  }
+
+  /** Stores path classes that change no spec. */
+  async #remember(
+    context: RequestContext,
+    name: string,
+    pathClasses: Staged['pathClasses'],
+  ): Promise<void> {
+    const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory.pathClasses;
+    if ([...pathClasses].every(([path, pathClass]) => known?.get(path) === pathClass)) return;
+    await submitChange(this.#parts, context, (view) => {
+      const stack = view.row(Table.stacks, name);
+      if (stack === undefined) throw stalePlan(name);
+      const reason = `the classes of the paths of stack ${name} changed`;
+      const ops = [putMemory(stack, { pathClasses })];
+      return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
+    });
+  }
+
+  /** Makes the release in progress fail. */
+  async #stop(
+    caller: ReleaseCaller,
+    name: string,
+    request: http.RollbackRequest,
+  ): Promise<http.ReleaseStart> {
+    const { view } = this.#parts.proposer;
+    const active = activeRelease(view.row(Table.stacks, name));
+    if (active === undefined) throw stalePlan(name);
+    await authorizeStop(view, caller, active);
+    const Message = `release ${active.number} is in progress, and is stopped${active.hasFallback ? ' and rolled back' : ''}`;
+    const lists = { Services: [], Creates: [], Questions: [], Errors: [] };
+    const Plan = {
+      Stack: name,
+      Basis: active.id,
+      Unchanged: false,
+      ...lists,
+      Warnings: [{ Message }],
+    };
+    if (request.PlanOnly === true) return { Plan };
+    if (request.Basis && request.Basis !== active.id) throw stalePlan(name);
+    if (active.state !== ReleaseState.releaseRunning) return { Plan, Release: active.number };
+    const fault = faultWith('', `${actorName(caller.context.actor)} stopped it`);
+    await submitAnyway(this.#parts, caller.context, (now) => {
+      const stack = now.row(Table.stacks, name);
+      const release = activeRelease(stack);
+      if (stack === undefined || release?.id !== active.id) throw stalePlan(name);
+      const stopped = release.failure ? release : afterFailure(release, fault, this.#nowMs());
+      return { ...verdictDraft(stack, stopped), result: undefined };
+    });
+    return { Plan, Release: active.number };
+  }
+}
+
+function withErrors(plan: http.StackPlan, errors: readonly http.PlanNote[]): http.StackPlan {
+  return errors.length === 0
+    ? plan
+    : { ...plan, Unchanged: false, Errors: [...plan.Errors, ...errors] };
+}
+
+/** @throws ShoalError unless the plan is the one that the client saw, has no error and no open question */
+function checkAccepted(
+  { plan, isDenied }: Checked,
+  { Basis, Answers = [] }: http.ReleaseOptions,
+): void {
+  if (Basis && Basis !== plan.Basis) throw stalePlan(plan.Stack);
+  const errors = plan.Errors.map(({ Service, Message }) =>
+    Service ? `${Service}: ${Message}` : Message,
+  );
+  if (errors.length > 0)
+    throw new ShoalError(isDenied ? 'permissionDenied' : 'invalidArgument', errors.join('\n'));
+  const open = plan.Questions.filter(({ ID }) => !Answers.includes(ID)).map(({ Text }) => Text);
+  if (open.length > 0)
+    throw new ShoalError('invalidArgument', `the release needs an answer: ${open.join(' ')}`);
+}

@@ -1,0 +1,278 @@
+// Stores a planned release. Under the stack's lock it creates the networks, files and parts, and then one change set starts it.
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { actorName } from '../../../common/ports/identity.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import {
+  newPartDependency,
+  newRelease,
+  newReleasePart,
+  newReleasePartSpec,
+  newStack,
+  newStackLock,
+  newStackMemory,
+  newStackReleases,
+  PartAction,
+  ReleaseState,
+  Table,
+  type Release,
+  type StackMemory,
+} from '../../../proto/gen/objects.ts';
+import { newServiceSpec } from '../../../proto/gen/specs.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { volumesOfStack } from '../../releases/stack-volumes.ts';
+import {
+  activeRelease,
+  latestRelease,
+  putReleases,
+  readReleases,
+  releaseTitle,
+  servicesOfStack,
+} from '../../releases/stack.ts';
+import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
+import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+import type { Naming } from './plan-objects.ts';
+import type { ServicePlan } from './plan-service.ts';
+import { basisOf, type Planned } from './plan.ts';
+
+/** The leader takes a lock away after this time. A request that holds one ends sooner. */
+export const lockMs = 90_000;
+/** The reason of the change sets that the timeline leaves out. */
+const stagingReason = 'release staging';
+
+export interface StagingParts extends SubmitParts, Naming {
+  readonly nowMs: () => number;
+}
+
+export interface Staged extends Planned {
+  readonly timeoutMs: number;
+  readonly rollbackTo: number;
+  readonly pathClasses: ReadonlyMap<string, string>;
+}
+
+const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
+  create: PartAction.partCreate,
+  update: PartAction.partUpdate,
+  restart: PartAction.partUpdate,
+  replace: PartAction.partReplace,
+  unchanged: PartAction.partUnchanged,
+  remove: PartAction.partRemove,
+  orphan: PartAction.partOrphan,
+};
+
+/** Says why no release can start now; undefined if one can. */
+export function busyText(stack: StackRow | undefined): string | undefined {
+  if (stack?.releases.lock !== undefined)
+    return `another request is changing the stack ${stack.id}: try again in a moment`;
+  const active = activeRelease(stack);
+  if (stack === undefined || active === undefined) return undefined;
+  const stop = active.failure ? '' : `, or stop it with "shoal stack rollback ${stack.id}"`;
+  return `${releaseTitle(stack.id, active)} is in progress: wait for it${stop}`;
+}
+
+/** The exclusive right to change a stack. Every write under it fails once the leader has taken it away. */
+export class StackLock {
+  readonly id: string;
+  readonly #parts: StagingParts;
+  readonly #context: RequestContext;
+  readonly #stack: string;
+
+  constructor(parts: StagingParts, context: RequestContext, stack: string) {
+    this.id = parts.newId();
+    this.#parts = parts;
+    this.#context = context;
+    this.#stack = stack;
+  }
+
+  /**
+   * Takes the lock and runs `work`, whose last write must give it back.
+   *
+   * @param prepare checks the stack, and returns its history under the lock
+   * @param submit `submitAnyway` for a removal
+   */
+  async hold<Result>(
+    prepare: (view: StoreView, stack: StackRow | undefined) => readonly Release[],
+    work: () => Promise<Result>,
+    submit: typeof submitChange = submitChange,
+  ): Promise<Result> {
+    try {
+      await submit(this.#parts, this.#context, (view) => this.#take(view, prepare));
+      return await work();
+    } catch (error) {
+      await this.#giveUp();
+      throw error;
+    }
+  }
+
+  /** Submits a change on the condition that the lock is still held. */
+  write<Result>(
+    compute: (view: StoreView, stack: StackRow) => Change<Result>,
+    context: RequestContext = this.#context,
+  ): Promise<Result> {
+    return submitAnyway(this.#parts, context, (view) => {
+      const stack = view.row(Table.stacks, this.#stack);
+      if (stack?.releases.lock?.id !== this.id)
+        throw new ShoalError('conflict', 'the request took too long and was given up: try again');
+      const change = compute(view, stack);
+      return { ...change, reads: [...change.reads, readReleases(stack)] };
+    });
+  }
+
+  #take(view: StoreView, prepare: Parameters<StackLock['hold']>[0]): Change<void> {
+    const stack = view.row(Table.stacks, this.#stack);
+    const history = prepare(view, stack);
+    const lock = newStackLock({ id: this.id, untilMs: this.#parts.nowMs() + lockMs });
+    if (stack !== undefined) {
+      const change = stagingChange([putReleases(stack, { history, lock })]);
+      return { ...change, reads: [readReleases(stack)], needsFreshView: true };
+    }
+    const memory = newStackMemory({ nameKey: this.#parts.key });
+    const value = newStack({ id: this.#stack, memory, releases: newStackReleases({ lock }) });
+    const reads = [readOf({ ...homeOf.stackReleases, key: this.#stack }, 0)];
+    return { ...stagingChange([createOp({ kind: 'stack', value })]), reads, needsFreshView: true };
+  }
+
+  /** Frees the stack at once, also when the client has gone. If that fails, the lock expires. */
+  async #giveUp(): Promise<void> {
+    const { view } = this.#parts.proposer;
+    if (view.row(Table.stacks, this.#stack)?.releases.lock?.id !== this.id) return;
+    const context = { ...this.#context, signal: new AbortController().signal };
+    try {
+      await this.write(
+        (_, stack) => stagingChange([putReleases(stack, { lock: undefined })]),
+        context,
+      );
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+    }
+  }
+}
+
+export function stagingChange(ops: readonly Op[]): Change<void> {
+  return { reason: stagingReason, reads: [], claims: [], ops, result: undefined };
+}
+
+/** Stages and starts a release, and returns its number. @throws ShoalError `conflict` if the stack is busy or has changed */
+export function startRelease(
+  parts: StagingParts,
+  context: RequestContext,
+  staged: Staged,
+): Promise<number> {
+  const { plan, creations, services } = staged;
+  const lock = new StackLock(parts, context, plan.Stack);
+  const checkBasis = (view: StoreView): void => {
+    if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
+  };
+  const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
+    const busy = busyText(stack);
+    if (busy !== undefined) throw new ShoalError('conflict', busy);
+    checkBasis(view);
+    return stack?.releases.history ?? [];
+  };
+  return lock.hold(prepare, async () => {
+    const isNetwork = (_: unknown, index: number): boolean =>
+      plan.Creates[index]?.Kind === 'network';
+    // Networks that are created together would choose the same subnet.
+    for (const create of creations.filter(isNetwork)) await lock.write(create);
+    await Promise.all([
+      ...creations.filter((one, index) => !isNetwork(one, index)).map((one) => lock.write(one)),
+      ...services.map((service, index) => stagePart(lock, plan.Stack, service, index)),
+    ]);
+    return await lock.write((view, stack) => {
+      checkBasis(view);
+      const release = newRelease({
+        id: lock.id,
+        actor: actorName(context.actor),
+        role: context.role ?? '',
+        startedAtMs: parts.nowMs(),
+      });
+      return startChange(view, stack, { ...staged, key: parts.key }, release);
+    });
+  });
+}
+
+export function stalePlan(stack: string): ShoalError {
+  const message = `the stack ${stack} has changed since the plan was made: plan it again`;
+  return new ShoalError('conflict', message);
+}
+
+async function stagePart(
+  lock: StackLock,
+  stack: string,
+  service: ServicePlan,
+  index: number,
+): Promise<void> {
+  const { name, action, before } = service;
+  const id = `${lock.id}/${String(index).padStart(4, '0')}`;
+  const isMember = action !== 'remove' && action !== 'orphan';
+  const spec = newReleasePartSpec({
+    stack,
+    releaseId: lock.id,
+    name,
+    action: actions[action],
+    service: isMember ? service.spec : newServiceSpec({ name: service.spec.name }),
+    serviceId: service.id,
+    dependsOn: service.dependsOn.map(({ Service, Condition, Required, Restart }) =>
+      newPartDependency({
+        name: Service,
+        condition: Condition,
+        required: Required,
+        restart: Restart,
+      }),
+    ),
+  });
+  await lock.write(() =>
+    stagingChange([createOp({ kind: 'releasePart', value: newReleasePart({ id, spec }) })]),
+  );
+  if (before === undefined || !isMember || action === 'unchanged') return;
+  // Two specs of the largest size do not fit one change set.
+  const value = { kind: 'releaseBefore', value: before.current.spec } as const;
+  await lock.write(() => stagingChange([putOp({ ...homeOf.releaseBefore, key: id }, value)]));
+}
+
+function startChange(
+  view: StoreView,
+  stack: StackRow,
+  staged: Staged & Pick<Naming, 'key'>,
+  begun: Release,
+): Change<number> {
+  const { services, timeoutMs, rollbackTo, pathClasses, key } = staged;
+  const latest = latestRelease(stack);
+  const present = servicesOfStack(view, stack.id);
+  const changed = services.filter(({ action }) => action !== 'unchanged' && action !== 'orphan');
+  const release = {
+    ...begun,
+    number: (latest?.number ?? 0) + 1,
+    summary: shortList(changed.map(({ name }) => name)) || 'no changes',
+    timeoutMs,
+    rollbackTo,
+    hasFallback: present.length > 0 && latest?.state !== ReleaseState.releaseFailed,
+  };
+  const volumes = volumesOfStack(
+    view,
+    stack.id,
+    services.map(({ spec }) => spec),
+  );
+  const history = [...stack.releases.history, release];
+  const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
+  return {
+    reason: `${releaseTitle(stack.id, release)} started${back}: ${release.summary}`,
+    reads: present.map((row) => readServiceSpec(row.id, row)),
+    claims: [],
+    ops: [
+      putMemory(stack, { nameKey: key, volumes, pathClasses }),
+      putReleases(stack, { history, lock: undefined }),
+    ],
+    result: release.number,
+  };
+}
+
+/** Changes what a stack remembers. Path classes are added to the known ones. */
+export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>): Op {
+  const pathClasses = new Map([...memory.pathClasses, ...(change.pathClasses ?? [])]);
+  const value = { ...memory, ...change, pathClasses };
+  return putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value });
+}

@@ -1,0 +1,180 @@
+import { JobRunState, TaskState } from '../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { Freshness } from '../orchestrator/slot/freshness.ts';
+import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
+import { isInProgress } from '../orchestrator/slot/update-state.ts';
+import { isPaused } from '../orchestrator/update/update-status.ts';
+import { volumeHoldOf } from '../homes/gate.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isTerminal, taskError } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { counted } from '../timeline/names.ts';
+
+/** How long a task without a health check must run to count as working. */
+export const steadyMs = 5000;
+/** Failures in one slot that make a crash loop. The default task history holds as many. */
+const crashesMax = 4;
+/** Tasks that a verdict names. */
+const tasksNamed = 5;
+
+/** How far a service has come with its current spec. */
+export interface Condition {
+  readonly state: 'starting' | 'ready' | 'done' | 'failed';
+  /** Continues a sentence about the service after a colon. */
+  readonly message: string;
+  /** Every container has started. */
+  readonly isStarted: boolean;
+  /** Every task runs and has passed its health check, or has exited with 0. */
+  readonly isUp: boolean;
+  /** The tasks that explain the state, newest first. */
+  readonly taskIds: readonly string[];
+  /** Cluster time at which the service becomes ready if nothing happens. */
+  readonly readyAtMs?: number;
+}
+
+export interface Watch {
+  /** Only the failures of tasks that were created after this revision count as a crash loop. */
+  readonly sinceRevision: number;
+  readonly nowMs: number;
+}
+
+const settled = { message: '', isStarted: true, isUp: true, taskIds: [] };
+export const ready: Condition = { ...settled, state: 'ready' };
+export const done: Condition = { ...settled, state: 'done' };
+
+export function failed(message: string, tasks: readonly TaskRow[] = []): Condition {
+  return { ...starting(message, tasks), state: 'failed' };
+}
+
+function starting(message: string, tasks: readonly TaskRow[]): Condition {
+  const taskIds = newestFirst(tasks).map(({ id }) => id);
+  const flags = { isStarted: false, isUp: false };
+  return { ...flags, state: 'starting', message, taskIds: taskIds.slice(0, tasksNamed) };
+}
+
+/** Judges a job by its latest run, and any other service by its tasks. */
+export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch): Condition {
+  const tasks = view.tasksOfService(service.id);
+  if (service.job !== undefined) return runCondition(view, service, tasks);
+  const freshness = new Freshness(view, service);
+  const isFresh = (task: TaskRow): boolean => !freshness.isStale(task);
+  const slots = slotsOf(tasks).filter((slot) => holdsReplica(slot));
+  // After a rollback, the task that serves may be older than one that failed.
+  const heads = slots.flatMap(
+    (slot) =>
+      slot.tasks.findLast((task) => isWanted(task) && isFresh(task)) ?? slot.tasks.slice(-1),
+  );
+  const ended = heads.filter((task) => isFresh(task) && !isWanted(task));
+  const stale = tasks.filter((task) => isWanted(task) && !isFresh(task));
+  const mode = service.current.spec.mode?.mode;
+  const wanted = mode?.kind === 'replicated' ? mode.value.replicas : Math.max(1, slots.length);
+  const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
+  if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;
+  const crashes = tasks.filter(
+    (task) => task.rowVersion > watch.sinceRevision && isFresh(task) && hasCrashed(task),
+  );
+  const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
+  if (dead.length > 0)
+    return failed(`${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
+  if (isPaused(service.lifecycle)) {
+    const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
+    return failed(why, crashes);
+  }
+  if (isCrashLoop(crashes))
+    return failed(`its task keeps ending, and ${endingOf(crashes)}`, crashes);
+  const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
+  const running = fresh.filter(isServing);
+  const missing = wanted - completed.length;
+  if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
+  const others = fresh.filter((task) => !isServing(task));
+  const count = `${running.length} of ${counted(missing, 'task')} running`;
+  const isStarted = stale.length === 0 && fresh.filter(hasStarted).length >= missing;
+  const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacleOf(view, others);
+  return {
+    ...starting([count, why].filter(Boolean).join('; '), [...others, ...crashes]),
+    isStarted,
+  };
+}
+
+/** The slot of a global service also ends with its node, which leaves a task that was shut down. */
+function holdsReplica(slot: Slot): boolean {
+  if (slot.nodeId === '' || slot.tasks.some(isWanted)) return isOccupied(slot);
+  return slot.tasks.slice(-1).some(hasCrashed);
+}
+
+function steadiness(service: ServiceRow, running: readonly TaskRow[], { nowMs }: Watch): Condition {
+  const sinceMs = running.reduce((last, task) => Math.max(last, task.runningSinceMs), 0);
+  const readyAtMs = hasHealthCheck(service.current.spec) ? 0 : sinceMs + steadyMs;
+  const watched = {
+    ...starting('running; watching for a crash', running),
+    isStarted: true,
+    isUp: true,
+  };
+  if (nowMs < readyAtMs) return { ...watched, readyAtMs };
+  return isInProgress(service.lifecycle) ? watched : ready;
+}
+
+function runCondition(view: StoreView, { job }: ServiceRow, all: readonly TaskRow[]): Condition {
+  const run = job?.runs.at(-1);
+  if (run === undefined) return failed('it has not run');
+  if (run.state === JobRunState.runComplete) return done;
+  if (run.state === JobRunState.runReplaced) return failed('its run was stopped');
+  const tasks = all.filter(({ jobIteration }) => jobIteration === run.iteration);
+  const crashes = tasks.filter(
+    (task) => hasCrashed(task) && task.reportedState !== TaskState.complete,
+  );
+  if (run.state === JobRunState.runFailed || isCrashLoop(crashes))
+    return failed(crashes.length > 0 ? `its task ${endingOf(crashes)}` : 'its run failed', crashes);
+  const live = tasks.filter(isWanted);
+  const isStarted = tasks.some(hasStarted);
+  const message = isStarted ? 'running' : obstacleOf(view, live);
+  return { ...starting(message, [...live, ...crashes]), isStarted, isUp: live.some(isServing) };
+}
+
+function hasHealthCheck({ task }: ServiceSpec): boolean {
+  const [kind = 'NONE'] = task?.container?.healthcheck?.test ?? [];
+  return kind !== 'NONE';
+}
+
+/** A running task with an error is being stopped as unhealthy. */
+function isServing(task: TaskRow): boolean {
+  return isWanted(task) && task.reportedState === TaskState.running && task.error === '';
+}
+
+/** A task stays STARTING until its health check passes. */
+function hasStarted({ reportedState, revision }: TaskRow): boolean {
+  const first = hasHealthCheck(revision.spec) ? TaskState.starting : TaskState.running;
+  return reportedState >= first && reportedState <= TaskState.complete;
+}
+
+/** True when the task ended without being told to. */
+function hasCrashed({ reportedState: state, desiredState }: TaskRow): boolean {
+  if (desiredState === TaskState.remove) return false;
+  return state === TaskState.failed || state === TaskState.rejected || state === TaskState.complete;
+}
+
+function isCrashLoop(crashes: readonly TaskRow[]): boolean {
+  return slotsOf(crashes).some(({ tasks }) => tasks.length >= crashesMax);
+}
+
+/** How the newest of the tasks ended, as a predicate. */
+function endingOf(tasks: readonly TaskRow[]): string {
+  const { reportedState, error = '', exitCode = 0 } = newestFirst(tasks)[0] ?? {};
+  if (reportedState === TaskState.rejected) return `could not start (${error})`;
+  if (reportedState === TaskState.shutdown) return 'was stopped';
+  const isPlainExit = error === '' || error.startsWith('task: non-zero exit');
+  return isPlainExit ? `exited with code ${exitCode}` : `failed (${error})`;
+}
+
+/** What keeps the first of the tasks from running, or an empty text. */
+function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): string {
+  if (task === undefined) return '';
+  if (task.reportedState === TaskState.starting && hasHealthCheck(task.revision.spec))
+    return ['its health check has not passed', task.error].filter(Boolean).join(': ');
+  if (task.reportedState === TaskState.preparing) return 'preparing its image';
+  return taskError(task, view) || (volumeHoldOf(view, task) ? 'waiting for its volume' : '');
+}
+
+function newestFirst(tasks: readonly TaskRow[]): readonly TaskRow[] {
+  return tasks.toSorted((left, right) => right.rowVersion - left.rowVersion);
+}

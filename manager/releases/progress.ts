@@ -1,0 +1,142 @@
+import {
+  newReleaseFault,
+  PartAction,
+  ReleaseState,
+  StepState,
+  type PartDependency,
+  type Release,
+  type ReleaseFault,
+} from '../../proto/gen/objects.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { PartRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
+import { isMember, partsOf, serviceOfPart } from './stack.ts';
+
+/** Bounds what a verdict adds to the stack's row. */
+const causeLengthMax = 1000;
+
+/** Where one service of a release stands. */
+export interface PartProgress {
+  readonly part: PartRow;
+  readonly service: ServiceRow | undefined;
+  /** Undefined until the service has the spec that the release, or its rollback, wants. */
+  readonly condition: Condition | undefined;
+  /** The first dependency that does not hold yet. */
+  readonly awaits: PartDependency | undefined;
+  /** False if the release succeeds without this service. */
+  readonly isNeeded: boolean;
+}
+
+/** Judges the services of a release that moves forward, in the order of their dependencies. */
+export function progressOf(view: StoreView, release: Release, nowMs: number): PartProgress[] {
+  const parts = partsOf(view, release).filter(isMember);
+  const demands = Map.groupBy(
+    parts.flatMap(({ spec }) => spec.dependsOn),
+    ({ name }) => name,
+  );
+  const judged = new Map<string, PartProgress>();
+  for (const part of parts) {
+    const { name, action, dependsOn } = part.spec;
+    const service = serviceOfPart(view, part);
+    const isUnchanged = action === PartAction.partUnchanged;
+    const isWritten = part.step?.state === StepState.stepWritten;
+    const awaits = isWritten ? undefined : dependsOn.find((on) => !holds(on, judged.get(on.name)));
+    const hasSpec = isWritten || (isUnchanged && awaits === undefined);
+    const runsJobs = release.rollbackTo === 0;
+    const condition = hasSpec ? judge(view, { part, service, runsJobs, nowMs }) : undefined;
+    const isNeeded = isNeededBy(demands.get(name) ?? [], service, condition);
+    judged.set(name, { part, service, condition, awaits, isNeeded });
+  }
+  return [...judged.values()];
+}
+
+/** Judges the existing services that a failed release has changed, as its rollback restores them. */
+export function restorationOf(view: StoreView, release: Release, nowMs: number): PartProgress[] {
+  const judged = new Map<string, PartProgress>();
+  for (const part of partsOf(view, release)) {
+    if (part.before === undefined || part.step === undefined) continue;
+    const service = serviceOfPart(view, part);
+    const { state, error } = part.step;
+    const restored = (): Condition =>
+      error === '' ? judge(view, { part, service, runsJobs: false, nowMs }) : failed(error);
+    const awaits = part.spec.dependsOn.find(
+      (on) => judged.has(on.name) && !holds({ ...on, required: false }, judged.get(on.name)),
+    );
+    const condition = state === StepState.stepRestored ? restored() : undefined;
+    judged.set(part.spec.name, { part, service, condition, awaits, isNeeded: true });
+  }
+  return [...judged.values()];
+}
+
+interface Subject {
+  readonly part: PartRow;
+  readonly service: ServiceRow | undefined;
+  readonly runsJobs: boolean;
+  readonly nowMs: number;
+}
+
+function judge(view: StoreView, { part, service, runsJobs, nowMs }: Subject): Condition {
+  if (service === undefined) return failed('it was removed during the release');
+  if (service.job !== undefined && isScheduled(service.current.spec)) return ready;
+  if (service.job !== undefined && !runsJobs) return done;
+  const sinceRevision = part.statusVersion || part.rowVersion;
+  return conditionOf(view, service, { sinceRevision, nowMs });
+}
+
+function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {
+  if (on?.condition === undefined) return false;
+  const { state, isStarted, isUp } = on.condition;
+  if (state === 'failed') return !required;
+  if (wanted === 'completed') return state !== 'starting';
+  return wanted === 'started' ? isStarted : isUp;
+}
+
+/** A release does not wait for a job that nothing depends on, and survives the failure of an optional dependency. */
+function isNeededBy(
+  demands: readonly PartDependency[],
+  service: ServiceRow | undefined,
+  condition: Condition | undefined,
+): boolean {
+  if (condition === undefined) return true;
+  const isRequired = demands.some(({ required }) => required);
+  if (service?.job === undefined)
+    return condition.state !== 'failed' || demands.length === 0 || isRequired;
+  return condition.state === 'failed' ? isRequired : demands.length > 0;
+}
+
+export function isSettled({ condition, isNeeded }: PartProgress): boolean {
+  return !isNeeded || condition?.state === 'ready' || condition?.state === 'done';
+}
+
+export function hasFailed({ condition, isNeeded }: PartProgress): boolean {
+  return isNeeded && condition?.state === 'failed';
+}
+
+/** What the service waits for, or why it has failed. */
+export function messageOf({ condition, awaits }: PartProgress): string {
+  if (condition !== undefined || awaits === undefined) return condition?.message ?? '';
+  const verb = { started: 'start', healthy: 'be healthy' }[awaits.condition] ?? 'complete';
+  return `waits for ${awaits.name} to ${verb}`;
+}
+
+/** The verdict on a service that has failed, or is not ready at the deadline. */
+export function faultOf(progress: PartProgress, timeoutMs: number): ReleaseFault {
+  const { name } = progress.part.spec;
+  const timedOut = progress.condition?.state !== 'failed';
+  const what = timedOut ? `is not ready after ${timeoutMs / 1000} s` : 'failed';
+  const cause = [`${name} ${what}`, messageOf(progress)].filter(Boolean).join(': ');
+  return { ...faultWith(name, cause), timedOut, taskIds: progress.condition?.taskIds ?? [] };
+}
+
+export function faultWith(service: string, cause: string): ReleaseFault {
+  return newReleaseFault({ service, cause: cause.slice(0, causeLengthMax).toWellFormed() });
+}
+
+/** The release after a failure: it rolls back, or stays in place if there is nothing to return to. */
+export function afterFailure(release: Release, failure: ReleaseFault, nowMs: number): Release {
+  const failing = { ...release, failure, failedAtMs: nowMs };
+  if (release.hasFallback) return { ...failing, state: ReleaseState.releaseRollingBack };
+  return { ...failing, state: ReleaseState.releaseFailed, endedAtMs: nowMs };
+}

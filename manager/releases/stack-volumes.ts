@@ -1,0 +1,26 @@
+import { Table } from '../../proto/gen/objects.ts';
+import { MountType, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { compareText } from '../store/order.ts';
+import type { StoreView } from '../store/view.ts';
+import { servicesOfStack, stackOf } from './stack.ts';
+
+/**
+ * The volumes that belong to a stack: those that it remembers, and those that its services or
+ * `added` mount with its label. An external volume has no such label, and belongs to the user even
+ * if it once was the stack's.
+ */
+export function volumesOfStack(
+  view: StoreView,
+  stack: string,
+  added: readonly ServiceSpec[] = [],
+): readonly string[] {
+  const names = new Set(view.row(Table.stacks, stack)?.memory.volumes);
+  const specs = [...servicesOfStack(view, stack).map(({ current }) => current.spec), ...added];
+  const mounts = specs.flatMap(({ task }) => task?.container?.mounts ?? []);
+  for (const { type, source, volumeLabels } of mounts) {
+    if (type !== MountType.volume || source === '' || source.includes('{{')) continue;
+    if (stackOf({ labels: volumeLabels }) === stack) names.add(source);
+    else names.delete(source);
+  }
+  return [...names].toSorted(compareText);
+}

@@ -1,0 +1,123 @@
+// Reads and writes of a stack's rows.
+import { asId } from '../../common/pure/ids.ts';
+import type { Op, Read } from '../../proto/gen/changeset.ts';
+import {
+  newReleaseStep,
+  PartAction,
+  ReleaseState,
+  Table,
+  type Release,
+  type StackReleases,
+  type StepState,
+} from '../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { homeOf, putOp, readOf } from '../store/ops.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import { releaseKey, type PartRow, type StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** Marks the networks, secrets and configs that are removed when no kept release uses them. */
+export const managedLabel = 'shoal.stack.managed';
+
+/** Successful releases that keep their specs: the current one, and five to roll back to. */
+const releasesKept = 6;
+/** Other releases that stay in the history. */
+const releasesListed = 20;
+
+/** The stack to which an object belongs, or an empty text. */
+export function stackOf({ labels }: { readonly labels: ReadonlyMap<string, string> }): string {
+  return labels.get(stackNamespaceLabel) ?? '';
+}
+
+export function servicesOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
+  return view.services().filter(({ current }) => stackOf(current.spec) === stack);
+}
+
+/** A service's name in the Compose file, as far as its name in the cluster tells. */
+export function shortName(stack: string, { name }: ServiceSpec): string {
+  return name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
+}
+
+/** The parts of a release, each after those that it depends on. */
+export function partsOf(view: StoreView, { id }: Release): readonly PartRow[] {
+  return view.rowsBy(Table.releaseParts, releaseKey(id));
+}
+
+/** False for a service that the release's request lacked. */
+export function isMember({ spec: { action } }: PartRow): boolean {
+  return action !== PartAction.partRemove && action !== PartAction.partOrphan;
+}
+
+/** Finds a part's service by name, because a change of the mode gives it another id. */
+export function serviceOfPart(view: StoreView, { spec }: PartRow): ServiceRow | undefined {
+  const id = view.claimOwner('service-name', spec.service?.name.toLowerCase() ?? '');
+  const row = id === undefined ? undefined : view.service(asId<'service'>(id));
+  return row !== undefined && stackOf(row.current.spec) === spec.stack ? row : undefined;
+}
+
+export function latestRelease(stack: StackRow | undefined): Release | undefined {
+  return stack?.releases.history.at(-1);
+}
+
+export function activeRelease(stack: StackRow | undefined): Release | undefined {
+  const latest = latestRelease(stack);
+  return latest?.endedAtMs === 0 ? latest : undefined;
+}
+
+/** The successful release that the stack runs. Undefined if a later one has left something behind. */
+export function currentRelease(stack: StackRow | undefined): Release | undefined {
+  const last = stack?.releases.history.findLast(
+    ({ state, endedAtMs }) => endedAtMs > 0 && state !== ReleaseState.releaseRolledBack,
+  );
+  return last?.state === ReleaseState.releaseSucceeded ? last : undefined;
+}
+
+/** The releases to which a rollback can return, oldest first. */
+export function keptReleases({ history }: StackReleases): readonly Release[] {
+  return history
+    .filter(({ state }) => state === ReleaseState.releaseSucceeded)
+    .slice(-releasesKept);
+}
+
+/** Every spec that a release, or the rollback of one, may still write. What they refer to must not be pruned. */
+export function keptSpecs(view: StoreView): readonly ServiceSpec[] {
+  return view.rows(Table.releaseParts).flatMap((part) => {
+    const isActive =
+      activeRelease(view.row(Table.stacks, part.spec.stack))?.id === part.spec.releaseId;
+    return [part.spec.service ?? [], (isActive && part.before) || []].flat();
+  });
+}
+
+/** Precondition: no release of the stack has started or changed its state. */
+export function readReleases({ id, lifecycleVersion }: StackRow): Read {
+  return readOf({ ...homeOf.stackReleases, key: id }, lifecycleVersion);
+}
+
+export function putReleases({ id, releases }: StackRow, change: Partial<StackReleases>): Op {
+  const value = { ...releases, ...change };
+  const listed = new Set([...keptReleases(value), ...value.history.slice(-releasesListed)]);
+  return putOp(
+    { ...homeOf.stackReleases, key: id },
+    { kind: 'stackReleases', value: { ...value, history: [...listed].toSorted(byNumber) } },
+  );
+}
+
+/** Replaces the release in the history that has the id of `release`. */
+export function putRelease(stack: StackRow, release: Release): Op {
+  const history = stack.releases.history.map((old) => (old.id === release.id ? release : old));
+  return putReleases(stack, { history });
+}
+
+export function putStep({ id }: PartRow, state: StepState, error = ''): Op {
+  const value = newReleaseStep({ state, error });
+  return putOp({ ...homeOf.releaseStep, key: id }, { kind: 'releaseStep', value });
+}
+
+export function releaseTitle(stack: string, { number }: Release): string {
+  return `release ${number} of stack ${stack}`;
+}
+
+function byNumber(left: Release, right: Release): number {
+  return left.number - right.number;
+}

@@ -1,0 +1,213 @@
+// The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { adoptionOf } from '../homes/adoption.ts';
+import { nodeName } from '../homes/copies.ts';
+import { isBound, needsHome, usesOfSpec, withoutDevices } from '../homes/mounts.ts';
+import { describeVolume } from '../homes/policy.ts';
+import { volumeRow } from '../homes/users.ts';
+import { Candidate } from '../scheduler/candidate.ts';
+import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
+import { hostPortKey } from '../scheduler/host-port.ts';
+import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
+import { demandOf } from '../scheduler/place-group.ts';
+import { isJobSpec } from '../store/job.ts';
+import type { NodeRow } from '../store/rows.ts';
+import { isPlaced, isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** Replicas of one service that the trial places. */
+const replicasMax = 1000;
+
+export interface TrialService {
+  readonly name: string;
+  readonly id: string;
+  readonly spec: ServiceSpec;
+  /** False if its tasks stay where they are. */
+  readonly isChanged: boolean;
+}
+
+export interface TrialOutcome {
+  /** The node that has the service's data. */
+  readonly node: string | undefined;
+  readonly sharesNodeWith: readonly string[];
+  readonly error: string | undefined;
+  readonly warnings: readonly string[];
+}
+
+/** Services that are connected by volumes with a home. */
+interface Group {
+  readonly members: readonly TrialService[];
+  readonly volumes: readonly string[];
+}
+
+type Loads = Map<NodeRow, NodeLoad>;
+
+/**
+ * Tries to place the changed services together.
+ *
+ * @param replacedIds the services whose present tasks make room
+ * @returns the outcome by service name
+ */
+export function trySchedule(
+  view: StoreView,
+  services: readonly TrialService[],
+  replacedIds: ReadonlySet<string>,
+): ReadonlyMap<string, TrialOutcome> {
+  let loads: Loads = new Map(view.nodes().map((node) => [node, loadOf(view, node, replacedIds)]));
+  const outcomes = new Map<string, TrialOutcome>();
+  const groups = groupsOf(view, services).map((group) => ({ ...group, ...dataOf(view, group) }));
+  const freedom = ({ node, members }: (typeof groups)[number]): number =>
+    node ? 0 : members.some(({ spec }) => spec.task?.placement?.constraints.length) ? 1 : 2;
+  const ordered = groups.toSorted(
+    (left, right) => freedom(left) - freedom(right) || memoryOf(right) - memoryOf(left),
+  );
+  for (const { members, volumes, node, warnings } of ordered) {
+    const choices = volumes.length === 0 ? [undefined] : node ? [node] : view.nodes();
+    const best = bestAttempt(view, { members, choices, loads });
+    loads = best.loads;
+    const where = node
+      ? `its data is on ${nodeName(node)}, where it does not fit`
+      : 'it fits no node';
+    for (const { name } of members) {
+      const why = best.errors.get(name);
+      outcomes.set(name, {
+        node: node && nodeName(node),
+        sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
+        error: why === undefined ? undefined : `${where}: ${why}`,
+        warnings: name === members[0]?.name ? warnings : [],
+      });
+    }
+  }
+  return outcomes;
+}
+
+function loadOf(view: StoreView, node: NodeRow, replacedIds: ReadonlySet<string>): NodeLoad {
+  const tasks = view.tasksOfNode(node.id).filter((task) => isPlaced(task) && !isTerminal(task));
+  return withTasks(
+    noLoad,
+    tasks.filter(({ serviceId }) => !replacedIds.has(serviceId)),
+  );
+}
+
+function memoryOf({ members }: Group): number {
+  return members.reduce((sum, { spec }) => sum + (spec.task?.reservations?.memoryBytes ?? 0), 0);
+}
+
+function boundVolumes(view: StoreView, { id, spec }: TrialService, slot: number): string[] {
+  const uses = withoutDevices(view, usesOfSpec({ serviceId: id, spec, slot }, spec));
+  return uses.filter(isBound).map(({ name }) => name);
+}
+
+function groupsOf(view: StoreView, services: readonly TrialService[]): readonly Group[] {
+  let groups: readonly Group[] = [];
+  // A volume that is only read has no home to follow, unless something else gave it one.
+  const written = services.flatMap(({ id, spec }) =>
+    usesOfSpec({ serviceId: id, spec, slot: spec.volumes?.firstSlot ?? 1 }, spec).filter(needsHome),
+  );
+  const hasHome = (name: string): boolean =>
+    volumeRow(view, name) !== undefined || written.some((use) => use.name === name);
+  for (const service of services) {
+    const own = boundVolumes(view, service, service.spec.volumes?.firstSlot ?? 1).filter(hasHome);
+    const joined = groups.filter(({ volumes }) => volumes.some((name) => own.includes(name)));
+    const members = [...joined.flatMap((group) => group.members), service];
+    const volumes = [...new Set([...joined.flatMap((group) => group.volumes), ...own])];
+    groups = [...groups.filter((group) => !joined.includes(group)), { members, volumes }];
+  }
+  return groups;
+}
+
+/** Finds the node that has the group's data, and what would keep a task from using it. */
+function dataOf(
+  view: StoreView,
+  { volumes }: Group,
+): { readonly node: NodeRow | undefined; readonly warnings: readonly string[] } {
+  const warnings: string[] = [];
+  const nodes = volumes.flatMap((name) => {
+    const home = volumeRow(view, name)?.home;
+    if (home !== undefined) return view.nodes().filter(({ id }) => id === home.nodeId);
+    const adoption = adoptionOf(view, name);
+    const subject = describeVolume(name);
+    if (adoption.kind === 'choose')
+      warnings.push(`${subject} ${adoption.why}: choose a copy with "shoal volume adopt"`);
+    if (adoption.kind === 'busy')
+      warnings.push(
+        `the container ${adoption.container} on ${nodeName(adoption.node)} uses ${subject}, and the service waits until it stops`,
+      );
+    return 'node' in adoption ? [adoption.node] : [];
+  });
+  const names = [...new Set(nodes.map(nodeName))];
+  if (names.length > 1)
+    warnings.push(`its volumes are on ${names.join(' and ')}: join them with "shoal volume move"`);
+  return { node: nodes[0], warnings };
+}
+
+interface Attempt {
+  readonly loads: Loads;
+  readonly errors: ReadonlyMap<string, string>;
+}
+
+/** Tries each of `choices` as the node of the group's data, and returns the attempt with the fewest errors. */
+function bestAttempt(
+  view: StoreView,
+  trial: {
+    readonly members: readonly TrialService[];
+    readonly choices: readonly (NodeRow | undefined)[];
+    readonly loads: Loads;
+  },
+): Attempt {
+  let best: Attempt | undefined;
+  for (const home of trial.choices) {
+    const loads = new Map(trial.loads);
+    const errors = new Map<string, string>();
+    for (const service of trial.members.filter(({ isChanged }) => isChanged)) {
+      const error = place(view, service, loads, home);
+      if (error !== undefined) errors.set(service.name, error);
+    }
+    if (best === undefined || errors.size < best.errors.size) best = { loads, errors };
+    if (errors.size === 0) break;
+  }
+  return best ?? { loads: trial.loads, errors: new Map() };
+}
+
+/** Adds the service's tasks to `loads`, or returns the scheduler's reason. A job gives its room back. */
+function place(
+  view: StoreView,
+  service: TrialService,
+  loads: Loads,
+  home: NodeRow | undefined,
+): string | undefined {
+  const { id, spec } = service;
+  const demand = demandOf(view, id, spec);
+  const score = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
+  const all = [...loads].map(([row, load]) => new Candidate({ ...score, row }, load, demand));
+  const mode = spec.mode?.mode;
+  const replicas = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, replicasMax) : 1;
+  const first = boundVolumes(view, service, spec.volumes?.firstSlot ?? 1);
+  const isAllTied = boundVolumes(view, service, Number.MAX_SAFE_INTEGER - 1).some((name) =>
+    first.includes(name),
+  );
+  for (let index = 0; index < replicas; index += 1) {
+    const isTied = home !== undefined && (index === 0 || isAllTied);
+    const pipeline = new FilterPipeline(demand);
+    const offers = isTied ? all.filter(({ row }) => row === home) : all;
+    const admits = (offer: Candidate): boolean => pipeline.admits(offer);
+    const chosen =
+      mode?.kind === 'global' ? offers.filter(admits) : [offers.find(admits) ?? []].flat();
+    if (chosen.length === 0)
+      return pipeline.explain().replace(/^no suitable node \((.*)\)$/s, '$1');
+    for (const candidate of chosen) candidate.place();
+  }
+  if (isJobSpec(spec)) return undefined;
+  for (const { row, occupants } of all.filter((candidate) => candidate.occupants > 0)) {
+    const load = loads.get(row) ?? noLoad;
+    const { nanoCpus = 0, memoryBytes = 0 } = demand.spec.reservations ?? {};
+    const ports = demand.hostPorts.map((port) => [hostPortKey(port), 1] as const);
+    loads.set(row, {
+      ...load,
+      nanoCpus: load.nanoCpus + occupants * nanoCpus,
+      memoryBytes: load.memoryBytes + occupants * memoryBytes,
+      hostPorts: new Map([...load.hostPorts, ...ports]),
+    });
+  }
+  return undefined;
+}

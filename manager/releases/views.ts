@@ -1,0 +1,139 @@
+// Stacks and releases as the API shows them. No spec leaves the store here.
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import {
+  PartAction,
+  ReleaseState,
+  Table,
+  type Release,
+  type ReleaseFault,
+} from '../../proto/gen/objects.ts';
+import type * as http from '../../proto/http/stacks.ts';
+import { compareText } from '../store/order.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
+import {
+  activeRelease,
+  currentRelease,
+  keptReleases,
+  latestRelease,
+  partsOf,
+  servicesOfStack,
+  shortName,
+  stackOf,
+} from './stack.ts';
+import { volumesOfStack } from './stack-volumes.ts';
+
+const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
+  [ReleaseState.releaseRunning]: 'running',
+  [ReleaseState.releaseRollingBack]: 'rolling-back',
+  [ReleaseState.releaseSucceeded]: 'succeeded',
+  [ReleaseState.releaseFailed]: 'failed',
+  [ReleaseState.releaseRolledBack]: 'rolled-back',
+  [ReleaseState.releaseRollbackFailed]: 'rollback-failed',
+};
+
+export function listStacks(view: StoreView): readonly http.StackSummary[] {
+  const services = Map.groupBy(view.services(), ({ current }) => stackOf(current.spec));
+  const releasing = view.rows(Table.stacks).filter((stack) => activeRelease(stack));
+  return [...new Set([...services.keys(), ...releasing.map(({ id }) => id)])]
+    .filter(Boolean)
+    .toSorted(compareText)
+    .map((name) => stackSummary(view, name, services.get(name) ?? []));
+}
+
+/** Undefined if the cluster knows no such stack. */
+export function stackDetails(view: StoreView, name: string): http.Stack | undefined {
+  const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
+  if (stack === undefined && services.length === 0) return undefined;
+  return {
+    ...stackSummary(view, name, services),
+    Releases: stack?.releases.history.map((one) => releaseSummary(stack, one)).toReversed() ?? [],
+    PathClasses: Object.fromEntries(stack?.memory.pathClasses ?? []),
+    Volumes: volumesOfStack(view, name),
+  };
+}
+
+function stackSummary(
+  view: StoreView,
+  name: string,
+  services: readonly ServiceRow[],
+): http.StackSummary {
+  const stack = view.row(Table.stacks, name);
+  const latest = latestRelease(stack);
+  const parts = stack?.releases.history.flatMap((release) => partsOf(view, release)) ?? [];
+  const names = new Map(parts.map(({ spec }) => [spec.service?.name, spec.name]));
+  const listed = services.map(({ id, current: { spec } }) => ({
+    Name: names.get(spec.name) ?? shortName(name, spec),
+    ID: id,
+    ServiceName: spec.name,
+  }));
+  return {
+    Name: name,
+    Services: listed.toSorted((left, right) => compareText(left.Name, right.Name)),
+    Release: stack && latest && releaseSummary(stack, latest),
+  };
+}
+
+function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary {
+  return {
+    Number: release.number,
+    State: stateNames[release.state],
+    Actor: release.actor,
+    Summary: release.summary,
+    StartedAt: formatRfc3339(release.startedAtMs),
+    EndedAt: release.endedAtMs === 0 ? undefined : formatRfc3339(release.endedAtMs),
+    RollbackTo: release.rollbackTo || undefined,
+    Current: release === currentRelease(stack),
+    Kept: keptReleases(stack.releases).includes(release),
+    Failure: release.failure && failureOf(release.failure),
+    RollbackFailure: release.rollbackFailure && failureOf(release.rollbackFailure),
+  };
+}
+
+function failureOf({ service, cause, timedOut, taskIds }: ReleaseFault): http.ReleaseFailure {
+  return { Service: service, Cause: cause, TimedOut: timedOut, TaskIDs: taskIds };
+}
+
+export function releaseStatus(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  nowMs: number,
+): http.ReleaseStatus {
+  const summary = releaseSummary(stack, release);
+  if (release.state === ReleaseState.releaseRollingBack)
+    return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
+  if (release.state === ReleaseState.releaseRunning)
+    return { ...summary, Services: progressOf(view, release, nowMs).map(advancing) };
+  const Services = summary.Kept ? progressOf(view, release, nowMs).map(succeeded) : [];
+  return { ...summary, Services };
+}
+
+function advancing(progress: PartProgress): http.ServiceProgress {
+  const { name, action } = progress.part.spec;
+  return {
+    Name: name,
+    Changed: action !== PartAction.partUnchanged,
+    State: progress.condition?.state ?? 'waiting',
+    Message: messageOf(progress),
+  };
+}
+
+/** What has happened to a service since the release ended is not the release's outcome. */
+function succeeded(progress: PartProgress): http.ServiceProgress {
+  if (!progress.isNeeded) return advancing(progress);
+  const State = progress.condition?.state === 'done' ? 'done' : 'ready';
+  return { ...advancing(progress), State, Message: '' };
+}
+
+function restoring(progress: PartProgress): http.ServiceProgress {
+  const states = {
+    starting: 'restoring',
+    ready: 'restored',
+    done: 'restored',
+    failed: 'failed',
+  } as const;
+  return { ...advancing(progress), State: states[progress.condition?.state ?? 'starting'] };
+}

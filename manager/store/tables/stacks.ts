@@ -1,0 +1,100 @@
+import {
+  Facet,
+  newReleasePartSpec,
+  newStackMemory,
+  newStackReleases,
+  type ReleasePart,
+  type ReleasePartSpec,
+  type ReleaseStep,
+  type Stack,
+  type StackMemory,
+  type StackReleases,
+} from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { featureLevel } from '../levels.ts';
+import { plainTable } from '../plain-table.ts';
+import type { BaseRow, TableDescription } from '../table-description.ts';
+
+/** A stack with the history of its releases. Its id is its name. */
+export interface StackRow extends BaseRow {
+  readonly memory: StackMemory;
+  readonly releases: StackReleases;
+  readonly specVersion: number;
+  readonly lifecycleVersion: number;
+  readonly unknown: Uint8Array | undefined;
+}
+
+/** One service of a release. */
+export interface PartRow extends BaseRow {
+  readonly spec: ReleasePartSpec;
+  readonly before: ServiceSpec | undefined;
+  readonly step: ReleaseStep | undefined;
+  readonly specVersion: number;
+  readonly desiredVersion: number;
+  readonly statusVersion: number;
+  readonly unknown: Uint8Array | undefined;
+}
+
+/** The index key of the parts of all releases of a stack. */
+export function stackKey(name: string): string {
+  return `stack/${name}`;
+}
+
+/** The index key of the parts of one release. */
+export function releaseKey(id: string): string {
+  return `release/${id}`;
+}
+
+export const stacks: TableDescription<StackRow, Stack> = plainTable({
+  kind: 'stack',
+  level: featureLevel.releases,
+  facets: [
+    {
+      facet: Facet.spec,
+      kind: 'stackMemory',
+      field: 'memory',
+      property: 'memory',
+      versionProperty: 'specVersion',
+      empty: newStackMemory,
+    },
+    {
+      facet: Facet.lifecycle,
+      kind: 'stackReleases',
+      field: 'releases',
+      property: 'releases',
+      versionProperty: 'lifecycleVersion',
+      empty: newStackReleases,
+    },
+  ],
+});
+
+export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
+  kind: 'releasePart',
+  level: featureLevel.releases,
+  facets: [
+    {
+      facet: Facet.spec,
+      field: 'spec',
+      property: 'spec',
+      versionProperty: 'specVersion',
+      empty: newReleasePartSpec,
+    },
+    {
+      facet: Facet.desired,
+      kind: 'releaseBefore',
+      field: 'before',
+      property: 'before',
+      versionProperty: 'desiredVersion',
+      isDeletable: true,
+    },
+    {
+      facet: Facet.status,
+      kind: 'releaseStep',
+      field: 'step',
+      property: 'step',
+      versionProperty: 'statusVersion',
+      isDeletable: true,
+    },
+  ],
+  keys: ({ spec }) => [stackKey(spec.stack), releaseKey(spec.releaseId)],
+});

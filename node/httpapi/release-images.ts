@@ -1,0 +1,55 @@
+import type { ImageAnswer } from '../../common/ports/stack-api.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { newPlatform, type Platform } from '../../proto/gen/specs.ts';
+import { JsonFields } from '../../proto/http/json-fields.ts';
+import type { Call } from './call.ts';
+import { decodeJson } from './engine-calls.ts';
+import type { RegistryLookups } from './registry-lookups.ts';
+
+/** The minor API version that introduced `/distribution`. */
+const distributionSinceMinor = 30;
+/** Some engines report a registry's refusal with status 500. */
+const refusal = /manifest unknown|name unknown|not found|does not exist|denied|unauthorized/i;
+
+/** Asks an image's registry for its digest and platforms, through this node's engine. */
+export async function lookUpImage(
+  registries: RegistryLookups,
+  call: Call,
+  { image, registryAuth }: { readonly image: string; readonly registryAuth: string },
+): Promise<ImageAnswer> {
+  const request = {
+    ...call.request,
+    method: 'GET',
+    path: `/distribution/${image}/json`,
+    query: new URLSearchParams(),
+    headers: new Map(registryAuth === '' ? [] : [['x-registry-auth', registryAuth]]),
+  };
+  try {
+    const minor = Math.max(call.minor, distributionSinceMinor);
+    const answer = await registries.ask({ ...call, minor, request }, image);
+    const body = new JsonFields(decodeJson(answer));
+    const digest = body.child('Descriptor')?.text('digest') ?? '';
+    if (answer.status === 200 && digest !== '')
+      return { kind: 'found', digest, platforms: platformsOf(body) };
+    const why = body.text('message').replaceAll(/\s+/g, ' ').trim();
+    if (![401, 403, 404].includes(answer.status) && !refusal.test(why)) return unpinned(image, why);
+    return { kind: 'missing', message: `the image ${image} cannot be pulled (${why})` };
+  } catch (error) {
+    call.context.signal.throwIfAborted();
+    if (!isShoalError(error)) throw error;
+    return unpinned(image, error.message);
+  }
+}
+
+function unpinned(image: string, why: string): ImageAnswer {
+  return { kind: 'unpinned', message: `the image ${image} cannot be looked up (${why})` };
+}
+
+/** Attestations have the platform `unknown`. A 32-bit ARM node reports a variant such as `armv7l`, so that architecture is left out. */
+function platformsOf(body: JsonFields): Platform[] {
+  return body
+    .children('Platforms')
+    .map((one) => newPlatform({ os: one.text('os'), architecture: one.text('architecture') }))
+    .filter(({ os }) => os !== 'unknown')
+    .map((one) => (one.architecture === 'arm' ? { ...one, architecture: '' } : one));
+}

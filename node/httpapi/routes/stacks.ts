@@ -1,0 +1,83 @@
+import type { Project, ReleaseCaller, StackApi } from '../../../common/ports/stack-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
+import { requireRole } from '../access/require-role.ts';
+import type { Call, Route } from '../call.ts';
+import { errorReply } from '../errors.ts';
+import type { ApiParts } from '../parts.ts';
+import { booleanParameter } from '../query.ts';
+import type { RegistryLookups } from '../registry-lookups.ts';
+import { lookUpImage } from '../release-images.ts';
+import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
+import { shoalRoute } from '../shoal-route.ts';
+
+/** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
+const slow = { deadlineMs: 55_000 };
+
+/** `/shoal/stacks`: plans, releases and their history. */
+export function stackRoutes({ control }: ApiParts, registries: RegistryLookups): readonly Route[] {
+  const stacks = (): StackApi => control.cluster().stacks;
+  const callerOf = (call: Call): ReleaseCaller => ({
+    context: call.context,
+    lookUpImage: (image, registryAuth) => lookUpImage(registries, call, { image, registryAuth }),
+    authorizeSpec: (spec) => authorizeSpec(control.cluster(), call, spec),
+    authorizeRemoval: (id) => authorizeRemoval(control.cluster(), call, id),
+  });
+  const projectOf = (call: Call, body: JsonFields): Project => {
+    const project = readProject(body, (error) =>
+      errorReply(error, control.facts()).message.replace(/^rpc error: .*? desc = /, ''),
+    );
+    if (project.networks.some(({ spec }) => spec && (!isOverlay(spec) || spec.ingress)))
+      requireRole(call.caller, 'admin', 'creating an ingress network, or one that is no overlay');
+    return project;
+  };
+  return [
+    shoalRoute('GET /shoal/stacks', ({ context }) => stacks().list(context)),
+    shoalRoute('GET /shoal/stacks/:name', ({ context, params }) =>
+      stacks().get(context, params.name),
+    ),
+    shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
+      if (!/^\d{1,15}$/.test(params.number))
+        throw new ShoalError('invalidArgument', 'a release is named by its number');
+      return stacks().status(context, params.name, Number(params.number));
+    }),
+    shoalRoute(
+      'POST /shoal/stacks/:name/plan',
+      async (call) =>
+        await stacks().plan(callerOf(call), call.params.name, projectOf(call, await call.body())),
+      slow,
+    ),
+    shoalRoute(
+      'POST /shoal/stacks/:name/releases',
+      async (call) => {
+        const body = await call.body();
+        return await stacks().deploy(
+          callerOf(call),
+          call.params.name,
+          projectOf(call, body),
+          readReleaseOptions(body),
+        );
+      },
+      slow,
+    ),
+    shoalRoute('POST /shoal/stacks/:name/rollback', async (call) => {
+      const body = await call.body();
+      const target = { To: body.count('To') || undefined, PlanOnly: body.flag('PlanOnly') };
+      return await stacks().rollBack(callerOf(call), call.params.name, {
+        ...readReleaseOptions(body),
+        ...target,
+      });
+    }),
+    shoalRoute(
+      'DELETE /shoal/stacks/:name',
+      (call) => {
+        const withVolumes = booleanParameter(call.query, 'volumes');
+        if (withVolumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
+        return stacks().remove(callerOf(call), call.params.name, withVolumes);
+      },
+      slow,
+    ),
+  ];
+}

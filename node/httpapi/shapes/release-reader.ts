@@ -1,0 +1,151 @@
+import type { Project, ProjectService } from '../../../common/ports/stack-api.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { FileKind } from '../../../common/pure/file-references.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonValue } from '../../../proto/http/json.ts';
+import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
+import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
+import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
+import { readNetworkSpec } from './network-reader.ts';
+import { readSecretInput } from './secret.ts';
+import { readServiceSpec } from './service-spec-reader.ts';
+
+/** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
+const objectsMax = 200;
+/** Characters of a service's name in the Compose file, and of all path classes together. */
+const nameLengthMax = 255;
+const pathClassesLengthMax = 16_384;
+const timeoutSecondsMax = 86_400;
+
+const conditions: Readonly<Record<string, ReleaseDependency['Condition']>> = {
+  started: 'started',
+  healthy: 'healthy',
+  completed: 'completed',
+};
+
+/**
+ * Reads a `DeployRequest`. An error in one spec becomes an error of the plan.
+ *
+ * @param describe puts an error into words
+ * @throws ShoalError `invalidArgument`, `limitExceeded`
+ */
+export function readProject(body: JsonFields, describe: (error: ShoalError) => string): Project {
+  const errors: PlanNote[] = [];
+  const each = <Item>(list: string, read: (fields: JsonFields, name: string) => Item): Item[] =>
+    namedChildren(body, list).flatMap((fields) => {
+      const name = fields.text('Name');
+      try {
+        return [read(fields, name)];
+      } catch (error) {
+        if (!isShoalError(error)) throw error;
+        const Message = describe(error);
+        errors.push(
+          list === 'Services' ? { Service: name, Message } : { Message: `${name}: ${Message}` },
+        );
+        return [];
+      }
+    });
+  const names = new Set(namedChildren(body, 'Services').map((fields) => fields.text('Name')));
+  if (names.size === 0) throw new ShoalError('invalidArgument', 'a release needs a service');
+  const services = each('Services', (fields, name) => readService(fields, name, names));
+  checkUnique(
+    'Spec.Name',
+    services.map(({ spec }) => spec.name.toLowerCase()),
+  );
+  const pending = body.children('PendingImages');
+  return {
+    services,
+    networks: each('Networks', (fields, name) => {
+      const spec = fields.child('Spec');
+      return { name, spec: spec && readNetworkSpec(spec) };
+    }),
+    files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
+    externalVolumes: body.texts('ExternalVolumes'),
+    prune: body.flag('Prune'),
+    pathClasses: readPathClasses(body),
+    pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
+    pendingTrees: body.texts('PendingTrees'),
+    errors,
+  };
+}
+
+function namedChildren(body: JsonFields, list: string): JsonFields[] {
+  const children = body.children(list);
+  if (children.length > objectsMax)
+    throw new ShoalError(
+      'limitExceeded',
+      `a release may have at most ${objectsMax} ${list.toLowerCase()}`,
+    );
+  const names = children.map((fields) => fields.text('Name'));
+  if (names.some((name) => name === '' || name.length > nameLengthMax))
+    throw new ShoalError(
+      'invalidArgument',
+      `each of ${list} needs a Name of 1 to ${nameLengthMax} characters`,
+    );
+  checkUnique(list, names);
+  return children;
+}
+
+function checkUnique(what: string, names: readonly string[]): void {
+  const twice = names.find((name, index) => names.indexOf(name) !== index);
+  if (twice !== undefined) throw new ShoalError('invalidArgument', `${what} has ${twice} twice`);
+}
+
+function readService(fields: JsonFields, name: string, names: ReadonlySet<string>): ProjectService {
+  const json: JsonValue = fields.child('Spec')?.object ?? {};
+  refuseUnsupportedService(json);
+  const dependsOn = fields.children('DependsOn').map((on) => ({
+    Service: on.text('Service'),
+    Condition: on.choice('Condition', 'condition', conditions, 'started'),
+    Required: on.optionalFlag('Required') ?? true,
+    Restart: on.flag('Restart'),
+  }));
+  const unknown = dependsOn.find(({ Service }) => !names.has(Service));
+  if (unknown !== undefined)
+    throw new ShoalError(
+      'invalidArgument',
+      `it depends on ${unknown.Service}, which is no service of the project`,
+    );
+  checkUnique(
+    'DependsOn',
+    dependsOn.map(({ Service }) => Service),
+  );
+  return {
+    name,
+    spec: readServiceSpec(new JsonFields(json)),
+    dependsOn,
+    pull: fields.flag('Pull'),
+  };
+}
+
+function fileReader(
+  kind: FileKind,
+): (fields: JsonFields, name: string) => Project['files'][number] {
+  return (fields, name) => {
+    if (!fields.has('Data')) return { kind, name };
+    const Templating = { Name: fields.text('Templating') };
+    const Labels = Object.fromEntries(fields.textMap('Labels'));
+    const spec = new JsonFields({ Name: name, Data: fields.text('Data'), Labels, Templating });
+    return { kind, name, input: readSecretInput(spec) };
+  };
+}
+
+function readPathClasses(body: JsonFields): ReadonlyMap<string, string> {
+  const classes = body.textMap('PathClasses');
+  if ([...classes].flat().join('').length <= pathClassesLengthMax) return classes;
+  throw new ShoalError(
+    'limitExceeded',
+    `PathClasses may have at most ${pathClassesLengthMax} characters`,
+  );
+}
+
+/** @throws ShoalError `invalidArgument` */
+export function readReleaseOptions(body: JsonFields): ReleaseOptions {
+  const TimeoutSeconds = body.number('TimeoutSeconds');
+  if (TimeoutSeconds < 0 || TimeoutSeconds > timeoutSecondsMax)
+    throw new ShoalError(
+      'invalidArgument',
+      `the timeout must be between 0 and ${timeoutSecondsMax} seconds`,
+    );
+  return { Answers: body.texts('Answers'), Basis: body.text('Basis'), TimeoutSeconds };
+}

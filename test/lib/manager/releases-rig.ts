@@ -1,0 +1,251 @@
+import { createHash } from 'node:crypto';
+import { translateProject } from '../../../cli/compose/translate/translate.ts';
+import { systemCalendar } from '../../../common/platform/calendar.ts';
+import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ReleaseDecider } from '../../../manager/controlapi/stacks/release-decider.ts';
+import { standardDeciders } from '../../../manager/deciders.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
+import { createOp } from '../../../manager/store/ops.ts';
+import { PendingView } from '../../../manager/store/pending-view.ts';
+import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
+import { readProject } from '../../../node/httpapi/shapes/release-reader.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  newNetwork,
+  newTaskStatus,
+  newVolumeInventory,
+  Table,
+  TaskState,
+} from '../../../proto/gen/objects.ts';
+import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { DeciderRig } from '../deciders/decider-rig.ts';
+import { noCa } from '../fakes/no-signer.ts';
+import { context, ControlRig } from './control-rig.ts';
+import { putValue } from './store-fixture.ts';
+import { StoreProposer } from './store-proposer.ts';
+
+export const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
+
+/** Translates Compose services, and other top-level keys in `more`, to the body of a request. */
+export function requestOf(services, { name = 'shop', options = {}, ...more } = {}) {
+  const model = {
+    name,
+    networks: { default: { name: `${name}_default` } },
+    ...more,
+    services: Object.fromEntries(
+      Object.entries(services).map(([key, service]) => [
+        key,
+        { image: `${key}:1`, networks: { default: null }, ...service },
+      ]),
+    ),
+  };
+  const { request } = translateProject(model, { variable: () => undefined });
+  return JSON.parse(JSON.stringify({ ...request, ...options }));
+}
+
+/**
+ * Two nodes, the control API and all deciders. A decider runs only for the keys that store events or its own
+ * timers give it, so a missing wake-up fails a test. An image's tag says what its containers do: `crash` exits with 1,
+ * `exit` with 0, and `hang` never becomes healthy. Other jobs complete, and other services run.
+ */
+export class ReleasesRig extends DeciderRig {
+  readonly proposer = new StoreProposer(this.fixture);
+  /** The service and image of each container that has started, as `web web:1`. */
+  readonly started = [];
+  /** The images that the registry was asked about. */
+  readonly lookups = [];
+  /** Changes the digest of every tag. */
+  registryGeneration = 0;
+  /** If set, the leader changes after every change set of the release decider. */
+  losesLeaders = false;
+  readonly api;
+  #deciders = [];
+  #timers = [];
+  #ids = 0;
+  readonly #watcher = this.fixture.store.watch(undefined, () => undefined);
+
+  readonly caller = {
+    context: { ...context, role: 'admin' },
+    authorizeSpec: async () => undefined,
+    authorizeRemoval: async () => undefined,
+    lookUpImage: async (image) => {
+      this.lookups.push(image);
+      if (image.endsWith(':missing')) return { kind: 'missing', message: `${image} not found` };
+      if (image.endsWith(':silent')) return { kind: 'unpinned', message: 'no answer' };
+      const digest = `sha256:${sha256(image + this.registryGeneration).toString('hex')}`;
+      return { kind: 'found', digest, platforms: [] };
+    },
+  };
+
+  constructor() {
+    super();
+    const pools = { addressPools: ['10.0.0.0/8'], subnetSize: 24 };
+    const lifecycle = newClusterLifecycle({ level: newestLevel, ...pools });
+    const spec = newClusterSpec({ taskHistoryRetentionLimit: 5 });
+    const ingress = newNetworkSpec({ name: 'ingress', driver: 'overlay', ingress: true });
+    this.fixture.change({
+      ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c1', spec, lifecycle }) })],
+    });
+    this.fixture.change({
+      ops: [createOp({ kind: 'network', value: newNetwork({ id: 'ingress', spec: ingress }) })],
+    });
+    const platform = newPlatform({ os: 'linux', architecture: 'x86_64' });
+    for (const id of ['n1', 'n2'])
+      this.node(id, { description: { platform, volumes: newVolumeInventory() } });
+    this.api = new ControlApi({
+      ...new ControlRig().parts,
+      ca: {
+        ...noCa,
+        signer: { ...noCa.signer, sha256 },
+        entropy: { bytes: () => sha256(this.#newId()) },
+      },
+      proposer: this.proposer,
+      newSetId: this.proposer.newSetId,
+      newServiceId: () => this.#newId(),
+      wallMs: () => this.fixture.wallMs,
+      timeline: () => this.fixture.store.timeline(),
+      pendingView: () => new PendingView(this.fixture.store),
+    });
+    this.newLeader();
+    this.run();
+  }
+
+  #newId() {
+    this.#ids += 1;
+    return `id${String(this.#ids).padStart(5, '0')}`;
+  }
+
+  plan(services, more = {}) {
+    const project = readProject(
+      new JsonFields(requestOf(services, more)),
+      ({ message }) => message,
+    );
+    return this.api.stacks.plan(this.caller, more.name ?? 'shop', project);
+  }
+
+  /** Submits a release, and runs no decider. */
+  start(services, more = {}) {
+    const project = readProject(
+      new JsonFields(requestOf(services, more)),
+      ({ message }) => message,
+    );
+    return this.api.stacks.deploy(this.caller, more.name ?? 'shop', project, more.options ?? {});
+  }
+
+  /** Submits a release and runs it to its end. */
+  async deploy(services, more = {}) {
+    return await this.finish(await this.start(services, more));
+  }
+
+  async rollBack(request = {}) {
+    return await this.finish(await this.api.stacks.rollBack(this.caller, 'shop', request));
+  }
+
+  async finish({ Plan, Release }) {
+    if (Release === undefined) return { Plan };
+    for (this.run(); ; this.run(1000)) {
+      const status = await this.status(Release, Plan.Stack);
+      if (status.EndedAt !== undefined) return { Plan, ...status };
+      if (this.nowMs > 3_600_000) throw new Error(`no verdict: ${JSON.stringify(status)}`);
+    }
+  }
+
+  status(number, stack = 'shop') {
+    return this.api.stacks.status(context, stack, number);
+  }
+
+  named(name) {
+    return this.view.services().find(({ current }) => current.spec.name === `shop_${name}`);
+  }
+
+  /** The containers that run, as `web web:1`. */
+  running() {
+    const tasks = [...this.view.tasks()].filter((task) => task.reportedState === TaskState.running);
+    return tasks.map(labelOf).toSorted();
+  }
+
+  names(table) {
+    return this.view
+      .rows(Table[table])
+      .map(({ spec }) => String(spec.name))
+      .toSorted((a, b) => a.localeCompare(b));
+  }
+
+  /** Forgets all that the deciders hold in memory, and visits every key as a new leader does. */
+  newLeader() {
+    this.#deciders = [...standardDeciders(), new ReleaseDecider({ calendar: systemCalendar })];
+    this.#events();
+    this.#timers = this.#deciders.flatMap((decider) =>
+      [...decider.allKeys(this.view)].flat().map((key) => ({ decider, key, atMs: 0 })),
+    );
+  }
+
+  /** Runs the deciders and the nodes for `durationMs`. */
+  run(durationMs = 0) {
+    this.#settle();
+    for (let left = durationMs; left > 0; left -= 1000) {
+      this.advance(1000);
+      this.#settle();
+    }
+  }
+
+  #events() {
+    const events = [];
+    for (let take = this.#watcher.take(); take.kind === 'events'; take = this.#watcher.take())
+      events.push(...take.events);
+    return events;
+  }
+
+  #settle() {
+    for (let round = 0; round < 1000; round += 1) {
+      const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs);
+      this.#timers = this.#timers.filter(({ atMs }) => atMs > this.nowMs);
+      const events = this.#events();
+      if (events.length + due.length === 0 && !this.#playNodes()) return;
+      for (const decider of this.#deciders) {
+        const woken = due.filter((timer) => timer.decider === decider).map(({ key }) => key);
+        const keys = events.flatMap((event) => decider.keysOf(event, this.view));
+        for (const key of new Set([...woken, ...keys])) this.#decide(decider, key);
+      }
+    }
+    throw new Error('the deciders do not come to rest');
+  }
+
+  #decide(decider, key) {
+    const { sets, more, wakeInMs } = this.ask(decider, key);
+    this.apply(sets);
+    const atMs = this.nowMs + (more ? 0 : (wakeInMs ?? Infinity));
+    if (atMs < Infinity) this.#timers.push({ decider, key, atMs });
+    if (!this.losesLeaders || decider.name !== 'release' || sets.length === 0) return;
+    // The old leader's set may be proposed again, and must not take effect twice.
+    if (sets.some((set) => this.try(set))) throw new Error(`applied twice: ${sets[0].reason}`);
+    this.newLeader();
+  }
+
+  /** Returns whether a node has reported something. */
+  #playNodes() {
+    const { revision } = this.view;
+    for (const task of [...this.view.tasks()].filter((one) => isPlaced(one) && !isTerminal(one))) {
+      if (task.desiredState > TaskState.running) this.report(task, TaskState.shutdown);
+      if (task.desiredState !== TaskState.running || task.reportedState >= TaskState.starting)
+        continue;
+      this.started.push(labelOf(task));
+      const isJob = this.view.service(task.serviceId)?.job !== undefined;
+      const outcomes = {
+        crash: { state: TaskState.failed, exitCode: 1, error: 'task: non-zero exit (1)' },
+        exit: { state: TaskState.complete },
+        hang: { state: TaskState.starting },
+      };
+      const fallback = { state: isJob ? TaskState.complete : TaskState.running };
+      const value = newTaskStatus(outcomes[labelOf(task).split(':')[1]] ?? fallback);
+      this.fixture.change({ ops: [putValue(task.id, { kind: 'taskStatus', value })] });
+    }
+    return this.view.revision !== revision;
+  }
+}
+
+function labelOf({ revision: { spec } }) {
+  return `${spec.name.replace('shop_', '')} ${spec.task.container.image.replace(/@.*/, '')}`;
+}

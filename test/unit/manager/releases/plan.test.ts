@@ -1,0 +1,179 @@
+import { describe, expect, it } from 'vitest';
+import { context, spec } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const started = { condition: 'service_started' };
+const reserving = (megabytes) => ({
+  deploy: { resources: { reservations: { memory: String(megabytes * 2 ** 20) } } },
+});
+const mounting = (source) => ({ volumes: [{ type: 'volume', source, target: '/data' }] });
+const port = (published, target = 80) => ({ ports: [{ target, published: String(published) }] });
+const lines = (notes) => notes.map(({ Service = '', Message }) => `${Service}: ${Message}`);
+
+describe('a plan', () => {
+  it('says what changes and where, without a value, and changes nothing', async () => {
+    const rig = new ReleasesRig();
+    const project = (value) => [
+      {
+        db: { ...mounting('data'), environment: { PASSWORD: value } },
+        backup: mounting('data'),
+        web: { secrets: [{ source: 'key' }], command: ['serve', value] },
+      },
+      {
+        volumes: { data: { name: 'shop_data' } },
+        secrets: { key: { name: 'shop_key', content: value } },
+      },
+    ];
+    await rig.deploy(...project('hunter1'));
+    const { revision } = rig.view;
+    const plan = await rig.plan(...project('hunter2'));
+    const Node = rig.view
+      .nodes()
+      .find(({ id }) =>
+        rig.view.tasksOfNode(id).some((task) => task.serviceId === rig.named('db').id),
+      ).id;
+    expect(plan.Services).toMatchObject([
+      {
+        Action: 'update',
+        Changes: ['env ~PASSWORD'],
+        Node,
+        SharesNodeWith: ['backup'],
+        Downtime: 'brief',
+      },
+      { Action: 'unchanged', Node, SharesNodeWith: ['db'], Downtime: 'none' },
+      {
+        Action: 'update',
+        Changes: ['secrets ~shop_key', 'args changed'],
+        Node: undefined,
+        Downtime: 'none',
+      },
+    ]);
+    expect(plan.Creates).toEqual([{ Kind: 'secret', Name: 'shop_key' }]);
+    expect(JSON.stringify(plan)).not.toContain('hunter');
+    expect(rig.view.revision).toBe(revision);
+  });
+
+  it('has all errors in one run, and a release with them changes nothing', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy(
+      {
+        proxy: port(8080),
+        site: { labels: { 'shoal.http.host': 'a.example', 'shoal.http.port': '80' } },
+      },
+      { name: 'other' },
+    );
+    await rig.deploy({ old: port(9000) });
+    await rig.api.createService(context, spec('shop_foreign'));
+    const project = [
+      {
+        a: port(8080, 3000),
+        b: port(80),
+        c: port(9000),
+        huge: reserving(2000),
+        gone: { image: 'gone:missing' },
+        hen: { depends_on: { egg: started } },
+        egg: { depends_on: { hen: started } },
+        foreign: {},
+        lost: { secrets: [{ source: 'key' }], networks: { taken: null } },
+      },
+      {
+        networks: {
+          default: { name: 'shop_default', internal: true },
+          taken: { name: 'other_default' },
+        },
+        secrets: { key: { name: 'key', external: true } },
+      },
+    ];
+    const { revision } = rig.view;
+    expect(lines((await rig.plan(...project)).Errors)).toMatchInlineSnapshot(`
+      [
+        ": the network shop_default exists with other settings (internal), and a network cannot be changed: give it a new name",
+        ": the network other_default exists outside this stack: declare it as external, or give it another name",
+        ": the external secret key does not exist: run "shoal secret create"",
+        "gone: gone:missing not found",
+        "egg: its dependencies form a cycle: hen -> egg -> hen",
+        "a: port 8080 is taken by the service other_proxy. To share an HTTP port, publish none and set the labels shoal.http.host=NAME and shoal.http.port=3000",
+        "b: port 80 cannot be published: label shoal.http.host of service other_site needs it on every node; publish another port, or change the port with "shoal route config". To share an HTTP port, publish none and set the labels shoal.http.host=NAME and shoal.http.port=80",
+        "c: port 9000 is taken by the service shop_old, which --prune removes only after the release has succeeded: first run "shoal service rm shop_old"",
+        "foreign: the service shop_foreign exists outside this stack: remove it, or choose another name",
+        "huge: it fits no node: insufficient resources on 2 nodes",
+      ]
+    `);
+    await expect(rig.start(...project)).rejects.toThrow('gone: gone:missing not found');
+    expect(rig.view.revision).toBe(revision);
+  });
+
+  it('places the services together, and counts the room that old tasks give back', async () => {
+    const rig = new ReleasesRig();
+    const errors = async (...project) =>
+      (await rig.plan(...project)).Errors.map(({ Service }) => Service);
+    const [a, b, c] = [reserving(700), reserving(700), reserving(700)];
+    expect(await errors({ a, b, c })).toEqual(['c']);
+    const volumes = { data: { name: 'shop_data' } };
+    expect(
+      await errors(
+        { a: { ...a, ...mounting('data') }, b: { ...b, ...mounting('data') } },
+        { volumes },
+      ),
+    ).toEqual(['b']);
+    await rig.deploy({ a, b });
+    expect(await errors({ a: reserving(900), b })).toEqual([]);
+    expect(await errors({ a, b, c })).toEqual(['c']);
+  });
+
+  it('asks before it replaces a service or creates something external', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: {} });
+    const services = {
+      web: { ...mounting('old'), networks: { edge: null }, deploy: { mode: 'global' } },
+    };
+    const more = {
+      networks: { edge: { name: 'edge', external: true } },
+      volumes: { old: { name: 'old', external: true } },
+    };
+    const Answers = (await rig.plan(services, more)).Questions.map(({ ID }) => ID);
+    expect(Answers).toEqual(['network/edge', 'volume/old', 'replace/web']);
+    await expect(
+      rig.start(services, { ...more, options: { Answers: Answers.slice(1) } }),
+    ).rejects.toThrow('network edge');
+    expect((await rig.deploy(services, { ...more, options: { Answers } })).State).toBe('succeeded');
+    expect(rig.running()).toEqual(['web web:1', 'web web:1']);
+    expect(await rig.plan(services, more)).toMatchObject({ Unchanged: true, Questions: [] });
+    await rig.api.stacks.remove(rig.caller, 'shop', false);
+    expect(rig.names('networks')).toEqual(['edge', 'ingress']);
+  });
+
+  it('keeps the digest of a tag unless it is pulled, and only warns about a silent registry', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: {} });
+    rig.registryGeneration += 1;
+    const pulled = await rig.plan({ web: { pull_policy: 'always' }, api: { image: 'api:silent' } });
+    expect(pulled.Services[0].Changes).toEqual([
+      expect.stringMatching(/^image web:1@sha256:\w{12} → web:1@sha256:\w{12}$/),
+    ]);
+    expect(pulled.Errors).toEqual([]);
+    expect(lines(pulled.Warnings)).toContain('api: no answer');
+  });
+
+  it('takes an image that is yet to be pushed as given', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: {} });
+    const options = { PendingImages: [{ Tag: 'web:1' }, { Tag: 'new:missing' }] };
+    expect(await rig.plan({ web: {}, new: { image: 'new:missing' } }, { options })).toMatchObject({
+      Services: [{ Action: 'update', Changes: ['a new image is pushed'] }, { Action: 'create' }],
+      Errors: [],
+    });
+  });
+
+  it('gives equal content another name once the stack is gone', async () => {
+    const rig = new ReleasesRig();
+    const secrets = { key: { name: 'key', content: 'same' } };
+    await rig.deploy({ web: { secrets: [{ source: 'key' }] } }, { secrets });
+    const [first] = rig.names('secrets');
+    await rig.api.stacks.remove(rig.caller, 'shop', true);
+    rig.run();
+    await rig.deploy({ web: { secrets: [{ source: 'key' }] } }, { secrets });
+    expect(rig.names('secrets')).toEqual([expect.stringMatching(/^key-[\da-f]{16}$/)]);
+    expect(rig.names('secrets')).not.toContain(first);
+  });
+});
