@@ -8,7 +8,8 @@ export function printModel(model: ComposeModel, format: 'json' | 'yaml'): string
   const ordered = { name, services, ...rest };
   const text =
     format === 'json'
-      ? `${JSON.stringify(ordered, undefined, 2)}\n`
+      ? // Compose's JSON has no top-level models.
+        `${JSON.stringify({ ...ordered, models: undefined }, undefined, 2)}\n`
       : // YAML 1.1 and 1.2 together quote everything that Compose would not read as text.
         stringify(ordered, { compat: 'yaml-1.1', lineWidth: 0, aliasDuplicateObjects: false });
   return text.replaceAll('$', '$$$$');

@@ -16,6 +16,7 @@ const programPattern = '{node,manager,worker}/**/main.ts';
 
 const agePackage = 'age-encryption';
 const ageFile = 'age.js';
+const yamlFile = 'yaml.cjs';
 
 /** Replaces `directory` with everything that an installed Shoal runs. It needs no other package. */
 export async function bundleAll(directory: string): Promise<void> {
@@ -23,6 +24,7 @@ export async function bundleAll(directory: string): Promise<void> {
   const outputs = await Promise.all([
     bundleClient(join(directory, 'cli', 'shoal.cjs')),
     bundleAge(join(directory, 'cli', ageFile)),
+    bundleYaml(join(directory, 'cli', yamlFile)),
     ...globSync(programPattern, { cwd: root }).map((entry) => bundleProgram(entry, directory)),
   ]);
   const modules = outputs.flatMap(({ output: [chunk] }) => chunk.moduleIds);
@@ -50,14 +52,14 @@ export async function bundleClient(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: 'cli/main.ts',
     platform: 'node',
-    plugins: [withoutChildProcesses],
-    external: [agePackage],
+    plugins: [withoutChildProcesses, lazyYaml],
+    external: [agePackage, yamlFile],
     output: {
       file,
       format: 'cjs',
       minify: true,
       codeSplitting: false,
-      paths: { [agePackage]: `./${ageFile}` },
+      paths: { [agePackage]: `./${ageFile}`, [yamlFile]: `./${yamlFile}` },
     },
   });
 }
@@ -69,6 +71,19 @@ async function bundleAge(file: string): Promise<RolldownOutput> {
     input: fileURLToPath(import.meta.resolve(agePackage)),
     platform: 'node',
     output: { file, format: 'esm', minify: true, codeSplitting: false },
+  });
+}
+
+/**
+ * Only the commands that read Compose files load this file. It is the package's build for browsers, because that for
+ * Node.js reads a variable of the environment for every token.
+ */
+async function bundleYaml(file: string): Promise<RolldownOutput> {
+  return await build({
+    cwd: root,
+    input: 'yaml',
+    platform: 'browser',
+    output: { file, format: 'cjs', exports: 'named', minify: true, codeSplitting: false },
   });
 }
 
@@ -114,4 +129,13 @@ const withoutChildProcesses: Plugin = {
   resolveId: (id, importer) =>
     id === 'node:child_process' && importer?.includes('/commander/') ? emptyModule : undefined,
   load: (id) => (id === emptyModule ? 'export default {};' : undefined),
+};
+
+const yamlModule = '\0yaml.cjs';
+
+/** An external import would be loaded at the start. A CommonJS module is loaded with the first command that imports it. */
+const lazyYaml: Plugin = {
+  name: 'lazy yaml',
+  resolveId: (id) => (id === 'yaml' ? yamlModule : undefined),
+  load: (id) => (id === yamlModule ? `module.exports = require('${yamlFile}');` : undefined),
 };

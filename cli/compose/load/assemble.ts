@@ -1,11 +1,12 @@
 // Reads a project's files into one tree: interpolation, `include`, `extends` and merging.
+import { withContext, withVariables } from './complete.ts';
 import { interpolateTree, type Variables } from './interpolate.ts';
 import { mergeTrees, settled } from './merge.ts';
 import { parentOf, resolvePath } from './posix-path.ts';
 import { project } from './project-keys.ts';
 import { service } from './service-keys.ts';
 import { readTree, type Shape } from './shape.ts';
-import type { FileReference, Sources } from './sources.ts';
+import { type FileReference, references, type Sources } from './sources.ts';
 import { suggestion } from './suggestion.ts';
 import {
   entriesOf,
@@ -60,7 +61,9 @@ export class Assembly {
         let included: Tree | undefined;
         for (const entry of itemsOf(treeAt(own, 'include'))) {
           const part = this.#include(entry, inner);
-          if (part !== undefined) included = mergeTrees(included, part, project);
+          // Of two includes, the earlier one wins.
+          if (part !== undefined)
+            included = included === undefined ? part : mergeTrees(part, included, project);
         }
         const whole = mergeTrees(included, withEntry(own, 'include', undefined), project);
         merged = mergeTrees(merged, this.#withExtended(whole, file.path, scope), project);
@@ -104,11 +107,11 @@ export class Assembly {
     const values = this.#sources.variables(named.length > 0 ? named : usual, outer.variables);
     const variables: Variables = (name) => outer.variables(name) ?? values.get(name);
     const tree = this.read(files, { ...outer, directory, variables });
-    return tree && this.#exported(settled(tree), variables);
+    return tree && this.#exported(settled(tree), { directory, variables });
   }
 
-  /** The services and resources of an included project, with the variables that they name looked up. */
-  #exported(tree: Tree, variables: Variables): Tree {
+  /** The services and resources of an included project, with what depends on its variables and directory. */
+  #exported(tree: Tree, { directory, variables }: Omit<Scope, 'includers'>): Tree {
     for (const section of ['secrets', 'configs']) {
       for (const file of entriesOf(treeAt(tree, section)).values()) {
         const name = textAt(file, 'environment') ?? '';
@@ -116,12 +119,8 @@ export class Assembly {
         if (value !== undefined) this.includedVariables.set(name, value);
       }
     }
-    const lookUp = (child: Tree, name: string): Tree =>
-      child.value === null ? { ...child, value: variables(name) ?? null } : child;
     const services = mapServices(tree, (one) =>
-      mapChildren(one, (child, key) =>
-        key === 'environment' ? mapChildren(child, lookUp) : child,
-      ),
+      withContext(withVariables(one, variables), directory),
     );
     const sections = [...entriesOf(services)].filter(([key]) => !/^(?:name$|x-)/.test(key));
     return { ...tree, value: new Map(sections) };
@@ -177,15 +176,7 @@ export class Assembly {
     const get = (name: string): Tree | undefined => {
       let merged: Tree | undefined;
       for (const part of all.flatMap((services) => services.get(name) ?? []))
-        merged = mergeTrees(
-          merged,
-          this.#readTree(
-            part.value === null ? { ...part, value: new Map() } : part,
-            service,
-            inner,
-          ),
-          service,
-        );
+        merged = mergeTrees(merged, this.#readTree(part, service, inner), service);
       return merged;
     };
     return { file: file.path, names: all.flatMap((services) => [...services.keys()]), get };
@@ -201,12 +192,5 @@ export class Assembly {
 function mapServices(tree: Tree, change: (service: Tree, name: string) => Tree): Tree {
   return mapChildren(tree, (child, key) =>
     key === 'services' ? mapChildren(child, change) : child,
-  );
-}
-
-/** The files that a path or a list of paths names. */
-export function references(tree: Tree | undefined): FileReference[] {
-  return [tree, ...itemsOf(tree)].flatMap((item) =>
-    typeof item?.value === 'string' ? [{ path: item.value, origin: item.origin }] : [],
   );
 }

@@ -1,8 +1,7 @@
 // Adds what a project's files leave implied, and drops what its profiles do not use.
-import { references } from './assemble.ts';
 import type { Discovery } from './discover.ts';
 import type { Variables } from './interpolate.ts';
-import type { Sources } from './sources.ts';
+import { references, type Sources } from './sources.ts';
 import {
   entriesOf,
   isMapping,
@@ -70,19 +69,22 @@ function completeService(given: Tree, name: string, found: Discovery, sources: S
   const hasNetwork = entriesOf(treeAt(service, 'networks')).size > 0;
   if (!hasNetwork && !has(service, 'network_mode') && !has(service, 'provider'))
     service = withEntry(service, 'networks', treeOf({ default: null }, service.origin));
-  service = change(service, 'build', (build) => {
-    const args = change(build, 'args', (all) =>
+  service = change(withContext(service, found.directory), 'build', (build) => {
+    const resolved = change(build, 'args', (all) =>
       mapChildren(all, (arg, key) =>
         arg.value === null ? { ...arg, value: found.variables(key) } : arg,
       ),
     );
-    const located = withDefault(args, 'context', found.directory);
     return has(build, 'dockerfile_inline')
-      ? located
-      : withDefault(located, 'dockerfile', 'Dockerfile');
+      ? resolved
+      : withDefault(resolved, 'dockerfile', 'Dockerfile');
   });
   service = change(service, 'secrets', (all) =>
     mapChildren(all, (use) => withDefault(use, 'target', `/run/secrets/${textAt(use, 'source')}`)),
+  );
+  const scale = treeAt(service, 'scale');
+  service = change(service, 'deploy', (deploy) =>
+    has(deploy, 'replicas') ? deploy : withEntry(deploy, 'replicas', scale),
   );
   const image = textAt(service, 'image') ?? `${found.name}-${name}`;
   service = change(service, 'pre_start', (all) =>
@@ -98,13 +100,22 @@ function completeService(given: Tree, name: string, found: Discovery, sources: S
   return service;
 }
 
-/** Looks up the variables that have no value, and adds those of `env_file`. */
-function withEnvironment(service: Tree, variables: Variables, sources: Sources): Tree {
-  const resolved = change(service, 'environment', (all) =>
+/** A build without a context has the directory of its project. */
+export function withContext(service: Tree, directory: string): Tree {
+  return change(service, 'build', (build) => withDefault(build, 'context', directory));
+}
+
+/** Looks up the variables of `environment` that have no value. */
+export function withVariables(service: Tree, variables: Variables): Tree {
+  return change(service, 'environment', (all) =>
     mapChildren(all, (one, name) =>
       one.value === null ? { ...one, value: variables(name) ?? null } : one,
     ),
   );
+}
+
+function withEnvironment(service: Tree, variables: Variables, sources: Sources): Tree {
+  const resolved = withVariables(service, variables);
   const files = itemsOf(treeAt(service, 'env_file')).flatMap((entry) =>
     references(treeAt(entry, 'path'))
       .filter(({ path }) => textAt(entry, 'required') !== 'false' || sources.host.isFile(path))
@@ -155,8 +166,8 @@ function withDefault(tree: Tree, key: string, value: Plain): Tree {
   return has(tree, key) ? tree : withEntry(tree, key, treeOf(value, tree.origin));
 }
 
-/** Replaces the value of `key`, if there is one. */
+/** Replaces the list or mapping at `key`, if there is one. */
 function change(tree: Tree, key: string, replace: (child: Tree) => Tree): Tree {
   const child = treeAt(tree, key);
-  return child?.value === undefined ? tree : withEntry(tree, key, replace(child));
+  return !child?.value ? tree : withEntry(tree, key, replace(child));
 }

@@ -51,8 +51,7 @@ export function checkConsistency(project: Tree, declared: Mapping, problems: Pro
 
 /** True also for a value with an error, which needs no second one. */
 function isGiven(tree: Tree | undefined): tree is Tree {
-  if (tree === undefined) return false;
-  return tree.value === undefined ? tree.replaces !== true : tree.value !== '';
+  return tree !== undefined && tree.value !== '';
 }
 
 function checkUse(

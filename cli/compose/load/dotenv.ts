@@ -56,7 +56,7 @@ export function readDotenv(
     else {
       const template = takeTemplate(scanner);
       if (template === undefined) problems.error(origin, 'the value has no closing quote');
-      else value = interpolate(template, origin, { variables, problems });
+      else value = interpolate(template, origin, { variables, problems, isSecret: true });
     }
     if (value !== undefined) values.set(name, value);
   }

@@ -10,6 +10,8 @@ const nestingMax = 32;
 interface Context {
   readonly variables: Variables;
   readonly problems: Problems;
+  /** The text may be a password with a dollar sign, so warnings do not name a `$NAME`. */
+  readonly isSecret?: boolean;
 }
 
 /** Substitutes the variables in every text of `tree`. Keys stay as they are. */
@@ -23,13 +25,15 @@ export function interpolateTree(tree: Tree, context: Context): Tree {
 export function interpolate(
   text: string,
   origin: Origin,
-  { variables, problems }: Context,
+  { variables, problems, isSecret = false }: Context,
 ): string | undefined {
   if (!text.includes('$')) return text;
-  const valueOf = (name: string): string => {
+  const valueOf = (name: string, isHidden = false): string => {
     const value = variables(name);
-    if (value === undefined)
-      problems.warn(origin, `the variable ${name} is not set, so it is empty`);
+    const warning = isHidden
+      ? 'a $ starts a variable that is not set; to keep the $, put the value in single quotes'
+      : `the variable ${name} is not set, so it is empty`;
+    if (value === undefined) problems.warn(origin, warning);
     return value ?? '';
   };
   const evaluate = (expression: string, depth: number): string => {
@@ -57,7 +61,7 @@ export function interpolate(
         result += evaluate(template.slice(done, end), depth);
         done = end + 1;
         pattern.lastIndex = done;
-      } else result += match[0] === '$$' ? '$' : valueOf(match[0].slice(1));
+      } else result += match[0] === '$$' ? '$' : valueOf(match[0].slice(1), isSecret);
       if (result.length > lengthMax) refuse('with its variables, the value is longer than 1 MiB');
     }
     return result + template.slice(done);

@@ -3,8 +3,10 @@ import { Assembly } from './assemble.ts';
 import { completeProject, withoutUnused } from './complete.ts';
 import { checkConsistency } from './consistency.ts';
 import { type ComposeOptions, discover } from './discover.ts';
+import { settled } from './merge.ts';
 import { presentTree } from './present.ts';
 import { project } from './project-keys.ts';
+import { withoutEmptyKeys } from './shape.ts';
 import { type ComposeHost, Sources } from './sources.ts';
 import { entriesOf, type Origin, type Problem, type Tree, treeAt } from './tree.ts';
 
@@ -50,12 +52,13 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     { ...found, includers: [] },
   );
   if (!assembly.isWhole) return undefined;
-  if (merged === undefined) {
+  if (merged === undefined || [...entriesOf(merged).keys()].every((key) => key === 'version')) {
     problems.error({ file: found.files[0] ?? '' }, 'the file is empty');
     return undefined;
   }
-  const complete = completeProject(merged, found, sources);
-  checkConsistency(complete, entriesOf(treeAt(merged, 'services')), problems);
+  const declared = withoutEmptyKeys(settled(merged), project, problems);
+  const complete = completeProject(declared, found, sources);
+  checkConsistency(complete, entriesOf(treeAt(declared, 'services')), problems);
   const tree = withoutUnused(complete);
   return {
     model: presentTree(tree, project, problems) as unknown as ComposeModel,

@@ -4,10 +4,14 @@ import { isList, isMapping, mapChildren, type Tree } from './tree.ts';
 /** Merges the long form of a later file, or of a service that extends another, into an earlier one. */
 export function mergeTrees(earlier: Tree | undefined, later: Tree, shape: Shape): Tree {
   if (earlier === undefined || later.replaces === true) return later;
-  if (shape.isReplaced?.(earlier, later) === true) return later;
+  const special = shape.merge?.(earlier, later);
+  if (special !== undefined) return special;
   if (later.value === null && earlier.value !== undefined) return earlier;
-  if (isList(earlier.value) && isList(later.value))
-    return { ...later, value: distinct([...earlier.value, ...later.value], shape) };
+  if (isList(earlier.value) && isList(later.value)) {
+    const known = new Set(shape.identity === undefined ? earlier.value.map(contentOf) : []);
+    const added = later.value.filter((item) => !known.has(contentOf(item)));
+    return { ...later, value: distinct([...earlier.value, ...added], shape) };
+  }
   if (!isMapping(earlier.value) || !isMapping(later.value)) return later;
   const entries = new Map(earlier.value);
   for (const [key, child] of later.value)
@@ -15,7 +19,22 @@ export function mergeTrees(earlier: Tree | undefined, later: Tree, shape: Shape)
   return { ...later, value: entries };
 }
 
-/** Removes the effect of `!reset` and `!override` from a tree that is used in another place. */
+/** Equal for equal values. */
+function contentOf({ value }: Tree): string {
+  if (isList(value)) return `[${value.map(contentOf).join(',')}]`;
+  if (!isMapping(value)) return JSON.stringify(String(value));
+  return `{${[...value]
+    .map(([key, child]) => `${key}:${contentOf(child)}`)
+    .sort()
+    .join(',')}}`;
+}
+
+/** For values that a later file replaces whole. */
+export function laterWins(_: Tree, later: Tree): Tree {
+  return later;
+}
+
+/** Removes the effect of `!reset` and `!override` on further merges, and the keys that were reset. */
 export function settled(tree: Tree): Tree {
   const { value, origin } = mapChildren(tree, settled);
   if (!isMapping(value) || !isMapping(tree.value)) return { value, origin };

@@ -1,9 +1,12 @@
 // The top-level keys of a Compose file, as the Compose specification defines them.
+import { mergeTrees } from './merge.ts';
 import { service } from './service-keys.ts';
-import type { Reading, Shape } from './shape.ts';
+import { free, type Reading, type Shape } from './shape.ts';
 import {
   entriesOf,
   isMapping,
+  itemsOf,
+  mapChildren,
   refuse,
   textAt,
   type Tree,
@@ -56,6 +59,13 @@ function withPlainExternal(tree: Tree): Tree {
   return withEntry(withEntry(tree, 'name', name), 'external', treeOf(true, external.origin));
 }
 
+/** A later file lists all pools anew. One with the same subnet keeps its other keys. */
+function mergePools(earlier: Tree, later: Tree): Tree | undefined {
+  const bySubnet = new Map(itemsOf(earlier).map((pool) => [textAt(pool, 'subnet'), pool]));
+  if (later.value === null) return undefined;
+  return mapChildren(later, (pool) => mergeTrees(bySubnet.get(textAt(pool, 'subnet')), pool, free));
+}
+
 const network: Shape = {
   ...resource({
     driver: text,
@@ -65,7 +75,7 @@ const network: Shape = {
         driver: text,
         config: {
           item: { fields: { subnet: text, ip_range: text, gateway: text, aux_addresses: options } },
-          identity: (pool) => textAt(pool, 'subnet'),
+          merge: mergePools,
         },
         options,
       },
@@ -112,7 +122,7 @@ export const project: Shape = {
     name: text,
     include: listOf(include),
     services: kept(section(service)),
-    networks: section(network),
+    networks: { entry: network },
     volumes: section(volume),
     secrets: section(resource({ ...fileFields, driver: text, driver_opts: options })),
     configs: section(resource({ ...fileFields, content: kept(text) })),

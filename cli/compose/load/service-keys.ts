@@ -1,4 +1,5 @@
 // The keys of a service, as the Compose specification defines them.
+import { laterWins } from './merge.ts';
 import { cleanPath } from './posix-path.ts';
 import type { Shape } from './shape.ts';
 import {
@@ -57,7 +58,7 @@ const command: Shape = {
   ...kept(texts),
   isNullable: true,
   forms: 'text or a list',
-  isReplaced: () => true,
+  merge: laterWins,
   expand: (tree, { problems }) => {
     if (typeof tree.value !== 'string') return tree;
     const { words, isCut } = parseCommand(tree.value);
@@ -274,7 +275,7 @@ const port: Shape = {
       scalar: (value) =>
         value === '' || isAddress(String(value)) ? value : refuse('it must be an IP address'),
     },
-    target: integerIn(0, 65_535),
+    target: integerIn(1, 65_535),
     published: anyText,
     protocol: text,
     app_protocol: text,
@@ -345,7 +346,7 @@ const dependency: Shape = {
 
 const healthcheck: Shape = {
   fields: {
-    test: { ...withShortForm(texts, (line) => ['CMD-SHELL', line]), isReplaced: () => true },
+    test: { ...withShortForm(texts, (line) => ['CMD-SHELL', line]), merge: laterWins },
     disable: flag,
     interval: duration,
     timeout: duration,
@@ -358,9 +359,9 @@ const healthcheck: Shape = {
 const logging: Shape = {
   fields: { driver: text, options },
   // The options of one driver mean nothing to another.
-  isReplaced: (...both) => {
-    const [earlier, later] = both.map((tree) => textAt(tree, 'driver'));
-    return earlier !== undefined && later !== undefined && earlier !== later;
+  merge: (earlier, later) => {
+    const [before, after] = [textAt(earlier, 'driver'), textAt(later, 'driver')];
+    return before !== undefined && after !== undefined && before !== after ? later : undefined;
   },
 };
 
@@ -473,7 +474,10 @@ export const service: Shape = {
         ].join(' '),
     },
     post_start: listOf(hook),
-    pre_start: listOf({ fields: { ...hookFields, image: text, per_replica: flag } }),
+    pre_start: listOf({
+      fields: { ...hookFields, image: text, per_replica: flag },
+      defaults: { command: null },
+    }),
     pre_stop: listOf(hook),
     privileged: flag,
     profiles: names,

@@ -4,6 +4,7 @@ import {
   isList,
   isMapping,
   isScalar,
+  mapChildren,
   type Mapping,
   type Plain,
   type PlainObject,
@@ -45,8 +46,8 @@ export interface Shape {
 
   /** An item of a list replaces an earlier one with the same identity. */
   readonly identity?: (item: Tree) => string | undefined;
-  /** True if a later file's value replaces an earlier one instead of merging with it. */
-  readonly isReplaced?: (earlier: Tree, later: Tree) => boolean;
+  /** Merges a later file's value into an earlier one. Undefined selects the usual rules. */
+  readonly merge?: (earlier: Tree, later: Tree) => Tree | undefined;
 
   readonly required?: readonly string[];
   readonly defaults?: PlainObject;
@@ -72,6 +73,7 @@ export function readTree(tree: Tree, shape: Shape, reading: Reading): Tree {
     const long = shape.expand?.(tree, reading) ?? tree;
     if (isScalar(tree.value) && isList(long.value) && shape.fields !== undefined)
       return long.value.map((item) => readTree(item, shape, reading));
+    if (long.value === null) return null;
     const read = { ...tree, value: readValue(long, shape, reading) };
     return (shape.refine?.(read, reading) ?? read).value;
   });
@@ -80,7 +82,6 @@ export function readTree(tree: Tree, shape: Shape, reading: Reading): Tree {
 
 function readValue({ value }: Tree, shape: Shape, reading: Reading): Tree['value'] {
   const { scalar, item } = shape;
-  if (value === null && shape.isNullable === true) return null;
   if (isScalar(value) && scalar !== undefined) return scalar(value, reading);
   if (isMapping(value) && (shape.fields ?? shape.entry) !== undefined)
     return readEntries(value, shape, reading);
@@ -91,9 +92,23 @@ function readValue({ value }: Tree, shape: Shape, reading: Reading): Tree['value
       shape,
     );
   }
+  return refuse(mismatch(value, shape));
+}
+
+function mismatch(value: Tree['value'], { item, scalar, forms }: Shape): string {
   const long = item === undefined ? 'a mapping' : 'a list';
-  const forms = shape.forms ?? (scalar === undefined ? long : 'a single value');
-  return refuse(`it must be ${forms}, but it is ${kindOf(value)}`);
+  return `it must be ${forms ?? (scalar === undefined ? long : 'a single value')}, but it is ${kindOf(value)}`;
+}
+
+/** Reports the keys that are still empty after merging, in which an empty key keeps an earlier value. */
+export function withoutEmptyKeys(tree: Tree, shape: Shape, problems: Problems): Tree {
+  if (tree.value === null && shape.isNullable !== true) {
+    problems.error(tree.origin, mismatch(null, shape));
+    return { ...tree, value: undefined };
+  }
+  return mapChildren(tree, (child, key) =>
+    withoutEmptyKeys(child, shape.item ?? childShape(shape, key) ?? free, problems),
+  );
 }
 
 export function kindOf(value: Tree['value']): string {

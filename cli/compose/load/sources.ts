@@ -2,7 +2,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { decodeText } from '../../../common/pure/text.ts';
 import { readDotenv } from './dotenv.ts';
 import type { Variables } from './interpolate.ts';
-import { type Origin, Problems, refuse, type Tree } from './tree.ts';
+import { itemsOf, type Origin, Problems, refuse, type Tree } from './tree.ts';
 import { parseYaml } from './yaml-tree.ts';
 
 /** The user's machine, as the loader sees it. */
@@ -26,6 +26,13 @@ const fileBytesMax = 1024 * 1024;
 export interface FileReference {
   readonly path: string;
   readonly origin?: Origin;
+}
+
+/** The files that a path or a list of paths names. */
+export function references(tree: Tree | undefined): FileReference[] {
+  return [tree, ...itemsOf(tree)].flatMap((item) =>
+    typeof item?.value === 'string' ? [{ path: item.value, origin: item.origin }] : [],
+  );
 }
 
 /** Reads the files of one project, each at most once. */

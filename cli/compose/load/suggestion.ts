@@ -9,6 +9,7 @@ export function suggestion(given: string, known: Iterable<string>): string {
   const word = given.toLowerCase();
   const nearest = nearestWord(word, known);
   const isClose =
-    nearest !== undefined && editDistance(word, nearest) <= Math.max(2, word.length / 3);
+    nearest !== undefined &&
+    editDistance(word, nearest) <= Math.max(Math.min(2, word.length / 2), word.length / 3);
   return isClose ? `; did you mean "${nearest}"?` : '';
 }

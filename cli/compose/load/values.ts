@@ -1,10 +1,12 @@
 // The shapes of single values, and of lists and mappings of them.
 import { parseByteSize } from '../../../common/pure/byte-size.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
+import { laterWins } from './merge.ts';
 import { resolvePath } from './posix-path.ts';
 import { kindOf, type Reading, type Shape } from './shape.ts';
 import { suggestion } from './suggestion.ts';
 import {
+  entriesOf,
   isList,
   isMapping,
   isScalar,
@@ -188,10 +190,17 @@ export function splitPair(item: string): [string, string | null] {
   return equals === -1 ? [item, null] : [item.slice(0, equals), item.slice(equals + 1)];
 }
 
-const variable: Shape = { ...anyText, isNullable: true, isReplaced: () => true };
+const variable: Shape = { ...anyText, isNullable: true, merge: laterWins };
 const label: Shape = { ...variable, present: (value) => value ?? '' };
 
 /** Variables. One without a value is null until it is looked up. */
-export const variables: Shape = mappingOrList(variable, splitPair);
+export const variables: Shape = {
+  ...mappingOrList(variable, splitPair),
+  refine: (tree, { problems }) => {
+    for (const [name, { origin }] of entriesOf(tree))
+      if (/\s$/.test(name)) problems.error(origin, 'remove the space after the name');
+    return tree;
+  },
+};
 export const labels: Shape = mappingOrList(label, splitPair);
 export const options: Shape = { entry: label };

@@ -5,9 +5,8 @@ import {
   isMap,
   isScalar,
   isSeq,
-  LineCounter,
+  type LineCounter,
   type Node,
-  parseAllDocuments,
   visit,
   type YAMLMap,
 } from 'yaml';
@@ -15,6 +14,7 @@ import {
 import { suggestion } from './suggestion.ts';
 import { isList, isMapping, type Origin, type Problems, refuse, type Tree } from './tree.ts';
 import { plainValue } from './yaml-scalars.ts';
+import { lineOfError, parseLeniently } from './yaml-syntax.ts';
 
 /** Limits of one file after its aliases are expanded. */
 const valuesMax = 200_000;
@@ -23,18 +23,19 @@ const depthMax = 100;
 
 /** Parses the documents of a YAML file and expands aliases and merge keys. Undefined after an error of syntax. */
 export function parseYaml(text: string, file: string, problems: Problems): Tree[] | undefined {
-  const lines = new LineCounter();
-  const documents = parseAllDocuments(text, {
-    schema: 'failsafe',
-    lineCounter: lines,
-    uniqueKeys: false,
-    prettyErrors: false,
-  });
-  const errors = documents.flatMap((document) => document.errors);
+  const parsed = parseLeniently(text);
   // Later errors of syntax mostly follow from the first.
-  for (const { pos, message } of errors.slice(0, 1))
-    problems.error({ file, line: lines.linePos(pos[0]).line }, `invalid YAML: ${message}`);
-  if (errors.length > 0) return undefined;
+  const {
+    documents,
+    lines,
+    errors: [error],
+  } = parsed;
+  if (error !== undefined) {
+    const line = lineOfError(parsed, error);
+    // Some messages end with a quotation, which may be a secret.
+    problems.error({ file, line }, `invalid YAML: ${error.message.replace(/: "[^]*/, '')}`);
+    return undefined;
+  }
   const expansion = new Expansion(file, lines, problems);
   const trees = documents.map((document) => expansion.expand(document));
   return trees.every((tree) => tree !== undefined) ? trees : undefined;
@@ -84,7 +85,7 @@ class Expansion {
     if (isScalar(node)) {
       const written = node.source ?? '';
       const isTyped = /:(?:int|float|bool|null)$/.test(node.tag ?? '');
-      const isPlain = node.type === 'PLAIN' && (node.tag === undefined || replaces);
+      const isPlain = node.type === 'PLAIN' && (node.tag === undefined || written === '');
       const value = isPlain || isTyped ? plainValue(written) : written;
       return { value, origin: { ...origin, written }, replaces };
     }

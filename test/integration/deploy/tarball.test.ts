@@ -1,6 +1,6 @@
 // Shows that `npm pack` builds, and that the tarball holds what an installation runs and nothing else.
 import { execFileSync } from 'node:child_process';
-import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -29,6 +29,7 @@ test('the tarball holds the built programs, which load without any other package
     'build/LICENSES.txt',
     'build/cli/age.js',
     'build/cli/shoal.cjs',
+    'build/cli/yaml.cjs',
     'build/dashboard/app.css',
     'build/dashboard/app.js',
     'build/dashboard/icon.svg',
@@ -60,6 +61,8 @@ test('the tarball holds the built programs, which load without any other package
   // The age library refuses the key before the command connects to anything.
   const backup = ['-H', `unix://${folder.path}/none.sock`, 'backup', '-r', 'age1x', 'file'];
   expect(() => run('cli/shoal', backup, folder.path)).toThrow('not an age public key');
+  writeFileSync(join(folder.path, 'compose.yaml'), 'services: { web: { image: nginx } }');
+  expect(run('cli/shoal', ['compose', 'config'], folder.path)).toContain('image: nginx');
   expect(readFileSync(join(folder.path, 'build/LICENSES.txt'), 'utf8')).toMatch(
     /^==== @grpc\/grpc-js /m,
   );
