@@ -1,7 +1,9 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
+
+import { decodeSetting } from '../../common/pure/text.ts';
 
 /**
  * The paths and environment of the quick start's daemon. The daemon's own environment variables
@@ -36,14 +38,14 @@ export async function readSettings(environment: NodeJS.ProcessEnv): Promise<Sett
   const home = environment['XDG_DATA_HOME'] ?? join(homedir(), '.local', 'share');
   const runtime = environment['XDG_RUNTIME_DIR'] ?? join(home, 'shoal');
   const dataRoot =
-    given(environment['SHOAL_DATA_ROOT']) ??
+    given(environment, 'SHOAL_DATA_ROOT') ??
     (isRoot ? '/var/lib/shoal' : join(home, 'shoal', 'data'));
   const host =
-    given(environment['SHOAL_HOST']) ??
+    given(environment, 'SHOAL_HOST') ??
     `unix://${isRoot ? '/var/run/shoal.sock' : join(runtime, 'shoal.sock')}`;
-  const engine = given(environment['SHOAL_ENGINE']) ?? 'unix:///var/run/docker.sock';
+  const engine = given(environment, 'SHOAL_ENGINE') ?? 'unix:///var/run/docker.sock';
   const metrics =
-    given(environment['SHOAL_METRICS_ADDR']) ??
+    given(environment, 'SHOAL_METRICS_ADDR') ??
     `127.0.0.1:${String((await isFreePort(metricsPort, '127.0.0.1')) ? metricsPort : 0)}`;
   return {
     root: resolve(import.meta.dirname, '..', '..'),
@@ -57,7 +59,7 @@ export async function readSettings(environment: NodeJS.ProcessEnv): Promise<Sett
       SHOAL_HOST: host,
       SHOAL_ENGINE: engine,
       SHOAL_METRICS_ADDR: metrics,
-      SHOAL_API_ADDR: given(environment['SHOAL_API_ADDR']) ?? (await freeApiAddress()),
+      SHOAL_API_ADDR: given(environment, 'SHOAL_API_ADDR') ?? (await freeApiAddress()),
     },
   };
 }
@@ -106,6 +108,9 @@ function defaultRouteInterface(): string | undefined {
   }
 }
 
-function given(text: string | undefined): string | undefined {
-  return text === '' ? undefined : text;
+function given(environment: NodeJS.ProcessEnv, name: string): string | undefined {
+  const text = environment[name] ?? '';
+  // A data root that an earlier version created under the undecoded name stays in use.
+  if (name === 'SHOAL_DATA_ROOT' && text !== '' && existsSync(`${text}/VERSION`)) return text;
+  return decodeSetting(name, text) || undefined;
 }

@@ -39,10 +39,11 @@ function isDataRoot(path: string): boolean {
 function lookalikes(path: string): readonly string[] {
   const names = path.split('/').filter((name) => name !== '');
   // A value that starts with a space, a quote or a byte order mark was a relative path.
-  let found = ['/', ...entriesLike(process.cwd(), '')];
+  const relative = entriesLike(process.cwd(), '');
+  let found = ['/', ...relative];
   for (const name of names) found = found.flatMap((parent) => entriesLike(parent, name));
-  // A final slash made the carriage return a directory of its own.
-  return [...found, ...found.flatMap((parent) => entriesLike(parent, ''))];
+  // After a final slash or an empty value, the carriage return became a directory of its own.
+  return [...relative, ...found, ...found.flatMap((parent) => entriesLike(parent, ''))];
 }
 
 function entriesLike(parent: string, name: string): readonly string[] {

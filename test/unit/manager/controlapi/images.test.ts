@@ -4,6 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { ImageControl } from '../../../../manager/controlapi/images/image-control.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
 import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
 import {
   newNodeDescription,
   newNodeStatus,
@@ -12,6 +13,8 @@ import {
   NodeState,
   Table,
   TaskState,
+  newRegistryLogin,
+  newRegistryLoginSpec,
 } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
 import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
@@ -169,6 +172,19 @@ describe('registry logins', () => {
     ['nginx', { nodeId: 'old' }, undefined],
   ])('a task of %s with %j gets the password %s', async (image, options, expected) => {
     expect((await withTask(image, options)).password()).toBe(expected);
+  });
+
+  test('a password that an older release garbled is listed with a warning', async () => {
+    const { rig } = cluster();
+    const spec = newRegistryLoginSpec({
+      registry: 'ghcr.io',
+      auth: encoded({ password: 'p\0w\0' }),
+    });
+    const value = newRegistryLogin({ id: 'l1', spec });
+    rig.proposer.fixture.change({ ops: [createOp({ kind: 'registryLogin', value })] });
+    expect(await rig.api.logins.list(context)).toMatchObject([
+      { Registry: 'ghcr.io', Warning: expect.stringContaining('log in again') },
+    ]);
   });
 
   test('a password that only looks like an escaped NUL is accepted', async () => {

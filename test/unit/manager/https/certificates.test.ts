@@ -116,6 +116,7 @@ describe('shoal.http.tls=secret:NAME', () => {
   const junk = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
   test.each([
     ['it has no certificate', 'hunter2'],
+    ['it is binary or UTF-16; save it as UTF-8', Buffer.from(shop.chainPem, 'utf16le').toString()],
     ['it has no private key', shop.chainPem],
     ['it has several private keys', shop.chainPem + shop.keyPem + other.keyPem],
     ['the private key does not belong to the first certificate', shop.chainPem + other.keyPem],

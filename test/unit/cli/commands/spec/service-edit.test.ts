@@ -47,6 +47,12 @@ function refusalOf(flags: EditFlags, before: unknown = spec): string {
   }
 }
 
+test('a name that was stored with a carriage return stays until it is removed', () => {
+  const before = { ...spec, Labels: { 'a\r': '1' } };
+  expect(edit({ labelAdd: ['b=2'] }, before).Labels).toEqual({ 'a\r': '1', b: '2' });
+  expect(edit({ labelRm: ['a'] }, before).Labels).toEqual({});
+});
+
 test('no flag changes nothing', () => {
   expect(edit({ healthcheck: true })).toEqual(spec);
 });
