@@ -39,7 +39,7 @@ loud() { printf '\n*** %s\n' "$*" >&2; }
 
 missing_packages() {
   long_only=
-  [ "$tier" = quick ] || long_only='wrk=wrk etcd=etcd-server faketime=faketime dnsmasq=dnsmasq-base dnsperf=dnsperf systemd-analyze=systemd man=man-db'
+  [ "$tier" = quick ] || long_only='wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dnsutils dnsmasq=dnsmasq-base dnsperf=dnsperf systemd-analyze=systemd man=man-db'
   [ "$tier" = quick ] || long_only="$long_only wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump"
   [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \

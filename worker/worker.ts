@@ -5,6 +5,7 @@ import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
+import type { ResolverFiles } from '../common/ports/resolver-files.ts';
 import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
 import type { StreamHandler } from '../common/ports/streams.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
@@ -12,7 +13,7 @@ import { Capability } from '../common/pure/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
-import type { SessionMessage } from '../proto/gen/dispatcher.ts';
+import type { SessionMessage, Topology } from '../proto/gen/dispatcher.ts';
 import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
@@ -26,7 +27,9 @@ import { StreamServer } from './agent/stream-server.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
-import { DockerExecutor } from './executor/docker/docker-executor.ts';
+import { DockerExecutor, type DockerExecutorParts } from './executor/docker/docker-executor.ts';
+import { ResolverRedirects } from './executor/docker/resolver-redirects.ts';
+import { TaskResolvConf } from './executor/docker/task-resolv-conf.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { Journal } from './journal/journal.ts';
@@ -74,6 +77,8 @@ export interface WorkerParts extends VolumePorts {
   readonly routeCertificates?: RouteCertificates | undefined;
   readonly disk: Disk;
   readonly files: TaskFiles;
+  /** Absent only where no container resolves a name, as in the simulator. */
+  readonly resolverFiles?: ResolverFiles | undefined;
   /** The worker's directory under the data root. */
   readonly directory: string;
   readonly clock: Clock;
@@ -120,6 +125,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const executor: DockerExecutor = new DockerExecutor({
     engine,
     files: parts.files,
+    ...newResolvers(parts, journal, networks),
     pushedImages: pushed?.images,
     networks,
     clock,
@@ -224,6 +230,20 @@ function newSessionServers(
   ];
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
   return { calls: new CallServer({ streams, handlers, clock, log }), certificates, heldImages };
+}
+
+function newResolvers(
+  parts: WorkerParts,
+  journal: Journal,
+  networks: NodeNetworks,
+): Pick<DockerExecutorParts, 'resolvConf' | 'redirects'> {
+  const { resolverFiles: files, log } = parts;
+  if (files === undefined) return {};
+  const topology = (): Topology | undefined => journal.content.topology;
+  return {
+    resolvConf: new TaskResolvConf({ files, topology, log }),
+    redirects: new ResolverRedirects({ ...parts, networks, topology }),
+  };
 }
 
 function newDataPlane(

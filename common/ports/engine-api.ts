@@ -299,6 +299,8 @@ export interface EndpointDetails {
   /** The container's address on this network; empty while it is not running. */
   readonly IPAddress: string;
   readonly IPPrefixLen: number;
+  /** From `--link`, each as `container:alias`. */
+  readonly Links?: readonly string[];
   readonly Gateway: string;
 }
 
@@ -307,6 +309,7 @@ export interface ContainerDetails {
   /** The container's name, with a leading slash. */
   readonly Name: string;
   readonly Image: string;
+  readonly Hostname?: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
   /** The host port bindings, keyed by container port, such as `80/tcp`. */

@@ -1,7 +1,7 @@
 import { Table } from '../../proto/gen/objects.ts';
 import { isSameBalancing } from '../specs/balancing-labels.ts';
 import type { StoreEvent } from '../store/events.ts';
-import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { ClusterRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { servesTraffic } from './endpoint-set.ts';
 import { Feed } from './feed.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
@@ -23,9 +23,15 @@ function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
   if (table === Table.services) return isSameService(before, after) ? undefined : key;
   if (table === Table.nodes) return isSamePeer(before, after) ? undefined : topologyKey;
   if (table === Table.networks) return topologyKey;
-  if (table === Table.clusters)
-    return isSameRouteSettings(before?.spec.routes, after?.spec.routes) ? undefined : topologyKey;
+  if (table === Table.clusters) return isSameCluster(before, after) ? undefined : topologyKey;
   return table === Table.attachments ? key : undefined;
+}
+
+function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undefined): boolean {
+  return (
+    before?.lifecycle.level === after?.lifecycle.level &&
+    isSameRouteSettings(before?.spec.routes, after?.spec.routes)
+  );
 }
 
 function isSameService(before: ServiceRow | undefined, after: ServiceRow | undefined): boolean {
@@ -47,6 +53,7 @@ function changedService(
   const isSame =
     was.addresses === is.addresses &&
     was.nodeId === is.nodeId &&
+    (was.containerId === is.containerId || !servesTraffic(is)) &&
     servesTraffic(was) === servesTraffic(is);
   return isSame ? undefined : is.serviceId;
 }

@@ -1,4 +1,6 @@
+import { isShoalError } from '../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
+import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import { newEndpointSet, newNetworkMember, newServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import { EndpointMode } from '../../proto/gen/specs.ts';
@@ -15,6 +17,8 @@ import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
  * container.
  */
 const shortIdLength = 12;
+/** Linux refuses a longer host name. */
+const hostnameLengthMax = 64;
 
 /** The endpoint set of a service or an attachment, with overlay networks and members; undefined when it has no ports, names or members. */
 export function overlaySetOf(view: StoreView, id: string): EndpointSet | undefined {
@@ -44,7 +48,10 @@ function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefi
   const service = view.service(serviceId);
   const published = endpointSetOf(view, serviceId, view.revision);
   const networks = service === undefined ? [] : serviceNetworksOf(view, service);
-  const members = view.tasksOfService(serviceId).filter(isMember).map(memberOf);
+  const members = view
+    .tasksOfService(serviceId)
+    .filter(isMember)
+    .map((task) => memberOf(view, task));
   if (published === undefined && networks.length === 0 && members.length === 0) return undefined;
   const serviceName = service?.current.spec.name ?? '';
   const version = view.revision;
@@ -81,7 +88,7 @@ export function isMember(task: TaskRow): boolean {
   return task.addresses.length > 0 && isPlaced(task) && !isTerminal(task);
 }
 
-function memberOf(task: TaskRow): NetworkMember {
+function memberOf(view: StoreView, task: TaskRow): NetworkMember {
   const { name, task: spec } = task.revision.spec;
   return newNetworkMember({
     id: task.id,
@@ -90,7 +97,36 @@ function memberOf(task: TaskRow): NetworkMember {
     addresses: task.addresses,
     serving: servesTraffic(task),
     nameservers: spec?.container?.dns?.nameservers ?? [],
+    hostNames: servesTraffic(task) && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });
+}
+
+function hostNamesOf(view: StoreView, task: TaskRow): string[] {
+  // A node reports its container ids itself, and must not be able to claim any name with one.
+  const shortId = /^[\da-f]{64}$/.test(task.containerId)
+    ? task.containerId.slice(0, shortIdLength)
+    : '';
+  return [hostnameOf(view, task), shortId].filter((name) => name !== '');
+}
+
+/** The host name that the task's node gives the container; empty when the spec sets none. */
+function hostnameOf(view: StoreView, task: TaskRow): string {
+  const { name: serviceName, labels: serviceLabels, task: spec } = task.revision.spec;
+  const text = spec?.container?.hostname ?? '';
+  if (!text.includes('{{')) return text;
+  const { id: taskId, serviceId, nodeId } = task;
+  const { hostname = '', platform } = view.node(nodeId)?.status.description ?? {};
+  const templates = new SpecTemplates(
+    { taskId, slot: shownSlot(task), serviceId, serviceName, serviceLabels },
+    { nodeId, hostname, platform },
+  );
+  try {
+    const name = templates.expand(text, 'hostname');
+    return name.length > hostnameLengthMax ? '' : name;
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return '';
+  }
 }
 
 /** The service's names and VIPs. A network whose VIP is not allocated yet is left out, so its names never resolve to tasks by mistake. */

@@ -9,6 +9,7 @@ import {
   type RouteSettings,
 } from '../../proto/gen/specs.ts';
 import { routeSettingsOf } from '../specs/routes.ts';
+import { hasFeature } from '../store/levels.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
@@ -34,6 +35,7 @@ export function topologyOf(view: StoreView): Topology {
     peers: nodes.flatMap((node) => peerOf(node) ?? []),
     dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
     routes: nodeRouteSettings(routeSettingsOf(view)),
+    hostNames: hasFeature(view, 'hostNames'),
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
 }

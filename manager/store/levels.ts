@@ -70,6 +70,8 @@ export const featureLevel = {
   monitorRole: 3,
   /** A spec records that its networks came as `ServiceSpec.Networks`. */
   legacyNetworks: 3,
+  /** Every node resolves the host names of tasks. */
+  hostNames: 3,
   volumes: 3,
 } as const;
 

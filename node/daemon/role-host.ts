@@ -1,5 +1,6 @@
 import type { EngineConnection } from '../../common/platform/engine/transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
+import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
@@ -125,6 +126,7 @@ export async function startHostWorker(
     routeCertificates: parts.routeCertificates,
     disk,
     files: new TmpfsFiles(nodeId),
+    resolverFiles: new HostResolverFiles(`${paths.worker}/resolv`),
     directory: paths.worker,
     clock,
     random,

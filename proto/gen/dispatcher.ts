@@ -1525,6 +1525,8 @@ export interface Topology {
   readonly tunnelSubnet: string;
   /** The ports, trusted proxies and access log of HTTP routes, with the default ports filled in. */
   readonly routes: RouteSettings | undefined;
+  /** True when every manager sends `NetworkMember.host_names`, so that containers need not ask the engine's resolver. */
+  readonly hostNames: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1537,6 +1539,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     dataPathPort: fields.dataPathPort ?? 0,
     tunnelSubnet: fields.tunnelSubnet ?? '',
     routes: fields.routes,
+    hostNames: fields.hostNames ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1571,10 +1574,11 @@ export function writeTopology(writer: Writer, value: Topology): void {
     writeRouteSettings(writer, value.routes);
     writer.finish(mark);
   }
+  if (value.hostNames) writer.bool(48, value.hostNames);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4, 5];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -1583,6 +1587,7 @@ export function readTopology(reader: Reader): Topology {
     dataPathPort: 0,
     tunnelSubnet: '',
     routes: undefined,
+    hostNames: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1612,6 +1617,9 @@ export function readTopology(reader: Reader): Topology {
         reader.leave(outerEnd);
         break;
       }
+      case 48:
+        value.hostNames = reader.bool('hostNames');
+        break;
       default:
         unknown = reader.skip(tag, topologyFields, unknown);
     }
@@ -2115,6 +2123,8 @@ export interface NetworkMember {
   readonly serving: boolean;
   /** Upstream DNS servers for the member's external queries; empty = the host's resolvers. */
   readonly nameservers: readonly string[];
+  /** Further names of a serving task: its host name, and its container's short id. */
+  readonly hostNames: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2128,6 +2138,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     addresses: fields.addresses ?? noItems,
     serving: fields.serving ?? false,
     nameservers: fields.nameservers ?? noItems,
+    hostNames: fields.hostNames ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2155,10 +2166,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   }
   if (value.serving) writer.bool(40, value.serving);
   for (const item of value.nameservers) writer.string(50, item);
+  for (const item of value.hostNames) writer.string(58, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -2168,6 +2180,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     addresses: noItems,
     serving: false,
     nameservers: noItems,
+    hostNames: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2193,6 +2206,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 50:
         value.nameservers = reader.added('nameservers', value.nameservers, reader.string('nameservers'));
+        break;
+      case 58:
+        value.hostNames = reader.added('hostNames', value.hostNames, reader.string('hostNames'));
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

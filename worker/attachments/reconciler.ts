@@ -72,6 +72,8 @@ export class AttachmentReconciler {
   readonly #releaseAtMs = new Map<string, number>();
   /** The DNS settings of attached containers, by container id and then network id. */
   readonly #dnsSettings = new Map<string, Map<string, DnsSettings>>();
+  /** The host names of attached containers, by container id. Empty for the default, the short id. */
+  readonly #hostnames = new Map<string, string>();
   #held: readonly AttachmentSpec[] = [];
   #nextPass = Promise.withResolvers<void>();
   /** Until this time a manager may still commit an attachment whose response was lost. */
@@ -210,6 +212,8 @@ export class AttachmentReconciler {
     this.#held = held;
     for (const id of remembered)
       if (!containers.some(({ Id }) => Id === id)) this.#dnsSettings.delete(id);
+    for (const id of this.#hostnames.keys())
+      if (!containers.some(({ Id }) => Id === id)) this.#hostnames.delete(id);
     for (const id of waiting)
       if (!attachments.some((attachment) => attachment.id === id)) this.#releaseAtMs.delete(id);
   }
@@ -249,7 +253,15 @@ export class AttachmentReconciler {
     { client, signal }: Pass,
   ): Promise<AttachmentSpec> {
     const settings = this.#dnsSettings.get(owner.Id)?.get(spec.networkId);
-    const wanted = { ...spec, ...settings, containerId: owner.Id, containerName: nameOf(owner) };
+    const hostname = await this.#hostnameOf(owner.Id, signal);
+    const aliases = [...new Set([...(settings ?? spec).aliases, ...(hostname ? [hostname] : [])])];
+    const wanted = {
+      ...spec,
+      ...settings,
+      aliases,
+      containerId: owner.Id,
+      containerName: nameOf(owner),
+    };
     this.#releaseAtMs.delete(id);
     if (equalBytes(encodeAttachmentSpec(wanted), encodeAttachmentSpec(spec))) return spec;
     try {
@@ -260,6 +272,18 @@ export class AttachmentReconciler {
       this.#parts.log.at('warn', 'cannot record the names of an attached container', { error });
     }
     return wanted;
+  }
+
+  async #hostnameOf(containerId: string, signal: AbortSignal): Promise<string | undefined> {
+    try {
+      if (!this.#hostnames.has(containerId)) {
+        const { Hostname = '' } = await this.#parts.engine.inspectContainer(containerId, signal);
+        this.#hostnames.set(containerId, Hostname === containerId.slice(0, 12) ? '' : Hostname);
+      }
+    } catch (error) {
+      if (!isShoalError(error, 'notFound')) throw error;
+    }
+    return this.#hostnames.get(containerId);
   }
 
   /** True while a container with the attachment's address may still appear. */

@@ -50,6 +50,7 @@ interface NameRecord {
   readonly addresses: readonly string[];
   readonly isVip: boolean;
   readonly isServing: boolean;
+  readonly isHostName?: boolean;
 }
 
 const reversePattern = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
@@ -135,7 +136,7 @@ export class DnsZone {
       if (found.length === 0) continue;
       const records = found.map(({ value }) => value);
       const serving = records.filter((record) => record.isServing);
-      if (serving.length > 0) return merge(serving);
+      if (serving.length > 0) return merge(withoutHostNamesOfVip(serving));
       idle ??= merge(records);
     }
     return idle;
@@ -204,6 +205,10 @@ export class DnsZone {
         this.#pointers.add(serviceId, recordKey(networkId, address), name);
         const record = { addresses: serving ? [address] : [], isVip: false, isServing: serving };
         this.#names.add(serviceId, recordKey(networkId, name.toLowerCase()), record);
+        for (const hostName of serving ? member.hostNames : []) {
+          const key = recordKey(networkId, hostName.toLowerCase());
+          this.#names.add(serviceId, key, { ...record, isHostName: true });
+        }
       }
     }
   }
@@ -237,6 +242,12 @@ function servingAddresses(members: readonly NetworkMember[], networkId: string):
     .filter((member) => member.serving)
     .flatMap((member) => member.addresses.filter((each) => each.networkId === networkId))
     .map(({ address }) => withoutPrefix(address));
+}
+
+/** A service's name leads to its VIP alone, also where it is the host name of its tasks. */
+function withoutHostNamesOfVip(records: readonly NameRecord[]): readonly NameRecord[] {
+  if (!records.some(({ isVip }) => isVip)) return records;
+  return records.filter(({ isHostName }) => isHostName !== true);
 }
 
 function merge(records: readonly NameRecord[]): DnsAnswer {

@@ -3,10 +3,11 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
 
 /**
- * Version of the protocol between daemon and proxy process; version 2 added DNS, version 3 UDP and the balancing options, version 4 HTTP routes, version 5 pings. A daemon
+ * Version of the protocol between daemon and proxy process; version 2 added DNS, version 3 UDP and the balancing options, version 4 HTTP routes, version 5 pings,
+ * version 6 host names. A daemon
  * replaces a proxy of another version, so `hello` and `stop` must read the same in every version.
  */
-export const proxyProtocol = 5;
+export const proxyProtocol = 6;
 
 interface ChannelHandlers {
   /**

@@ -82,6 +82,7 @@ export function readContainer(body: unknown): ContainerDetails {
     Id: textOf(body, 'Id'),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
+    Hostname: textOf(member(body, 'Config'), 'Hostname'),
     State: readState(member(body, 'State'), member(member(body, 'Config'), 'Healthcheck')),
     Labels: textMapOf(member(body, 'Config'), 'Labels'),
     Ports: mapOf(network, 'Ports', readBindings),
@@ -152,6 +153,7 @@ function readEndpoint(value: unknown): EndpointDetails {
     NetworkID: textOf(value, 'NetworkID'),
     IPAddress: textOf(value, 'IPAddress'),
     IPPrefixLen: numberOf(value, 'IPPrefixLen'),
+    Links: textsOf(value, 'Links'),
     Gateway: textOf(value, 'Gateway'),
   };
 }

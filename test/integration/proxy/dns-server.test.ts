@@ -9,6 +9,7 @@ import dnsPacket, { type DecodedPacket, type Packet } from 'dns-packet';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
+import { noDnsSettings } from '../../../common/pure/resolv-conf.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NameTable } from '../../../worker/proxy/name-table.ts';
 import { Forwarder } from '../../../worker/proxy/process/dns/forwarder.ts';
@@ -257,7 +258,8 @@ describe('other names', () => {
     onTestFinished(() => rm(directory, { recursive: true }));
     const path = join(directory, 'resolv.conf');
     let nowMs = 0;
-    const resolvers = new HostResolvers(path, { nowMs: () => (nowMs += 1_000) });
+    const engine = { find: () => undefined, dns: noDnsSettings };
+    const resolvers = new HostResolvers(path, { nowMs: () => (nowMs += 1_000) }, engine);
     await writeFile(
       path,
       `\uFEFFnameserver ${first}\r\n# nameserver ${third}\r\nsearch x\r\n\r\n  nameserver\t::1 # local\r\n`,

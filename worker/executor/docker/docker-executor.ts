@@ -34,7 +34,9 @@ import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
+import type { ResolverRedirects } from './resolver-redirects.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
+import type { TaskResolvConf } from './task-resolv-conf.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
 
 /** Containers inspected concurrently while listing. */
@@ -48,6 +50,9 @@ export interface DockerExecutorParts {
   readonly pushedImages?: Pick<PushedImages, 'ensure'> | undefined;
   readonly networks: TaskNetworks;
   readonly files: Pick<TaskFiles, 'pathOf'>;
+  /** Without these two, containers ask the engine's resolver first. */
+  readonly resolvConf?: TaskResolvConf;
+  readonly redirects?: ResolverRedirects;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -94,9 +99,13 @@ export class DockerExecutor implements Executor {
 
   /** Undefined unless the engine runs with `userns-remap`. */
   async remappedRoot(signal: AbortSignal): Promise<RemappedRoot | undefined> {
+    const info = await this.#knownInfo(signal);
+    return remappedRoot(info?.DockerRootDir ?? '', info?.SecurityOptions ?? []);
+  }
+
+  async #knownInfo(signal: AbortSignal): Promise<EngineInfo | undefined> {
     try {
-      this.#info ??= await this.#parts.engine.info(signal);
-      return remappedRoot(this.#info.DockerRootDir ?? '', this.#info.SecurityOptions ?? []);
+      return (this.#info ??= await this.#parts.engine.info(signal));
     } catch (cause) {
       // An authorization plugin may forbid `/info`.
       if (isShoalError(cause, 'engineRefused')) return undefined;
@@ -170,6 +179,7 @@ export class DockerExecutor implements Executor {
 
   async start(assignment: Assignment, signal: AbortSignal): Promise<void> {
     const name = taskName(assignment, this.#parts.nodeId);
+    await this.#parts.resolvConf?.write(assignment, () => this.#knownInfo(signal));
     try {
       await this.#startOnce(assignment, name, signal);
     } catch (error) {
@@ -179,6 +189,10 @@ export class DockerExecutor implements Executor {
       await this.#startOnce(assignment, name, signal).catch(rethrowAsRefusal);
     }
     await this.#networks.containerStarted(assignment.networks, signal);
+    const { redirects } = this.#parts;
+    if (redirects === undefined || assignment.networks.every(({ ingress }) => ingress)) return;
+    const details = await this.#details(assignment.taskId, signal);
+    if (details !== undefined) await redirects.started(details, signal);
   }
 
   async inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined> {
@@ -210,6 +224,7 @@ export class DockerExecutor implements Executor {
         });
       this.#table.remove(taskId, containerId);
     });
+    await this.#parts.resolvConf?.remove(taskId);
   }
 
   async list(signal: AbortSignal): Promise<readonly ContainerView[]> {
@@ -226,6 +241,7 @@ export class DockerExecutor implements Executor {
       }
     };
     await Promise.all(Array.from({ length: maxEngineInspectFanOut }, look));
+    await this.#parts.resolvConf?.keepOnly(new Set(views.map(({ taskId }) => taskId)));
     return views;
   }
 
@@ -234,6 +250,8 @@ export class DockerExecutor implements Executor {
     const watch = new EngineWatch({ ...this.#parts, table: this.#table }, queue);
     await using group = new TaskGroup(signal);
     group.spawn('engine watch', (inner) => watch.run(inner));
+    const { redirects } = this.#parts;
+    if (redirects) group.spawn('DNS redirects', (inner) => redirects.run(inner));
     try {
       while (!group.signal.aborted) {
         for (const event of await queue.take(group.signal)) {
@@ -302,10 +320,12 @@ export class DockerExecutor implements Executor {
     body: ReturnType<typeof containerBody>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { engine, nodeId } = this.#parts;
+    const { engine, nodeId, resolvConf } = this.#parts;
     const name = taskName(assignment, nodeId);
     try {
-      const whole = withFileMounts(body, assignment, this.#parts.files);
+      const info = (): Promise<EngineInfo | undefined> => this.#knownInfo(signal);
+      const resolving = (await resolvConf?.mount(assignment, body, info)) ?? body;
+      const whole = withFileMounts(resolving, assignment, this.#parts.files);
       const { Id: containerId } = await engine.createContainer(name, whole, signal);
       this.#table.put(assignment.taskId, containerId);
     } catch (error) {

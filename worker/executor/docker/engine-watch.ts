@@ -11,6 +11,7 @@ import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
+import type { ResolverRedirects } from './resolver-redirects.ts';
 
 /** Initial and maximum backoff before reconnecting to the engine. */
 const engineBackoffMs = 100;
@@ -56,6 +57,7 @@ export interface EngineWatchParts {
   readonly nodeId: string;
   readonly table: ContainerTable;
   readonly networks: Pick<TaskNetworks, 'forget' | 'containerConnected'>;
+  readonly redirects?: Pick<ResolverRedirects, 'changed' | 'changedAll'> | undefined;
 }
 
 /**
@@ -121,6 +123,7 @@ export class EngineWatch {
   #connected(): void {
     this.#connectedAtMs = this.#parts.clock.nowMs();
     this.#parts.networks.forget();
+    this.#parts.redirects?.changedAll();
     this.#reportAvailable(true);
     this.#queue.push({ kind: 'resync' });
   }
@@ -133,13 +136,15 @@ export class EngineWatch {
     stream: AsyncIterable<EngineEvent>,
     disconnects: DisconnectWatch,
   ): Promise<void> {
-    const { networks, table } = this.#parts;
+    const { networks, table, redirects } = this.#parts;
     for await (const event of stream) {
       const { Action: action, Actor: actor } = event;
+      const containerId = actor.Attributes['container'] ?? '';
+      const isTask = table.taskOf(containerId) !== undefined;
       if (action === 'destroy') networks.forget();
       else if (action === 'disconnect') disconnects.note(event);
-      else if (table.taskOf(actor.Attributes['container'] ?? '') === undefined)
-        networks.containerConnected(actor.ID);
+      else if (!isTask) networks.containerConnected(actor.ID);
+      if (containerId !== '') redirects?.changed(containerId, isTask);
     }
   }
 

@@ -5,6 +5,7 @@ import { dnsPort } from '../../../common/pure/data-plane.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { NodeDisk } from '../../../common/platform/disk.ts';
+import { EngineProcess } from '../../../common/platform/engine/engine-process.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { NodeNet } from '../../../common/platform/net.ts';
 import { ProxyControl } from '../control.ts';
@@ -72,7 +73,7 @@ export async function serveProxy(directory: string, build: string, log: Log): Pr
   });
   const names = new NameTable();
   const forwarder = new Forwarder({
-    resolvers: new HostResolvers('/etc/resolv.conf', clock),
+    resolvers: new HostResolvers('/etc/resolv.conf', clock, new EngineProcess()),
     port: 53,
   });
   const responder = new Responder({ names, forwarder, random: random.fork('dns') });

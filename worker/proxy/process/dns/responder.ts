@@ -18,6 +18,9 @@ const vipTtlSeconds = 5;
 /** A task is stopped as soon as no node lists it, so clients must not cache its address. */
 const taskTtlSeconds = 0;
 
+/** As in swarm mode, queries of other types are forwarded, because a host name or an alias may be a public name too. */
+const ownTypes: ReadonlySet<string> = new Set(['A', 'AAAA', 'MX']);
+
 interface ResponderParts {
   readonly names: NameTable;
   readonly forwarder: Pick<Forwarder, 'forward'>;
@@ -64,7 +67,9 @@ export class Responder {
       return undefined;
     }
     const answer = zone.lookup(client, query.name);
-    if (answer.kind === 'forward') return this.#forward(query, client, source, transport);
+    const isForeign = client.mayForward && answer.kind === 'addresses' && !ownTypes.has(query.type);
+    if (answer.kind === 'forward' || isForeign)
+      return this.#forward(query, client, source, transport);
     this.#counts.answered += 1;
     const response = this.#encode(query, answer, transport);
     // Several addresses are shuffled for each query, and how many fit depends on the transport.
