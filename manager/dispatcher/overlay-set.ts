@@ -19,6 +19,8 @@ import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
 const shortIdLength = 12;
 /** Linux refuses a longer host name. */
 const hostnameLengthMax = 64;
+/** Evaluation steps of a host name's template, which is expanded for every node that is told of the task. */
+const hostnameSteps = 1_000;
 
 /** The endpoint set of a service or an attachment, with overlay networks and members; undefined when it has no ports, names or members. */
 export function overlaySetOf(view: StoreView, id: string): EndpointSet | undefined {
@@ -119,6 +121,7 @@ function hostnameOf(view: StoreView, task: TaskRow): string {
   const templates = new SpecTemplates(
     { taskId, slot: shownSlot(task), serviceId, serviceName, serviceLabels },
     { nodeId, hostname, platform },
+    hostnameSteps,
   );
   try {
     const name = templates.expand(text, 'hostname');

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { loadDebianImage } from '../integration/lib/debian-image.ts';
-import { loadGunicornImage, loadNginxImage } from '../integration/lib/server-images.ts';
+import { loadGunicornImage } from '../integration/lib/server-images.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
@@ -17,11 +17,6 @@ import { askUdp } from './lib/udp.ts';
 const patiently = { timeout: 30_000, interval: 200 };
 const tools = 'shoal-test/dig:1';
 const otherServer = '10.99.0.253';
-const nginxSite = `server {
-  listen 80;
-  resolver 127.0.0.11;
-  location / { proxy_pass http://$arg_name; add_header X-Upstream $upstream_addr; }
-}`;
 const partingServer = `import signal, socket, time
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 udp.bind(("", 7000))
@@ -165,20 +160,6 @@ test("a task's first queries get the VIP, with ndots and beside a replica of tha
   expect(await docker(manager, `exec ${client} tail -n 2 /etc/resolv.conf`)).toBe(
     'search corp.test\noptions ndots:1',
   );
-});
-
-test('nginx with `resolver 127.0.0.11` reaches the VIP', async () => {
-  const image = 'shoal-test/nginx:1';
-  await loadNginxImage(manager.engine.socketPath, image, {
-    '/etc/nginx/conf.d/default.conf': nginxSite,
-  });
-  await create(manager, 'edge', `--network front --dns-option ndots:1 ${image}`);
-  for (const name of ['web', 'api']) {
-    const fetch = `wget -S -O /dev/null http://edge/?name=${name} 2>&1 || true`;
-    await expect
-      .poll(() => docker(manager, `exec ${client} sh -c`, fetch), patiently)
-      .toContain(`X-Upstream: ${await vipOf(name)}:80`);
-  }
 });
 
 test('host names and short ids resolve on every node, while the task is healthy', async () => {

@@ -19,6 +19,7 @@ import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
 import { problemSteps } from './smoke/problem-steps.ts';
 import { roleSteps } from './smoke/role-steps.ts';
+import { nameSteps } from './smoke/name-steps.ts';
 import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
@@ -41,6 +42,9 @@ describe('a worker that leaves', () => {
 });
 describe('a stack', () => {
   stackSteps(cluster);
+});
+describe('service names', () => {
+  nameSteps(cluster);
 });
 describe('a pushed image', () => {
   imageSteps(cluster);

@@ -64,6 +64,7 @@ for (const release of releases) {
     if (release.level === 1) levelOneWorkerSteps();
     else levelTwoWorkerSteps();
     workerSteps();
+    if (release.level === 2) oldNameSteps();
     volumeSteps();
     if (release.level === 1) oldBridgeSteps();
     upgradedSteps();
@@ -75,6 +76,7 @@ function managerSteps(release: Release): void {
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
+    if (release.level === 2) await expectOldNames();
     const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
     expect([network.code, network.stderr]).toEqual(release.level === 1 ? refused : [0, '']);
     const label = await bed.host(2).docker(...makeExclusive);
@@ -132,7 +134,16 @@ function levelOneWorkerSteps(): void {
   });
 }
 
+function oldNameSteps(): void {
+  test('the containers of the old release resolve as before, and host names of other nodes too', async () => {
+    await expectOldNames();
+    await expectResolved(bed.host(4), 'peer-n2', 'crate-n2');
+  });
+}
+
 function levelTwoWorkerSteps(): void {
+  test('old containers resolve on new managers and on the old worker', expectOldNames);
+
   test('the old worker gets a task with a secret', async () => {
     await createService('reader', '--mode', 'global', '--secret', 'key', bed.image);
     await untilRunning('reader', 4);
@@ -284,7 +295,36 @@ async function startOldCluster(release: Release): Promise<void> {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
   }
+  if (release.level === 2) await startNamedContainers();
   containers = await keptContainers();
+}
+
+/** Runs a task and an attached container on n2 and on n4, each with a host name. */
+async function startNamedContainers(): Promise<void> {
+  await bed.host(1).mustDocker('network', 'create', '-d', 'overlay', '--attachable', 'old');
+  for (const host of [bed.host(2), bed.host(4)]) {
+    await loadBusyboxImage(host.engine.socketPath);
+    const rest = `--init --network old ${busyboxImage} sleep 999`.split(' ');
+    const place = ['--constraint', `node.hostname==${host.name}`];
+    await createService(`on-${host.name}`, ...place, '--hostname', `peer-${host.name}`, ...rest);
+    await untilRunning(`on-${host.name}`, 1);
+    await host.mustDocker('run', '-d', '--hostname', `crate-${host.name}`, ...rest);
+  }
+}
+
+async function expectOldNames(): Promise<void> {
+  for (const host of [bed.host(2), bed.host(4)])
+    await expectResolved(host, 'on-n2', 'on-n4', `peer-${host.name}`, `crate-${host.name}`);
+}
+
+/** Waits until the task of `startNamedContainers` on `host` resolves each name. */
+async function expectResolved(host: Host, ...names: readonly string[]): Promise<void> {
+  const id = outputOf(await host.dockerOfEngine('ps', '-q', '--filter', `name=on-${host.name}`));
+  for (const name of names) {
+    const ask = async (): Promise<string> =>
+      (await host.dockerOfEngine('exec', id, 'busybox', 'nslookup', '-type=a', `${name}.`)).stdout;
+    await expect.poll(ask, { timeout: 30_000 }).toMatch(/^Name:.*\nAddress: 10\./m);
+  }
 }
 
 /** Restarts the daemon as this version. Only a proxy of another protocol is replaced; the containers and their ingress bridge must stay. */
@@ -335,7 +375,7 @@ async function expectAgreement(): Promise<void> {
 
 /** True for a container of the services that the old release created. */
 function isKept(name: string): boolean {
-  return /^(web|db)\./.test(name);
+  return /^(web|db|on-n\d)\./.test(name);
 }
 
 async function keptContainers(): Promise<readonly string[]> {

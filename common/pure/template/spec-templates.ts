@@ -32,12 +32,10 @@ interface TemplatedSpec {
 /** Expands the templates in the container spec of one task. They share one budget. */
 export class SpecTemplates {
   readonly #context: Value;
-  readonly #budget = new TemplateBudget({
-    steps: maxTemplateSpecSteps,
-    outputBytes: maxTemplateSpecBytes,
-  });
+  readonly #budget: TemplateBudget;
 
-  constructor(task: TemplateTask, node: TemplateNode) {
+  constructor(task: TemplateTask, node: TemplateNode, steps: number = maxTemplateSpecSteps) {
+    this.#budget = new TemplateBudget({ steps, outputBytes: maxTemplateSpecBytes });
     this.#context = taskContext(task, node);
   }
 

@@ -79,6 +79,27 @@ test('a task is a member from its placement to its end, and serves only while it
   expect(endpoints.last.remove).toEqual(['db']);
 });
 
+test("a serving task has its host name and its container's short id as names", async () => {
+  const networks = [specs.newNetworkAttachmentConfig({ target: 'back' })];
+  const container = specs.newContainerSpec({ hostname: '{{.Service.Name}}-{{.Task.Slot}}' });
+  const spec = specs.newServiceSpec({
+    name: 'mq',
+    task: specs.newTaskSpec({ networks, container }),
+  });
+  rig.fixture.service('mq', { spec });
+  const network = objects.newTaskNetwork({ allocatedAtMs: 1, addresses: [onBack('0.3')] });
+  rig.task('a', { network }, 'mq');
+  const { endpoints } = await connect('two');
+  const names = () => endpoints.last.put.find((set) => set.serviceId === 'mq').members[0].hostNames;
+  const report = (containerId) =>
+    change(putValue('a', { kind: 'taskStatus', value: { ...running, containerId } }));
+  expect(names()).toEqual([]);
+  await report('ab'.repeat(32));
+  expect(names()).toEqual(['mq-1', 'abababababab']);
+  await report('db');
+  expect(names()).toEqual(['mq-1']);
+});
+
 test('a node is a peer once it has a tunnel address and a valid data path address', async () => {
   const { client, endpoints } = await connect('one');
   expect(endpoints.last.topology).toMatchObject({ networks: [{ id: 'back' }], dataPathPort: 4789 });

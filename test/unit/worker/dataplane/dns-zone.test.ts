@@ -66,6 +66,18 @@ describe('DnsZone', () => {
     expect(ask(zone, onFront, 'example.org')).toBe('missing');
   });
 
+  it('resolves a host name to the serving tasks that have it, unless it names a VIP', () => {
+    const hostNames = ['Mail.example.org', 'www'];
+    const members = [1, 2, 3].map((slot) =>
+      memberOf(`mail.${slot}`, [`127.50.3.${slot}`], { hostNames, serving: slot < 3 }),
+    );
+    const zone = zoneOf(web, serviceOf('mail', members));
+    expect(ask(zone, onFront, 'mail.example.org')).toEqual(['127.50.3.1', '127.50.3.2']);
+    expect(ask(zone, onFront, 'www')).toEqual(['127.50.0.200']);
+    zone.apply(newNetworkUpdate({ put: [serviceOf('mail', members.slice(2))] }));
+    expect(ask(zone, onFront, 'mail.example.org')).toBe('forward');
+  });
+
   it('has no clients while the local containers are on ingress alone', () => {
     const zone = new DnsZone(localNode);
     zone.apply(completeUpdate([localServiceOf('published', ['127.49.0.9'])]));
