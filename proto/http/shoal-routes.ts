@@ -13,6 +13,7 @@ import type * as routes from './routes.ts';
 import type * as stacks from './stacks.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
+import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
 import type { ClusterUsage } from './usage.ts';
 import type * as backups from './volume-backups.ts';
 import type { VolumeMove, VolumeMoveRequest } from './volume-moves.ts';
@@ -100,6 +101,15 @@ export const shoalRoutes = {
     stacks.StackRemoval,
     { query?: { volumes?: boolean | undefined } }
   >,
+
+  /** Which of these file trees must be uploaded. The cluster keeps the others for at least another half hour. */
+  'POST /shoal/trees/missing': operator as Post<TreeHashes, TreeHashes>,
+  /** Stores a file tree's archive on a majority of the managers. `hash` is its SHA-256. */
+  'POST /shoal/trees/:hash/upload': { ...operator, status: 204 } as Post<Uint8Array, void>,
+  /** Whether a volume has a pending seed, and whether it can get one. */
+  'GET /shoal/seeds': operator as Route<SeedState, OfVolume>,
+  /** Makes a file tree the first content of a volume; 409 if the volume has data or is in use. */
+  'POST /shoal/seeds': { ...operator, status: 204 } as Post<SeedRequest, void>,
 
   /** Lists the HTTP routes. */
   'GET /shoal/routes': reader as Route<readonly routes.RouteSummary[]>,

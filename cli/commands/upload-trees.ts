@@ -1,0 +1,43 @@
+import type { ProjectPath } from '../compose/paths/project-paths.ts';
+import type { CommandContext } from './context.ts';
+import { callRoute } from './shoal-api.ts';
+
+/**
+ * Uploads the trees that the cluster lacks, and records the tree of each data path as the seed of
+ * its volume. The caller passes only the data that the user has agreed to upload.
+ *
+ * @param uploading is called before each upload
+ * @throws DaemonError 409 if the volume of a data path already has data
+ */
+export async function uploadTrees(
+  context: CommandContext,
+  paths: readonly ProjectPath[],
+  uploading: (path: ProjectPath) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const Hashes = paths.flatMap(({ tree }) => tree?.hash ?? []);
+  if (Hashes.length === 0) return;
+  const lacking = await callRoute(
+    context,
+    'POST /shoal/trees/missing',
+    { body: { Hashes } },
+    signal,
+  );
+  const missing = new Set(lacking.Hashes);
+  for (const path of paths) {
+    const { tree, volume, pathClass } = path;
+    if (tree === undefined) continue;
+    const { hash, archive } = tree;
+    if (missing.delete(hash)) {
+      uploading(path);
+      await callRoute(context, 'POST /shoal/trees/:hash/upload', { hash, body: archive }, signal);
+    }
+    if (pathClass === 'data' && volume !== undefined)
+      await callRoute(
+        context,
+        'POST /shoal/seeds',
+        { body: { Volume: volume, Hash: hash } },
+        signal,
+      );
+  }
+}
