@@ -1,3 +1,4 @@
+import { addStackVerbs } from './stack-verbs.ts';
 import { Command, CommanderError, Option } from 'commander';
 
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
@@ -61,7 +62,7 @@ Run "shoal daemon --help" for the options of the node itself.
 const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node',
   'Diagnosis:': 'status doctor ps top explain timeline',
-  'Services:': 'service compose job exec rebalance',
+  'Services:': 'deploy stack service compose job exec rebalance',
   'Resources:': 'network volume route secret config',
   'Images:': 'push image registry',
   'Remote access:': 'token context',
@@ -100,6 +101,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addSwarmVerbs(program, run);
   addBackupVerbs(program, run);
   const lazy = new LazyCommands();
+  addStackVerbs(program, { run, lazy });
   addServiceVerbs(program, { run, lazy });
   addComposeVerbs(program, { out: ports.out, err: ports.err, lazy });
   addJobVerbs(program, { run, lazy });

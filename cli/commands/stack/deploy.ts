@@ -1,0 +1,110 @@
+import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
+import type { ComposeOptions } from '../../compose/load/discover.ts';
+import type { ComposeHost } from '../../compose/load/sources.ts';
+import type { ProjectDisk } from '../../compose/paths/disk.ts';
+import { renderPlan } from '../../render/stacks.ts';
+import { printable } from '../../render/text.ts';
+import { loadProject } from '../compose-project.ts';
+import { CliError, type CommandContext, usageError } from '../context.ts';
+import { isNotFound, printJson } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { followRelease } from './follow.ts';
+import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
+
+export interface DeployFlags extends ComposeOptions, ReleaseFlags {
+  readonly prune?: boolean;
+  readonly pull?: boolean;
+}
+
+export interface DeployArgs {
+  readonly stack: string | undefined;
+  readonly flags: DeployFlags;
+  readonly host: ComposeHost;
+  readonly disk: ProjectDisk;
+}
+
+/** `shoal deploy`. Nothing changes in the cluster until the whole plan is accepted. */
+export async function runDeploy(
+  context: CommandContext,
+  { stack, flags, host, disk }: DeployArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const { projectName = stack } = flags;
+  if (stack !== undefined && stack !== projectName)
+    throw usageError('the stack and --project-name differ: give only one');
+  const TimeoutSeconds = timeoutSeconds(flags);
+  const project = loadProject(context, { ...flags, projectName }, host);
+  const { name } = project.model;
+  const prepared = prepareProject(project, disk, await rememberedClasses(context, name, signal));
+  const { request, paths, builds } = prepared;
+  const body: DeployRequest = {
+    ...request,
+    Services: request.Services.map((one) => (flags.pull === true ? { ...one, Pull: true } : one)),
+    Prune: flags.prune,
+    PathClasses: prepared.classes,
+    TimeoutSeconds,
+  };
+  const pending = {
+    PendingImages: builds.map(({ tag }) => ({ Tag: tag })),
+    PendingTrees: paths.flatMap(({ tree }) => tree?.hash ?? []),
+  };
+  const plan = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/plan',
+    { name, body: { ...body, ...pending } },
+    signal,
+  );
+  printPlan(context, plan, prepared, flags);
+  const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
+  const Answers = await acceptPlan(
+    context,
+    { plan, flags, locate, more: paths.flatMap(pathQuestions) },
+    signal,
+  );
+  if (Answers === undefined) return;
+  const accepted = { name, body: { ...body, Answers, Basis: plan.Basis } };
+  const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
+  await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
+}
+
+async function rememberedClasses(
+  context: CommandContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<Readonly<Record<string, string>>> {
+  try {
+    return (await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal)).PathClasses;
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    if (String(error).includes('page not found'))
+      throw new CliError(
+        'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
+      );
+    return {};
+  }
+}
+
+/** With `--json`, standard output has only the plan or only the verdict. */
+function printPlan(
+  context: CommandContext,
+  plan: StackPlan,
+  { paths, notes }: PreparedProject,
+  flags: DeployFlags,
+): void {
+  if (flags.json === true && flags.plan === true) {
+    const Paths = paths.map(({ path, pathClass, volume }) => ({
+      Path: path,
+      Class: pathClass === 'config' ? 'config' : 'data',
+      Volume: volume,
+    }));
+    printJson(context, { ...plan, Paths, Notes: notes });
+    return;
+  }
+  const lines = [
+    ...paths.map((path) => `  ${printable(pathText(path))}`),
+    ...notes.map((note) => `! ${note}`),
+  ];
+  const write = flags.json === true ? context.err : context.out;
+  write(renderPlan(plan) + lines.map((line) => `${line}\n`).join(''));
+}

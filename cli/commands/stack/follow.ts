@@ -1,0 +1,159 @@
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
+import { textAt } from '../../render/json-fields.ts';
+import { printable, printableLog, shortId } from '../../render/text.ts';
+import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
+import { apiPath } from '../resources.ts';
+import { runServiceLogs } from '../service-logs.ts';
+import { callRoute } from '../shoal-api.ts';
+
+const pollMs = 100;
+/** How long the client waits for a manager that restarts or has no leader. */
+const outageMs = 60_000;
+const logLines = 20;
+
+export interface FollowFlags {
+  readonly detach?: boolean;
+  readonly json?: boolean;
+}
+
+/** A release that has started. `number` is undefined if nothing had to change. */
+export interface Started {
+  readonly plan: StackPlan;
+  readonly number: number | undefined;
+  /** The user has asked for this release to be rolled back, so that is no failure. */
+  readonly isRollbackWanted?: boolean;
+}
+
+const failureCodes: Partial<Record<ReleaseStateName, number>> = {
+  'rolled-back': exitCodes.rolledBack,
+  'rollback-failed': exitCodes.stoppedHalfway,
+};
+
+/**
+ * Unless detached, prints a release's progress until it has ended, and then its verdict.
+ * @throws CliError unless it has succeeded
+ */
+export async function followRelease(
+  context: CommandContext,
+  { plan, number, isRollbackWanted = false }: Started,
+  flags: FollowFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const { Stack } = plan;
+  const conclude = (Outcome: string, Message: string, exitCode: number = exitCodes.ok): void => {
+    if (flags.json === true)
+      context.out(`${JSON.stringify({ Stack, Release: number, Outcome, Message, Plan: plan })}\n`);
+    if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
+    if (flags.json !== true) context.out(`${printable(Message)}\n`);
+  };
+  if (number === undefined) return conclude('unchanged', `${Stack} is up to date`);
+  const release = `release ${number} of ${Stack}`;
+  if (flags.detach === true) return conclude('started', `${release} has started`);
+  const status = await awaitEnd(context, Stack, number, signal).catch((error: unknown) => {
+    const hint = `${release} continues in the cluster: see "shoal stack history ${Stack}"`;
+    if (signal.aborted) throw new CliError(hint, exitCodes.interrupted);
+    throw error instanceof CliError ? new CliError(`${error.message}\n${hint}`) : error;
+  });
+  const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
+  const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
+  conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+}
+
+function verdictText({
+  State,
+  StartedAt,
+  EndedAt,
+  Failure,
+  RollbackFailure,
+}: ReleaseStatus): string {
+  const ms = (parseRfc3339(EndedAt ?? '') ?? 0) - (parseRfc3339(StartedAt) ?? 0);
+  const time = `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
+  if (State === 'succeeded') return `succeeded in ${time}`;
+  const failed = `failed: ${Failure?.Cause.replace(/\.$/, '')}.`;
+  if (State === 'rolled-back')
+    return `${failed} The previous release runs again; data is not rolled back`;
+  if (State === 'failed') return `${failed} Its services stay in place for inspection`;
+  return `${failed} Its rollback failed too: ${RollbackFailure?.Cause}`;
+}
+
+async function awaitEnd(
+  context: CommandContext,
+  name: string,
+  number: number,
+  signal: AbortSignal,
+): Promise<ReleaseStatus> {
+  const shown = new Map<string, string>();
+  const explained = new Set<string>();
+  for (;;) {
+    const status = await readStatus(context, name, number, signal);
+    for (const { Name, Changed, State, Message } of status.Services) {
+      const line = `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
+      if ((Changed || State === 'failed') && shown.get(Name) !== line)
+        context.err(`${printable(line)}\n`);
+      shown.set(Name, line);
+    }
+    // A rollback soon removes the tasks of a new service, so their logs are read at once.
+    for (const failure of [status.Failure, status.RollbackFailure]) {
+      const taskId = failure?.TaskIDs[0];
+      if (failure === undefined || taskId === undefined || explained.has(taskId)) continue;
+      explained.add(taskId);
+      await printTask(context, failure.Service, taskId, signal);
+    }
+    if (status.State !== 'running' && status.State !== 'rolling-back') return status;
+    await context.clock.sleep(pollMs, signal);
+  }
+}
+
+async function readStatus(
+  context: CommandContext,
+  name: string,
+  number: number,
+  signal: AbortSignal,
+): Promise<ReleaseStatus> {
+  const endMs = context.clock.nowMs() + outageMs;
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      const input = { name, number: String(number) };
+      return await callRoute(context, 'GET /shoal/stacks/:name/releases/:number', input, signal);
+    } catch (error) {
+      const isFinal =
+        !(error instanceof CliError) || (error instanceof DaemonError && error.status < 500);
+      if (isFinal || signal.aborted || context.clock.nowMs() > endMs) throw error;
+      if (isFirst) context.err('waiting for the manager to answer again\n');
+      await context.clock.sleep(5 * pollMs, signal);
+    }
+  }
+}
+
+/** Prints a failed task's status and the end of its log. */
+async function printTask(
+  context: CommandContext,
+  service: string,
+  taskId: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const pieces: Uint8Array[] = [];
+  const sink = {
+    isTerminal: false,
+    write: (bytes: Uint8Array) => Promise.resolve(void pieces.push(bytes)),
+  };
+  const label = printable(`${service}, task ${shortId(taskId)}`);
+  try {
+    const task = await context.api.call({ method: 'GET', path: apiPath('tasks', taskId) }, signal);
+    const status = [textAt(task, 'Status', 'Message'), textAt(task, 'Status', 'Err')];
+    context.err(`${label}: ${printable(status.filter(Boolean).join(': '))}\n`);
+    const flags = { raw: true, tail: String(logLines) };
+    await runServiceLogs(
+      { ...context, sinks: { out: sink, err: sink } },
+      { target: taskId, flags },
+      signal,
+    );
+  } catch (error) {
+    if (!(error instanceof CliError) || signal.aborted) throw error;
+    context.err(`${label}: its log cannot be read: ${printable(error.message)}\n`);
+  }
+  const log = printableLog(new TextDecoder().decode(concatBytes(pieces))).trimEnd();
+  if (log !== '') context.err(`${log.replace(/^/gm, '  | ')}\n`);
+}

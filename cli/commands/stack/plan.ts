@@ -1,0 +1,58 @@
+import type { StackPlan } from '../../../proto/http/stacks.ts';
+import { noteText } from '../../render/stacks.ts';
+import { printable } from '../../render/text.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext, usageError } from '../context.ts';
+import { parseDurationNanoseconds } from '../spec/quantities.ts';
+import type { FollowFlags } from './follow.ts';
+
+/** The flags of the commands that start a release. */
+export interface ReleaseFlags extends FollowFlags {
+  readonly plan?: boolean;
+  readonly yes?: boolean;
+  readonly timeout?: string;
+}
+
+export function timeoutSeconds({ timeout }: ReleaseFlags): number | undefined {
+  if (timeout === undefined) return undefined;
+  const seconds = Math.ceil(parseDurationNanoseconds('--timeout', timeout) / 1e9);
+  if (seconds === 0) throw usageError('--timeout must be above 0');
+  return seconds;
+}
+
+/**
+ * Checks a plan that has been printed, and asks its questions and `more`.
+ * @param locate returns the start of an error line about a service
+ * @returns the answers for the release; undefined with `--plan`
+ * @throws CliError if the plan has errors, or the user declines
+ */
+export async function acceptPlan(
+  context: CommandContext,
+  {
+    plan,
+    flags,
+    more = [],
+    locate = () => '',
+  }: {
+    readonly plan: StackPlan;
+    readonly flags: ReleaseFlags;
+    readonly more?: readonly string[];
+    readonly locate?: (service: string) => string;
+  },
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  if (plan.Errors.length > 0) {
+    const lines = plan.Errors.map((note) =>
+      printable((note.Service ? locate(note.Service) : '') + noteText(note)),
+    );
+    throw new CliError([...lines, 'nothing was changed'].join('\n'));
+  }
+  const consequences = [...plan.Questions.map(({ Text }) => Text), ...more];
+  if (flags.plan === true) {
+    context.err(consequences.map((line) => `? ${printable(line)}\n`).join(''));
+    return undefined;
+  }
+  if (consequences.length > 0)
+    await confirm(context, { consequences, question: 'Continue?', yes: flags.yes }, signal);
+  return plan.Questions.map(({ ID }) => ID);
+}

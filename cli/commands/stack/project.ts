@@ -1,0 +1,90 @@
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { ComposeProject } from '../../compose/load/load.ts';
+import type { ProjectDisk } from '../../compose/paths/disk.ts';
+import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
+import type { Finding } from '../../compose/translate/findings.ts';
+import { translateProject, type Translation } from '../../compose/translate/translate.ts';
+import { printable } from '../../render/text.ts';
+import { CliError } from '../context.ts';
+
+/** No secret, config or seccomp profile may be larger. */
+const maxFileBytes = 1024 * 1024;
+
+/** A project as the cluster will get it. */
+export interface PreparedProject extends Omit<Translation, 'findings'> {
+  readonly paths: readonly ProjectPath[];
+  readonly classes: Readonly<Record<string, string>>;
+  /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Reads the project's files and translates it. `remembered` has the classes of its paths.
+ * @throws CliError with every key that is refused
+ */
+export function prepareProject(
+  project: ComposeProject,
+  disk: ProjectDisk,
+  remembered: Readonly<Record<string, string>>,
+): PreparedProject {
+  const { paths, classes, projectMount, ...read } = readProjectPaths(project, disk, remembered);
+  const { findings, ...translation } = translateProject(project.model, {
+    projectMount,
+    variable: project.variable,
+    readFile: (path) =>
+      readFile(disk, path.startsWith('/') ? path : `${project.directory}/${path}`),
+  });
+  const all = [...read.findings, ...findings];
+  const text = ({ kind, path, message }: Finding): string =>
+    printable(
+      `${project.locate(path)}: ${keyText(path)}: ${kind === 'ignored' ? 'ignored: ' : ''}${message}`,
+    );
+  const refused = all.filter(({ kind }) => kind === 'refused');
+  if (refused.length > 0) throw new CliError(refused.map(text).join('\n'));
+  return { ...translation, paths, classes, notes: all.map(text) };
+}
+
+function keyText(path: Finding['path']): string {
+  return path
+    .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
+    .join('')
+    .slice(1);
+}
+
+function readFile(disk: ProjectDisk, path: string): Uint8Array | { readonly error: string } {
+  try {
+    const status = disk.status(disk.realPath(path) ?? path);
+    if (status === undefined || status.kind === 'link') return { error: `${path} does not exist` };
+    if (status.kind !== 'file') return { error: `${path} is not a file` };
+    if (status.size > maxFileBytes)
+      return { error: `${path} is larger than ${humanBytes(maxFileBytes)}` };
+    return disk.read(path);
+  } catch (error) {
+    if (isShoalError(error)) return { error: error.message };
+    throw error;
+  }
+}
+
+/** The plan's line about a path of the project. */
+export function pathText({ path, pathClass, reason, volume, tree }: ProjectPath): string {
+  const size =
+    tree &&
+    `${tree.files} ${tree.files === 1 ? 'file' : 'files'}, ${humanBytes(tree.archive.length)}`;
+  if (pathClass === 'config')
+    return `${path} is configuration, because ${reason}: ${volume ? 'a writable' : 'a read-only'} copy of ${size}`;
+  return `${path} is data, because ${reason}: the volume ${volume}${size ? `, filled once with ${size}` : ''}`;
+}
+
+/** What the user must agree to before a path is shipped. */
+export function pathQuestions({ path, pathClass, isGuess, volume }: ProjectPath): string[] {
+  if (pathClass === 'data')
+    return [
+      `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts to { ${path}: empty }.`,
+    ];
+  return isGuess === true
+    ? [
+        `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts to { ${path}: data }.`,
+      ]
+    : [];
+}

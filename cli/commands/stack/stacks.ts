@@ -1,0 +1,125 @@
+/** The verbs of `shoal stack`. */
+import { renderPlan, renderReleases, renderStackList } from '../../render/stacks.ts';
+import { printable } from '../../render/text.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
+import { printJson } from '../resources.ts';
+import { runServicePs, type ServicePsFlags } from '../service-ps.ts';
+import { callRoute } from '../shoal-api.ts';
+import { parseCount } from '../spec/quantities.ts';
+import { followRelease } from './follow.ts';
+import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+
+interface StackArgs<Flags> {
+  readonly name: string;
+  readonly flags: Flags;
+}
+
+export interface StackRmFlags {
+  readonly volumes?: boolean;
+  readonly yes?: boolean;
+}
+
+export async function runStackLs(
+  context: CommandContext,
+  { json, format }: OutputFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const stacks = await callRoute(context, 'GET /shoal/stacks', {}, signal);
+  if (json === true) printJson(context, stacks);
+  else context.out(renderStackList(stacks, { nowMs: context.clock.wallMs(), format }));
+}
+
+export async function runStackPs(
+  context: CommandContext,
+  { name, flags }: StackArgs<ServicePsFlags>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { Services } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  if (Services.length === 0) throw new CliError(printable(`the stack ${name} has no services`));
+  await runServicePs(context, { services: Services.map(({ ID }) => ID), flags }, signal);
+}
+
+export async function runStackHistory(
+  context: CommandContext,
+  { name, flags }: StackArgs<OutputFlags>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { Releases } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  if (flags.json === true) printJson(context, Releases);
+  else
+    context.out(renderReleases(Releases, { nowMs: context.clock.wallMs(), format: flags.format }));
+}
+
+/** `stack rollback`: returns to an earlier release, or rolls back the one in progress. */
+export async function runStackRollback(
+  context: CommandContext,
+  { name, to, flags }: StackArgs<ReleaseFlags> & { readonly to: string | undefined },
+  signal: AbortSignal,
+): Promise<void> {
+  const body = {
+    To: to === undefined ? undefined : parseCount('the release', to, Number.MAX_SAFE_INTEGER),
+    TimeoutSeconds: timeoutSeconds(flags),
+  };
+  const { Release: latest } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  const route = 'POST /shoal/stacks/:name/rollback';
+  const { Plan: plan } = await callRoute(
+    context,
+    route,
+    { name, body: { ...body, PlanOnly: true } },
+    signal,
+  );
+  if (flags.json === true && flags.plan === true) printJson(context, plan);
+  else
+    (flags.json === true ? context.err : context.out)(
+      `${renderPlan(plan)}! data is not rolled back, and no job runs\n`,
+    );
+  const Answers = await acceptPlan(context, { plan, flags }, signal);
+  if (Answers === undefined) return;
+  const started = await callRoute(
+    context,
+    route,
+    { name, body: { ...body, Answers, Basis: plan.Basis } },
+    signal,
+  );
+  const isRollbackWanted = started.Release === latest?.Number;
+  await followRelease(
+    context,
+    { plan: started.Plan, number: started.Release, isRollbackWanted },
+    flags,
+    signal,
+  );
+}
+
+export async function runStackRm(
+  context: CommandContext,
+  { name, flags }: StackArgs<StackRmFlags>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (flags.volumes === true) {
+    const { Volumes } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+    const consequences = Volumes.map(
+      (volume) => `The volume ${volume} and its data will be deleted.`,
+    );
+    if (Volumes.length > 0)
+      await confirm(
+        context,
+        { consequences, question: `Remove stack ${name}?`, yes: flags.yes },
+        signal,
+      );
+  }
+  const removal = await callRoute(
+    context,
+    'DELETE /shoal/stacks/:name',
+    { name, query: { volumes: flags.volumes } },
+    signal,
+  );
+  const lines = [
+    ...removal.Services.map((service) => `removed service ${service}`),
+    ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
+    ...removal.KeptVolumes.map((volume) => `kept volume ${volume}`),
+  ];
+  context.out(lines.map((line) => `${printable(line)}\n`).join(''));
+  if (removal.Warnings.length > 0)
+    throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
+}
