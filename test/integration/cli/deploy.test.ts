@@ -8,10 +8,34 @@ import { runShoal } from './lib/run.ts';
 
 let daemon: FakeDaemon;
 
-const web = { Name: 'web', Action: 'update', Job: false, Changes: ['environment KEY'], SharesNodeWith: ['db'], Node: 'n2', Downtime: 'brief' };
-const plan = { Stack: 'shop', Basis: 'b1', Unchanged: false, Services: [web], Creates: [], Questions: [], Errors: [], Warnings: [] };
+const web = {
+  Name: 'web',
+  Action: 'update',
+  Job: false,
+  Changes: ['environment KEY'],
+  SharesNodeWith: ['db'],
+  Node: 'n2',
+  Downtime: 'brief',
+};
+const plan = {
+  Stack: 'shop',
+  Basis: 'b1',
+  Unchanged: false,
+  Services: [web],
+  Creates: [],
+  Questions: [],
+  Errors: [],
+  Warnings: [],
+};
 const status = (State, more = {}) => ({
-  json: { Number: 2, State, StartedAt: '2026-01-01T00:00:00Z', EndedAt: '2026-01-01T00:00:04.2Z', Services: [{ Name: 'web', Changed: true, State: 'ready', Message: '' }], ...more },
+  json: {
+    Number: 2,
+    State,
+    StartedAt: '2026-01-01T00:00:00Z',
+    EndedAt: '2026-01-01T00:00:04.2Z',
+    Services: [{ Name: 'web', Changed: true, State: 'ready', Message: '' }],
+    ...more,
+  },
 });
 const statusRoute = 'GET /shoal/stacks/shop/releases/2';
 const releaseRoute = 'POST /shoal/stacks/shop/releases';
@@ -31,43 +55,98 @@ afterEach(async () => {
 
 async function deploy(keys: string, ...flags: string[]) {
   const file = join(daemon.folder, 'compose.yaml');
-  writeFileSync(file, `services:\n  web:\n    image: web:1\n    environment: { KEY: hunter2 }\n${keys}`);
+  writeFileSync(
+    file,
+    `services:\n  web:\n    image: web:1\n    environment: { KEY: hunter2 }\n${keys}`,
+  );
   const { code, out, err } = await runShoal(daemon.host, ['deploy', 'shop', '-f', file, ...flags]);
   expect(out + err).not.toContain('hunter2');
-  return { code, out: out.replaceAll(`${daemon.folder}/`, ''), err: err.replaceAll(`${daemon.folder}/`, '') };
+  return {
+    code,
+    out: out.replaceAll(`${daemon.folder}/`, ''),
+    err: err.replaceAll(`${daemon.folder}/`, ''),
+  };
 }
 
 test('prints the plan and the verdict, and outlasts a manager without a leader', async () => {
-  daemon.answer(statusRoute, () => (daemon.seen(statusRoute).length === 1 ? { status: 503, json: { message: 'no leader' } } : status('succeeded')));
-  expect(await deploy('    cpu_shares: 5\n', '--timeout', '90s')).toMatchInlineSnapshot();
+  daemon.answer(statusRoute, () =>
+    daemon.seen(statusRoute).length === 1
+      ? { status: 503, json: { message: 'no leader' } }
+      : status('succeeded'),
+  );
+  expect(await deploy('    cpu_shares: 5\n', '--timeout', '90s')).toMatchInlineSnapshot(`
+    {
+      "code": 0,
+      "err": "waiting for the manager to answer again
+    web: ready
+    ",
+      "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
+    ! compose.yaml:5: services.web.cpu_shares: ignored: it has no effect on a cluster
+    release 2 of shop succeeded in 4.2 s
+    ",
+    }
+  `);
   expect(daemon.seen(releaseRoute)[0]?.body).toMatchObject({ Basis: 'b1', TimeoutSeconds: 90 });
 });
 
 test('a rolled-back release exits with 3 and shows the log', async () => {
-  const Failure = { Service: 'migrate', Cause: 'migrate exited with 1', TimedOut: false, TaskIDs: ['t1'] };
+  const Failure = {
+    Service: 'migrate',
+    Cause: 'migrate exited with 1',
+    TimedOut: false,
+    TaskIDs: ['t1'],
+  };
   daemon
     .answer(statusRoute, status('rolled-back', { Failure }))
-    .answer('GET /tasks/t1', { json: { Status: { Err: 'task: non-zero exit (1)' }, Spec: { ContainerSpec: { TTY: true } } } })
+    .answer('GET /tasks/t1', {
+      json: { Status: { Err: 'task: non-zero exit (1)' }, Spec: { ContainerSpec: { TTY: true } } },
+    })
     .answer('GET /tasks/t1/logs', { text: 'no such table\n\u001B[2J' });
-  expect(await deploy('')).toMatchInlineSnapshot();
+  expect(await deploy('')).toMatchInlineSnapshot(`
+    {
+      "code": 3,
+      "err": "web: ready
+    migrate, task t1: task: non-zero exit (1)
+      | no such table
+      | \\u001b[2J
+    release 2 of shop failed: migrate exited with 1. The previous release runs again; data is not rolled back
+    ",
+      "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
+    ",
+    }
+  `);
 });
 
 test.for([
   ['failed', 1],
   ['rollback-failed', 4],
 ])('a release that ends as %s exits with %i', async ([state, code]) => {
-  daemon.answer(statusRoute, status(state, { Failure: { Service: '', Cause: 'late', TaskIDs: [] } }));
+  daemon.answer(
+    statusRoute,
+    status(state, { Failure: { Service: '', Cause: 'late', TaskIDs: [] } }),
+  );
   const outcome = await deploy('', '--json');
   expect([outcome.code, JSON.parse(outcome.out).Outcome]).toEqual([code, state]);
 });
 
 test('refused keys are all named before the cluster is asked for a plan', async () => {
-  expect(await deploy('    runtime: kata\n    volumes: [./nginx.conf:/n]\n')).toMatchInlineSnapshot();
+  expect(await deploy('    runtime: kata\n    volumes: [./nginx.conf:/n]\n'))
+    .toMatchInlineSnapshot(`
+    {
+      "code": 1,
+      "err": "compose.yaml:6: services.web.volumes[0]: ./nginx.conf: it does not exist, and it is named like a file: create it
+    compose.yaml:5: services.web.runtime: it is not supported on a cluster
+    ",
+      "out": "",
+    }
+  `);
   expect(daemon.requests.map(({ method }) => method)).toEqual(['GET']);
 });
 
 test("a plan's error names the line and changes nothing", async () => {
-  daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Errors: [{ Service: 'web', Message: 'port 80 is taken' }] } });
+  daemon.answer('POST /shoal/stacks/shop/plan', {
+    json: { ...plan, Errors: [{ Service: 'web', Message: 'port 80 is taken' }] },
+  });
   const { code, err } = await deploy('');
   expect([code, daemon.seen(releaseRoute)]).toEqual([1, []]);
   expect(err).toContain('compose.yaml:2: services.web: port 80 is taken');
@@ -81,5 +160,7 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   expect([asked.code, planned.code]).toEqual([1, 0]);
   expect(asked.err).toContain('confirm with --yes');
   expect(planned.err).toContain('? ./data will be uploaded');
-  expect(new Set(daemon.requests.map(({ path }) => path))).toEqual(new Set(['/shoal/stacks/shop', '/shoal/stacks/shop/plan']));
+  expect(new Set(daemon.requests.map(({ path }) => path))).toEqual(
+    new Set(['/shoal/stacks/shop', '/shoal/stacks/shop/plan']),
+  );
 });
