@@ -140,6 +140,27 @@ describe('TLS', () => {
     ]);
   });
 
+  it.each(['TLSv1.2', 'TLSv1.3'] as const)('serves a resumed %s session', async (maxVersion) => {
+    const options = {
+      host: '127.0.0.1',
+      port: stage.httpsPort,
+      servername: 'shop.test',
+      ca: stage.ca,
+      maxVersion,
+    };
+    const first = connect(options);
+    const [session] = await once(first.resume(), 'session');
+    first.destroy();
+    const resumed = connect({ ...options, session });
+    await once(resumed, 'secureConnect');
+    expect(resumed.isSessionReused()).toBe(true);
+    const requests = ['shop', 'uncertified', 'unrouted'].map(
+      (name) => `GET / HTTP/1.1\r\nHost: ${name}.test\r\n\r\n`,
+    );
+    const text = await readAll(resumed.end(requests.join('')));
+    expect(text.match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '421', '421']);
+  });
+
   it('redirects plain HTTP, except for a pending challenge', async () => {
     const redirect = await stage.ask('shop.test:8080', { path: '/a?b' });
     expect(redirect).toMatchObject({

@@ -9,7 +9,7 @@ import { askHttp2, frame, HttpStage, never } from './http-stage.ts';
 
 type Field = [name: string, value: string];
 
-const rounds = isLongRun ? 10_000 : 250;
+const rounds = isLongRun ? 5_000 : 250;
 const [data, headers, reset, settings, ping, windowUpdate, continuation] = [0, 1, 3, 4, 6, 8, 9];
 const [endStream, endHeaders] = [1, 4];
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');

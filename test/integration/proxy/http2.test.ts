@@ -79,6 +79,26 @@ describe('an HTTP/2 client and an HTTP/1.1 task', () => {
     expect(await askHttp2(stage.http2(), web)).toMatchObject({ status: expected, body: 'text' });
   });
 
+  it('have a control character in a header replaced with a space', async () => {
+    await using tasks = await startBackends(1, (socket) => {
+      socket.once('data', () => socket.end('HTTP/1.1 204 OK\r\nA: b\x1bc\x01\r\n\r\n'));
+    });
+    await stage.route([routeTo('web.test', tasks)]);
+    expect((await askHttp2(stage.http2(), web)).headers['a']).toBe('b c');
+  });
+
+  it('have the refusal of an upload sent whole, for a client that then cuts its upload short', async () => {
+    await using tasks = await startHttpTasks(1, (_, response) => {
+      response.writeHead(413, { 'content-length': 9 }).flushHeaders();
+      setTimeout(() => response.end('too large'), 50);
+    });
+    await stage.route([routeTo('web.test', tasks)]);
+    const stream = stage.http2().request({ ...post, 'content-length': 99 });
+    stream.on('error', () => undefined).on('response', () => stream.end());
+    stream.write('half');
+    expect(String(await once(stream, 'data'))).toBe('too large');
+  });
+
   it('each see an abort by the other as an error, never as a complete message', async () => {
     const upload = Promise.withResolvers<IncomingMessage>();
     await using tasks = await startHttpTasks(1, (incoming, response) => {

@@ -7,7 +7,7 @@ export interface Peer {
   readonly address: string;
   /** The proxy's port that the client connected to. */
   readonly port: number;
-  /** The lower-case TLS server name. Undefined on a plain connection. */
+  /** The lower-case TLS server name. Undefined on a plain connection, and empty on a resumed one that has lost it. */
   readonly serverName: string | undefined;
 }
 

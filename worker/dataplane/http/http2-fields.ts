@@ -9,6 +9,9 @@ import { parseTrailers } from './trailers.ts';
 /** Header names and values in turn, as `node:http2` delivers them. */
 type RawHeaders = readonly string[];
 
+/** Common HTTP/2 libraries fail a message that has one of these in a value. */
+const controlCharacters = /[^\t\r\n -~\x80-\xff]/g;
+
 interface Converted {
   readonly pseudo: ReadonlyMap<string, string>;
   readonly lines: string;
@@ -56,7 +59,7 @@ export function http2Trailers(raw: RawHeaders): string | undefined {
 /** Converts header lines for `node:http2`, which refuses a second value for many names. Repeated fields are joined, except `Set-Cookie`. */
 export function http2Headers(lines: string): Record<string, string | string[]> {
   const headers = Object.create(null) as Record<string, string | string[]>;
-  for (const [name, value] of fieldEntries(lines)) {
+  for (const [name, value] of fieldEntries(lines.replaceAll(controlCharacters, ' '))) {
     const earlier = headers[name];
     if (earlier === undefined) headers[name] = name === 'set-cookie' ? [value] : value;
     else if (typeof earlier !== 'string') earlier.push(value);

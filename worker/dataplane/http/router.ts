@@ -94,8 +94,12 @@ export class Router {
     if (host === peer.serverName) return undefined;
     // A browser reuses an HTTP/2 connection for the other names of its certificate.
     const certificate = certificates.certificateFor(host);
-    if (certificate !== undefined && certificate === certificates.certificateFor(peer.serverName))
-      return undefined;
+    // Node does not report the server name of a resumed TLS 1.2 session. Any host that the client could have named is then right.
+    const isOwn =
+      peer.serverName === ''
+        ? this.#table.hasTls(host)
+        : certificate === certificates.certificateFor(peer.serverName);
+    if (certificate !== undefined && isOwn) return undefined;
     return refusal(421, 'the host does not match the TLS server name');
   }
 }

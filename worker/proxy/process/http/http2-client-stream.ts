@@ -11,6 +11,9 @@ import type { ClientSide } from '../../http/sides.ts';
 import { IdleTime } from '../../http/sweeper.ts';
 import { httpStallMs } from '../../limits.ts';
 
+/** Size up to which the refusal of an upload is sent in one piece. */
+const maxHeldRefusalBytes = 16_384;
+
 /** One request of a client over HTTP/2. */
 export class Http2ClientStream implements ClientSide {
   readonly peer: Peer;
@@ -18,6 +21,10 @@ export class Http2ClientStream implements ClientSide {
   /** The time since the exchange ended. */
   readonly #idle = new IdleTime();
   #exchange: Exchange | undefined;
+  /** True when the request declares a length. */
+  readonly #isUpload: boolean = false;
+  /** A refusal that waits for its end. When curl sees its head, it cuts its upload short, and the stream is reset before the rest can follow. */
+  #held: { readonly head: ResponseHead; readonly body: Uint8Array[] } | undefined;
 
   constructor(
     context: ExchangeContext,
@@ -32,6 +39,7 @@ export class Http2ClientStream implements ClientSide {
       answerLocally(context, this, request);
       return;
     }
+    this.#isUpload = request.bodyLength > 0;
     this.#exchange = openExchange(context, this, request);
     if (this.#exchange === undefined) return;
     const onGone = (): void => {
@@ -61,23 +69,16 @@ export class Http2ClientStream implements ClientSide {
     else if (this.#idle.at(nowMs) >= httpStallMs) this.abort();
   }
 
-  respond({ status, fields, contentLength, hasBody }: ResponseHead): void {
-    if (!this.#isOpen()) return;
-    const stream = this.#stream;
-    const headers = http2Headers(fields);
-    // Node sends no status above 599. A client would treat one like 500 (RFC 9110, section 15).
-    headers[':status'] = String(status > 599 ? 500 : status);
-    if (contentLength !== unknownLength) headers['content-length'] = String(contentLength);
-    try {
-      if (status < 200) stream.additionalHeaders(headers);
-      else stream.respond(headers, { endStream: !hasBody, waitForTrailers: hasBody });
-    } catch (error) {
-      stream.destroy(error as Error);
-    }
+  respond(head: ResponseHead): void {
+    const { status, contentLength, hasBody } = head;
+    const isSmall = hasBody && contentLength > 0 && contentLength <= maxHeldRefusalBytes;
+    if (this.#isUpload && status >= 300 && isSmall) this.#held = { head, body: [] };
+    else this.#sendHead(head, hasBody);
   }
 
   write(bytes: Uint8Array): void {
-    if (this.#isOpen() && !this.#stream.writableEnded) this.#stream.write(bytes);
+    if (this.#held !== undefined) this.#held.body.push(bytes);
+    else if (this.#isOpen() && !this.#stream.writableEnded) this.#stream.write(bytes);
   }
 
   flush(): boolean {
@@ -88,11 +89,14 @@ export class Http2ClientStream implements ClientSide {
     const stream = this.#stream;
     this.#exchange = undefined;
     stream.resume();
+    const held = this.#held;
+    if (held !== undefined) this.#sendHead(held.head, trailers !== '');
     if (!this.#isOpen() || stream.writableEnded) return;
     stream.once('wantTrailers', () => {
       stream.sendTrailers(http2Headers(trailers));
     });
-    stream.end();
+    if (held === undefined) stream.end();
+    else stream.end(Buffer.concat(held.body));
   }
 
   pause(): void {
@@ -107,6 +111,24 @@ export class Http2ClientStream implements ClientSide {
     this.#exchange = undefined;
     // Without an error, Node would reset the stream with NO_ERROR, which reads like a complete response.
     if (!this.#stream.destroyed) this.#stream.destroy(new Error('the response was aborted'));
+  }
+
+  #sendHead(
+    { status, fields, contentLength, hasBody }: ResponseHead,
+    waitForTrailers: boolean,
+  ): void {
+    if (!this.#isOpen()) return;
+    const stream = this.#stream;
+    const headers = http2Headers(fields);
+    // Node sends no status above 599. A client would treat one like 500 (RFC 9110, section 15).
+    headers[':status'] = String(status > 599 ? 500 : status);
+    if (contentLength !== unknownLength) headers['content-length'] = String(contentLength);
+    try {
+      if (status < 200) stream.additionalHeaders(headers);
+      else stream.respond(headers, { endStream: !hasBody, waitForTrailers });
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
   }
 
   #isOpen(): boolean {

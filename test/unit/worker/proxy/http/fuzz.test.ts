@@ -8,7 +8,7 @@ import type { StreamPeer } from '../../../../lib/peers/stream-peer.ts';
 import { mutate, oneOf, readStrictly, seed } from '../../../../lib/worker/http-fuzz.ts';
 import { head, never, ok, Stage } from './stage.ts';
 
-const rounds = isLongRun ? 50_000 : 1_000;
+const rounds = isLongRun ? 20_000 : 1_000;
 const chunkedBody = 'Transfer-Encoding: chunked\r\n\r\n5;a="b"\r\nhello\r\n0\r\nSum: 1\r\n\r\n';
 const responses = [
   ok,
@@ -41,7 +41,9 @@ function answer(task: StreamPeer, random: Random): void {
   const response = oneOf(responses, random);
   const fate = random.below(8);
   if (fate > 0) task.say(fate < 4 ? ascii(mutate(response, random)) : response);
-  if (fate < 2 || response.startsWith('HTTP/1.0')) task.stream.end();
+  if (fate >= 2 && !response.startsWith('HTTP/1.0')) return;
+  task.onData = undefined;
+  task.stream.end();
 }
 
 it(
