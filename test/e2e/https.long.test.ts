@@ -1,7 +1,7 @@
 // HTTPS on three managers and a worker, with certificates from Pebble, the internal CA and a secret. The steps run in order.
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import type { Host } from '../integration/testbed/host.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
@@ -10,6 +10,7 @@ import { selfSignedPem } from '../lib/worker/route-certificates.ts';
 import { runCommand } from './lib/clients.ts';
 import { sharedCluster } from './smoke/cluster.ts';
 import { until } from './smoke/mesh-service.ts';
+import { gunicornSteps } from './smoke/server-steps.ts';
 
 const patiently = { timeout: 60_000, interval: 100 };
 const cluster = sharedCluster();
@@ -151,6 +152,10 @@ test('the internal CA signs a wildcard under the root that it prints', async () 
   const { stdout: root } = await manager.shoal('route', 'ca');
   expect(root).not.toBe(await manager.mustDocker('swarm', 'ca'));
   await expectHttps('a.apps.test', await saved('internal.pem', root));
+});
+
+describe('a route to gunicorn', () => {
+  gunicornSteps(cluster);
 });
 
 test("a secret's key is on no disk, and outlives the daemon or the proxy", async () => {

@@ -22,6 +22,7 @@ import { roleSteps } from './smoke/role-steps.ts';
 import { nameSteps } from './smoke/name-steps.ts';
 import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
+import { nginxSteps } from './smoke/server-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 import { taskSteps } from './smoke/task-steps.ts';
@@ -57,6 +58,9 @@ describe('shoal status', () => {
 });
 describe('shoal explain and shoal timeline', () => {
   explainSteps(cluster);
+});
+describe('a route to real servers', () => {
+  nginxSteps(cluster);
 });
 describe('an HTTP route', () => {
   routeSteps(cluster);
