@@ -1,3 +1,4 @@
+import { withoutEnvDetails } from '../../common/pure/env-errors.ts';
 import { JobRunState, TaskState } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
@@ -160,10 +161,10 @@ function isCrashLoop(crashes: readonly TaskRow[]): boolean {
 /** How the newest of the tasks ended, as a predicate. */
 function endingOf(tasks: readonly TaskRow[]): string {
   const { reportedState, error = '', exitCode = 0 } = newestFirst(tasks)[0] ?? {};
-  if (reportedState === TaskState.rejected) return `could not start (${error})`;
+  if (reportedState === TaskState.rejected) return `could not start (${withoutEnvDetails(error)})`;
   if (reportedState === TaskState.shutdown) return 'was stopped';
   const isPlainExit = error === '' || error.startsWith('task: non-zero exit');
-  return isPlainExit ? `exited with code ${exitCode}` : `failed (${error})`;
+  return isPlainExit ? `exited with code ${exitCode}` : `failed (${withoutEnvDetails(error)})`;
 }
 
 /** What keeps the first of the tasks from running, or an empty text. */

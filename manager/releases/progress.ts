@@ -89,7 +89,8 @@ function holds({ condition: wanted, required }: PartDependency, on?: PartProgres
   if (on?.condition === undefined) return false;
   const { state, isStarted, isUp } = on.condition;
   if (state === 'failed') return !required;
-  if (wanted === 'completed') return state !== 'starting';
+  if (wanted === 'completed')
+    return state === 'done' || (state === 'ready' && on.service?.job !== undefined);
   return wanted === 'started' ? isStarted : isUp;
 }
 

@@ -30,7 +30,7 @@ const levels: readonly Level[] = [
     level: 3,
     release: '0.3.0',
     story:
-      "Volumes with their homes, operations and backups; a service's volume settings; the monitor role.",
+      "Volumes with their homes, operations and backups; a service's volume settings; stacks and their releases; the monitor role.",
   },
 ];
 

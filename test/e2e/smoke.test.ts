@@ -4,6 +4,7 @@
  * Starting hosts is slow, so all steps share them and run in order. To add steps, write a module in smoke/ and call it here. Each
  * module removes what it created and leaves all four nodes ready.
  */
+import { releaseSteps } from './smoke/release-steps.ts';
 import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
@@ -46,6 +47,9 @@ describe('a stack', () => {
 });
 describe('service names', () => {
   nameSteps(cluster);
+});
+describe('a release', () => {
+  releaseSteps(cluster);
 });
 describe('a pushed image', () => {
   imageSteps(cluster);

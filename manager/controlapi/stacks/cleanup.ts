@@ -4,7 +4,15 @@ import { fileKinds, fileReferences } from '../../../common/pure/file-references.
 import { limits } from '../../../common/pure/limits.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';
-import { keptReleases, managedLabel, readReleases, stackOf } from '../../releases/stack.ts';
+import {
+  keptReleases,
+  latestRelease,
+  managedLabel,
+  putReleases,
+  readReleases,
+  servicesOfStack,
+  stackOf,
+} from '../../releases/stack.ts';
 import type { Draft } from '../../store/decider.ts';
 import { deleteOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
@@ -14,6 +22,9 @@ import { removeSecretChange } from '../secrets/secret.ts';
 import type { Change } from '../submit.ts';
 import { attempt } from './draft.ts';
 import { fileTables } from './plan-objects.ts';
+
+/** A client can read a verdict for at least this long, also if nothing is left of the stack. */
+const verdictKeptMs = 60_000;
 
 interface StackObject {
   readonly kind: 'network' | 'secret' | 'config';
@@ -44,7 +55,7 @@ export function objectsOfStack(view: StoreView, stack: string): readonly StackOb
 }
 
 /** Removes the parts of releases that are not kept, then what only they used, and at last a row that remembers nothing. */
-export function nextCleanup(view: StoreView, stack: StackRow): Draft | undefined {
+export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Draft | undefined {
   const draft = { reason: 'release staging', reads: [readReleases(stack)], claims: [] };
   const kept = new Set(keptReleases(stack.releases).map(({ id }) => id));
   const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
@@ -67,6 +78,19 @@ export function nextCleanup(view: StoreView, stack: StackRow): Draft | undefined
     return { reason, reads: [...reads, ...draft.reads], claims, ops };
   }
   const { memory, releases } = stack;
+  if (isRemovedByDocker(view, stack, nowMs))
+    return {
+      ...draft,
+      reason: `stack ${stack.id} removed`,
+      ops: [putReleases(stack, { history: [] })],
+    };
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
   return remembered > 0 ? undefined : { ...draft, ops: [deleteOp(Table.stacks, stack.id)] };
+}
+
+/** True when `docker stack rm` has left nothing but the releases, which would keep their images for ever. */
+function isRemovedByDocker(view: StoreView, stack: StackRow, nowMs: number): boolean {
+  const latest = latestRelease(stack);
+  if (latest === undefined || nowMs < latest.endedAtMs + verdictKeptMs) return false;
+  return servicesOfStack(view, stack.id).length + objectsOfStack(view, stack.id).length === 0;
 }

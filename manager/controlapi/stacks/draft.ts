@@ -1,3 +1,4 @@
+import { withoutEnvDetails } from '../../../common/pure/env-errors.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
@@ -64,11 +65,13 @@ export function attempt<Result>(work: () => Result): Result | ShoalError {
   }
 }
 
-/** An error's message, with the names that Docker's texts take from its fields. */
+/** An error's message, with the names that Docker's texts take from its fields, and without a variable's value. */
 export function errorText({ code, message, fields }: ShoalError): string {
   const { kind, ref, name, port, service, userKind, userId } = fields;
   if (code === 'portConflict') return `port ${port} is taken by the service ${service}`;
   if (code === 'nameConflict') return `another ${kind} has the name ${name}`;
   if (code === 'notFound' && kind !== undefined) return `${kind} ${ref} not found`;
-  return userKind === undefined ? message : `${message} by ${userKind} ${userId}`;
+  return userKind === undefined
+    ? withoutEnvDetails(message)
+    : `${message} by ${userKind} ${userId}`;
 }

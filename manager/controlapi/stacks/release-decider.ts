@@ -96,7 +96,7 @@ export class ReleaseDecider implements Decider {
     const { lock } = stack.releases;
     if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
     const release = activeRelease(stack);
-    if (release === undefined) return nextCleanup(view, stack);
+    if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     return release.state === ReleaseState.releaseRunning ? advance(scope) : rollBack(scope);
   }

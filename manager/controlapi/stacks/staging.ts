@@ -20,6 +20,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { conditionOf } from '../../releases/condition.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import {
   activeRelease,
@@ -30,7 +31,9 @@ import {
   servicesOfStack,
 } from '../../releases/stack.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
@@ -243,13 +246,18 @@ function startChange(
   const latest = latestRelease(stack);
   const present = servicesOfStack(view, stack.id);
   const changed = services.filter(({ action }) => action !== 'unchanged' && action !== 'orphan');
+  // What a failed first release has left may have been repaired by hand since.
+  const works = (row: ServiceRow): boolean =>
+    isScheduled(row.current.spec) ||
+    conditionOf(view, row, { sinceRevision: Infinity, nowMs: begun.startedAtMs }).isUp;
   const release = {
     ...begun,
     number: (latest?.number ?? 0) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs,
     rollbackTo,
-    hasFallback: present.length > 0 && latest?.state !== ReleaseState.releaseFailed,
+    hasFallback:
+      present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
   };
   const volumes = volumesOfStack(
     view,

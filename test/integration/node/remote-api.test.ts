@@ -173,6 +173,51 @@ test('a monitor sees no environment value, not even in an error that quotes one'
   await admin('DELETE', '/services/env');
 });
 
+test('a release obeys the rules of an operator, and its verdict quotes no variable', async () => {
+  daemon.engine.addImage({ reference: 'web:1' });
+  const bind = { Mounts: [{ Type: 'bind', Source: '/etc', Target: '/host' }] };
+  const project = (container, more = {}) => ({
+    Services: [
+      { Name: 'web', Spec: service('app_web', container, { Networks: [{ Target: 'app_net' }] }) },
+    ],
+    Networks: [{ Name: 'app_net', Spec: { Name: 'app_net', Driver: 'overlay' } }],
+    ...more,
+  });
+  const stack = '/shoal/stacks/app';
+  const verdict = async ({ json: { Release } }) => {
+    const status = async () => (await as('monitor')('GET', `${stack}/releases/${Release}`)).json;
+    await expect.poll(status, { timeout: 20_000 }).toHaveProperty('EndedAt');
+    return await status();
+  };
+  const refusal = {
+    status: 403,
+    text: expect.stringContaining('web: a service with a bind mount'),
+  };
+  expect((await operator('POST', `${stack}/plan`, project(bind))).json.Errors).toHaveLength(1);
+  expect(await operator('POST', `${stack}/releases`, project(bind))).toMatchObject(refusal);
+  expect((await admin('GET', stack)).status).toBe(404);
+  await verdict(await operator('POST', `${stack}/releases`, project({})));
+  await verdict(await admin('POST', `${stack}/releases`, project(bind)));
+  // A failure would restore the admin's spec, and so would a rollback to it.
+  expect(await operator('POST', `${stack}/releases`, project({}))).toMatchObject(refusal);
+  await verdict(await admin('POST', `${stack}/rollback`, {}));
+  expect(await operator('POST', `${stack}/rollback`, { To: 2 })).toMatchObject(refusal);
+
+  const Env = ['KEY=hunter2{{if eq .Node.Hostname "one"}}{{index .Task.Slot 9}}{{end}}'];
+  const Spec = service('app_env', { Env }, { RestartPolicy: { Condition: 'none' } }, { Mode: {} });
+  const failed = await verdict(
+    await operator('POST', `${stack}/releases`, { Services: [{ Name: 'env', Spec }] }),
+  );
+  expect(failed).toMatchObject({
+    State: 'rolled-back',
+    Failure: { Cause: expect.stringContaining('expanding env failed') },
+  });
+  expect((await admin('GET', stack)).text).not.toContain('hunter2');
+
+  expect((await operator('DELETE', `${stack}?volumes=1`)).status).toBe(403);
+  expect((await operator('DELETE', stack)).json).toMatchObject({ Services: ['web'], Warnings: [] });
+});
+
 test('only an admin lowers the retention of backups, or reads and restores their data', async () => {
   const keeping = (count) =>
     service('kept', volume('kept'), {}, { Labels: { 'shoal.backup.keep': count } });

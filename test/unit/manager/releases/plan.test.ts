@@ -103,6 +103,13 @@ describe('a plan', () => {
     expect(rig.view.revision).toBe(revision);
   });
 
+  it('quotes no value in an error', async () => {
+    const environment = { A: 'hunter2\0' };
+    expect(lines((await new ReleasesRig().plan({ web: { environment } })).Errors)).toEqual([
+      'web: ContainerSpec: invalid environment variable',
+    ]);
+  });
+
   it('places the services together, and counts the room that old tasks give back', async () => {
     const rig = new ReleasesRig();
     const errors = async (...project) =>

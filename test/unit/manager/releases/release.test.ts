@@ -1,3 +1,7 @@
+import { takeBackup } from '../../../../manager/backup/take.ts';
+import { parseBackup } from '../../../../manager/store/backup.ts';
+import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
+import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
 import { imageUsers } from '../../../../manager/controlapi/services/image.ts';
 import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
@@ -35,6 +39,20 @@ function shop({ migrate = '1', web = '1', ...others } = {}) {
     db: { healthcheck },
     ...others,
   };
+}
+
+/** Updates the service `web` without a release. */
+async function setImage(rig, image) {
+  const {
+    id,
+    current: { spec, version },
+  } = rig.named('web');
+  const container = { ...spec.task.container, image };
+  await rig.api.updateService(context, id, version, {
+    ...spec,
+    task: { ...spec.task, container },
+  });
+  rig.run();
 }
 
 describe.each([false, true])('a release (a new leader at every step: %s)', (losesLeaders) => {
@@ -158,6 +176,14 @@ describe('the verdict', () => {
     expect(await rig.deploy({ db: {}, web: {} })).toMatchObject({ State: 'succeeded' });
   });
 
+  it('rolls back to a failed first release that someone has repaired', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: { image: 'web:crash' } });
+    await setImage(rig, 'web:1');
+    expect((await rig.deploy({ web: { image: 'web:crash' } })).State).toBe('rolled-back');
+    expect(rig.running()).toEqual(['web web:1']);
+  });
+
   it('fails at the deadline, and keeps a new service long enough to read its logs', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });
@@ -246,16 +272,7 @@ describe('the verdict', () => {
   it('says so when the old spec does not run either', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });
-    const {
-      id,
-      current: { spec, version },
-    } = rig.named('web');
-    const container = { ...spec.task.container, image: 'old:crash' };
-    await rig.api.updateService(context, id, version, {
-      ...spec,
-      task: { ...spec.task, container },
-    });
-    rig.run();
+    await setImage(rig, 'old:crash');
     expect(await rig.deploy({ web: { image: 'web:crash' } })).toMatchObject({
       State: 'rollback-failed',
       RollbackFailure: { Service: 'web' },
@@ -387,6 +404,38 @@ describe('history and removal', () => {
       '3',
       'secret 3',
     ]);
+  });
+
+  it('is in a backup, also in mid-release', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy(shop(), secrets('one'));
+    await rig.start(shop({ web: 'hang' }), secrets('two'));
+    rig.run();
+    const clock = { sleep: async () => undefined, wallMs: () => 0 };
+    const backup = await takeBackup(
+      { store: rig.fixture.store, clock, proposer: rig.proposer },
+      context.signal,
+    );
+    const restored = new Store();
+    const installer = new SnapshotInstaller();
+    installer.feed(parseBackup(backup).snapshot);
+    while (installer.step(100));
+    restored.replace(installer.finish());
+    for (const table of [Table.stacks, Table.releaseParts])
+      expect(restored.view.rows(table)).toEqual(rig.view.rows(table));
+    expect(restored.view.rows(Table.releaseParts)).toHaveLength(6);
+  });
+
+  it('forgets the releases of a stack that `docker stack rm` has removed', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: {} });
+    await rig.api.removeService(context, 'shop_web');
+    rig.run(60_000);
+    expect(rig.names('releaseParts')).toEqual(['web']);
+    await rig.api.removeNetwork(context, 'shop_default');
+    rig.newLeader();
+    rig.run();
+    expect([rig.view.rows(Table.stacks), rig.names('releaseParts')]).toEqual([[], []]);
   });
 
   it('prunes only when asked', async () => {
