@@ -1,15 +1,16 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../homes/adoption.ts';
-import { nodeName } from '../homes/copies.ts';
+import { isReporting, nodeName } from '../homes/copies.ts';
 import { isBound, needsHome, usesOfSpec, withoutDevices } from '../homes/mounts.ts';
-import { describeVolume } from '../homes/policy.ts';
+import { describeVolume, isHostPath } from '../homes/policy.ts';
 import { volumeRow } from '../homes/users.ts';
 import { Candidate } from '../scheduler/candidate.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
 import { hostPortKey } from '../scheduler/host-port.ts';
 import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
@@ -29,6 +30,9 @@ export interface TrialService {
 export interface TrialOutcome {
   /** The node that has the service's data. */
   readonly node: string | undefined;
+  /** The volumes that tie the service and `sharesNodeWith` together, and a node on which all of them fit. */
+  readonly volumes: readonly string[];
+  readonly home: NodeRow | undefined;
   readonly sharesNodeWith: readonly string[];
   readonly error: string | undefined;
   readonly warnings: readonly string[];
@@ -62,23 +66,41 @@ export function trySchedule(
     (left, right) => freedom(left) - freedom(right) || memoryOf(right) - memoryOf(left),
   );
   for (const { members, volumes, node, warnings } of ordered) {
-    const choices = volumes.length === 0 ? [undefined] : node ? [node] : view.nodes();
+    const moves = node !== undefined && mustMove(node, { members, volumes });
+    const stays = moves ? undefined : node;
+    const choices = volumes.length === 0 ? [undefined] : stays ? [stays] : leastBusyFirst(loads);
     const best = bestAttempt(view, { members, choices, loads });
     loads = best.loads;
-    const where = node
-      ? `its data is on ${nodeName(node)}, where it does not fit`
+    const move = moves ? [`its constraints exclude ${nodeName(node)}, so its data is moved`] : [];
+    const where = stays
+      ? `its data is on ${nodeName(stays)}, where it does not fit`
       : 'it fits no node';
     for (const { name } of members) {
       const why = best.errors.get(name);
       outcomes.set(name, {
-        node: node && nodeName(node),
+        node: stays && nodeName(stays),
+        volumes,
+        home: best.errors.size === 0 ? best.home : undefined,
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
         error: why === undefined ? undefined : `${where}: ${why}`,
-        warnings: name === members[0]?.name ? warnings : [],
+        warnings: name === members[0]?.name ? [...warnings, ...move] : [],
       });
     }
   }
   return outcomes;
+}
+
+/** New constraints move volumes off their home, but never a host path. */
+function mustMove(node: NodeRow, { members, volumes }: Group): boolean {
+  const excludes = ({ spec }: TrialService): boolean =>
+    !nodeMatcher(spec.task?.placement?.constraints ?? [])(node);
+  return isReporting(node) && !volumes.some(isHostPath) && members.some(excludes);
+}
+
+function leastBusyFirst(loads: Loads): readonly NodeRow[] {
+  return [...loads]
+    .toSorted(([, left], [, right]) => left.tasks - right.tasks)
+    .map(([node]) => node);
 }
 
 function loadOf(view: StoreView, node: NodeRow, replacedIds: ReadonlySet<string>): NodeLoad {
@@ -142,6 +164,7 @@ function dataOf(
 }
 
 interface Attempt {
+  readonly home?: NodeRow | undefined;
   readonly loads: Loads;
   readonly errors: ReadonlyMap<string, string>;
 }
@@ -163,7 +186,7 @@ function bestAttempt(
       const error = place(view, service, loads, home);
       if (error !== undefined) errors.set(service.name, error);
     }
-    if (best === undefined || errors.size < best.errors.size) best = { loads, errors };
+    if (best === undefined || errors.size < best.errors.size) best = { home, loads, errors };
     if (errors.size === 0) break;
   }
   return best ?? { loads: trial.loads, errors: new Map() };
@@ -204,6 +227,7 @@ function place(
     const ports = demand.hostPorts.map((port) => [hostPortKey(port), 1] as const);
     loads.set(row, {
       ...load,
+      tasks: load.tasks + occupants,
       nanoCpus: load.nanoCpus + occupants * nanoCpus,
       memoryBytes: load.memoryBytes + occupants * memoryBytes,
       hostPorts: new Map([...load.hostPorts, ...ports]),

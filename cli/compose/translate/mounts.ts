@@ -104,10 +104,13 @@ function bindMount(
   }
   const path = (mount.source ?? '').replace(/(?<=.)\/+$/, '');
   const isSystem = systemPath.test(path) || (mount.read_only === true && readSystemPath.test(path));
+  // A path below one that has a home belongs to that one.
+  const homed = scope.labels.get(VolumeLabel.paths)?.split(',') ?? [];
+  const isNested = homed.some((outer) => path.startsWith(`${outer}/`));
   if (path.endsWith('/docker.sock'))
     place.changed("the socket is that of the task's node, and shows only that node's containers");
   if (!isSystem && /,|\{\{/.test(path)) place.refused('a host path cannot contain a comma or {{');
-  else if (!isSystem) append(scope.labels, VolumeLabel.paths, path);
+  else if (!isSystem && !isNested) append(scope.labels, VolumeLabel.paths, path);
   const BindOptions = {
     Propagation: mount.bind?.propagation,
     CreateMountpoint: mount.bind?.create_host_path !== false && !path.endsWith('.sock'),

@@ -18,6 +18,7 @@ import {
   restorationOf,
   type PartProgress,
 } from '../../releases/progress.ts';
+import { nextSharedHomes } from '../../releases/shared-homes.ts';
 import {
   activeRelease,
   partsOf,
@@ -45,7 +46,7 @@ import { attempt, errorText } from './draft.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
-export const logGraceMs = 3000;
+const logGraceMs = 3000;
 /** A rollback gets at least this long, however short the release's timeout was. */
 const rollbackMsMin = 120_000;
 
@@ -124,7 +125,7 @@ function advance(scope: Scope): Next {
     return fail(faultOf(slowest, release.timeoutMs));
   }
   const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
-  if (draft !== undefined) return draft;
+  if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
   // A service that is written later may give up the port or route that this one needs.
   const mayResolve = open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open);
   if (refused === undefined || (mayResolve && isCollision(refused.error)))

@@ -15,56 +15,11 @@ const idle = 'trap exit TERM; busybox sleep 1000 & wait';
 /** Takes over a stack of `docker stack deploy` through the API of a follower, and removes it. */
 export function releaseSteps(cluster: Cluster): void {
   let image: string;
-  const api = async (method, path, body?) => {
-    const { status, text } = await cluster.bed
-      .host(2)
-      .api(method, `/shoal/stacks/bar${path}`, body);
-    expect(status, text).toBe(200);
-    return JSON.parse(text);
-  };
-  const docker = (...args) => cluster.bed.host(1).mustDocker(...args);
-  const project = (script, more = {}) => {
-    const db = {
-      image,
-      entrypoint: ['sh', '-c', `${script}; ${idle}`],
-      volumes: [{ type: 'volume', source: 'data', target: '/data' }],
-      secrets: [{ source: 'empty' }],
-      healthcheck: { test: ['CMD', 'busybox', 'test', '-s', '/data/row'], interval: '200ms' },
-      ...more,
-    };
-    const secrets = { empty: { name: 'bar_empty', content: '' } };
-    return requestOf({ db }, { name: 'bar', secrets, volumes: { data: { name: 'bar_data' } } });
-  };
-  const release = async (request) => {
-    const { Release } = await api('POST', '/releases', { ...request, TimeoutSeconds: 60 });
-    const verdict = async () => {
-      const status = await api('GET', `/releases/${Release}`);
-      return status.EndedAt && status;
-    };
-    return await eventually('the release ends', verdict, 100_000);
-  };
-  const inDb = async (script) => {
-    const task = await docker(
-      'stack',
-      'ps',
-      '-q',
-      '--no-trunc',
-      '-f',
-      'desired-state=running',
-      'bar',
-    );
-    const container = await docker(
-      'inspect',
-      '-f',
-      '{{.Status.ContainerStatus.ContainerID}}',
-      task,
-    );
-    return await docker('exec', container, 'sh', '-c', script);
-  };
+  const { api, docker, project, release, inDb } = helpersOf(cluster);
 
   beforeAll(async () => {
     await new Stack(cluster.bed, cluster.bed.host(2)).pushImage();
-    image = `${cluster.bed.image.split('/')[0]}/${busyboxImage}`;
+    image = imageOf(cluster);
   });
 
   test('takes over a stack with its data, and mounts an empty secret', async () => {
@@ -127,4 +82,59 @@ export function releaseSteps(cluster: Cluster): void {
       .poll(async () => (await cluster.bed.host(1).api('GET', '/shoal/stacks/bar')).status)
       .toBe(404);
   });
+}
+
+function imageOf({ bed }: Cluster): string {
+  return `${bed.image.split('/')[0]}/${busyboxImage}`;
+}
+
+function helpersOf(cluster: Cluster) {
+  const api = async (method, path, body?) => {
+    const { status, text } = await cluster.bed
+      .host(2)
+      .api(method, `/shoal/stacks/bar${path}`, body);
+    expect({ status, text }).toMatchObject({ status: 200 });
+    return JSON.parse(text);
+  };
+  const docker = (...args) => cluster.bed.host(1).mustDocker(...args);
+  const project = (script, more = {}) => {
+    const db = {
+      image: imageOf(cluster),
+      entrypoint: ['sh', '-c', `${script}; ${idle}`],
+      volumes: [{ type: 'volume', source: 'data', target: '/data' }],
+      secrets: [{ source: 'empty' }],
+      healthcheck: { test: ['CMD', 'busybox', 'test', '-s', '/data/row'], interval: '200ms' },
+      ...more,
+    };
+    const secrets = { empty: { name: 'bar_empty', content: '' } };
+    return requestOf({ db }, { name: 'bar', secrets, volumes: { data: { name: 'bar_data' } } });
+  };
+  const release = async (request) => {
+    const { Release } = await api('POST', '/releases', { ...request, TimeoutSeconds: 60 });
+    const verdict = async () => {
+      const status = await api('GET', `/releases/${Release}`);
+      return status.EndedAt && status;
+    };
+    return await eventually('the release ends', verdict, 100_000);
+  };
+  const inDb = async (script) => {
+    const task = await docker(
+      'stack',
+      'ps',
+      '-q',
+      '--no-trunc',
+      '-f',
+      'desired-state=running',
+      'bar',
+    );
+    const container = await docker(
+      'inspect',
+      '-f',
+      '{{.Status.ContainerStatus.ContainerID}}',
+      task,
+    );
+    return await docker('exec', container, 'sh', '-c', script);
+  };
+
+  return { api, docker, project, release, inDb };
 }

@@ -26,7 +26,7 @@ import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
 
-export const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
+const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
 /** Translates Compose services, and other top-level keys in `more`, to the body of a request. */
 export function requestOf(services, { name = 'shop', options = {}, ...more } = {}) {
@@ -41,7 +41,10 @@ export function requestOf(services, { name = 'shop', options = {}, ...more } = {
       ]),
     ),
   };
-  const { request } = translateProject(model, { variable: () => undefined });
+  const { request } = translateProject(model, {
+    variable: () => undefined,
+    projectMount: () => undefined,
+  });
   return JSON.parse(JSON.stringify({ ...request, ...options }));
 }
 

@@ -63,7 +63,15 @@ describe('data', () => {
   });
 
   test('only data paths get a home', () => {
-    const paths = ['/srv/pg/', '/var/run/docker.sock', '/proc', '/var/log', '/dev/dri', '/running'];
+    const paths = [
+      '/srv/pg/',
+      '/var/run/docker.sock',
+      '/proc',
+      '/var/log',
+      '/dev/dri',
+      '/running',
+      '/srv/pg/wal',
+    ];
     const { label, findings } = translate({ volumes: paths.map((path) => bind(path)) });
     expect(label('volumes.paths')).toBe('/srv/pg,/var/log,/dev/dri,/running');
     expect(findings).toEqual(['changed services.app.volumes.1']);

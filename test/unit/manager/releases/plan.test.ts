@@ -128,6 +128,24 @@ describe('a plan', () => {
     expect(await errors({ a, b, c })).toEqual(['c']);
   });
 
+  it('lets new constraints move a volume, but not a host path', async () => {
+    const rig = new ReleasesRig();
+    const project = (node) => {
+      const deploy = { placement: { constraints: [`node.hostname==${node}`] } };
+      const files = { volumes: [{ type: 'bind', source: '/srv/files', target: '/data' }], deploy };
+      return [
+        { db: { ...mounting('data'), deploy }, files },
+        { volumes: { data: { name: 'shop_data' } } },
+      ];
+    };
+    await rig.deploy(...project('n1'));
+    const { Errors, Warnings } = await rig.plan(...project('n2'));
+    expect(lines(Errors)).toEqual([
+      expect.stringMatching(/^files: its data is on n1, where it does not fit/),
+    ]);
+    expect(lines(Warnings)).toContain('db: its constraints exclude n1, so its data is moved');
+  });
+
   it('asks before it replaces a service or creates something external', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });

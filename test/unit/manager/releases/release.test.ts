@@ -247,6 +247,22 @@ describe('the verdict', () => {
     ).toEqual([]);
   });
 
+  it('puts the volumes that services share on a node that suits them all', async () => {
+    const rig = new ReleasesRig();
+    const mounting = (...names) => ({
+      volumes: names.map((source) => ({ type: 'volume', source, target: `/${source}` })),
+    });
+    const deploy = { placement: { constraints: ['node.hostname==n2'] } };
+    const both = {
+      ...mounting('x', 'y'),
+      deploy,
+      depends_on: { a: on('healthy'), b: on('healthy') },
+    };
+    const volumes = { x: { name: 'x' }, y: { name: 'y' } };
+    const { State } = await rig.deploy({ a: mounting('x'), b: mounting('y'), both }, { volumes });
+    expect([State, rig.view.tasksOfNode('n2').length]).toEqual(['succeeded', 3]);
+  });
+
   it('hands a port from one service to another, and back after a failure', async () => {
     const rig = new ReleasesRig();
     const ports = [{ target: 80, published: '8080' }];

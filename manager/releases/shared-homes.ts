@@ -1,0 +1,51 @@
+import { limits } from '../../common/pure/limits.ts';
+import { PartAction, type Release } from '../../proto/gen/objects.ts';
+import { adoptionOf } from '../homes/adoption.ts';
+import { readVolume, setHome } from '../homes/changes.ts';
+import { nodeName } from '../homes/copies.ts';
+import { volumeRow } from '../homes/users.ts';
+import type { Draft } from '../store/decider.ts';
+import type { StoreView } from '../store/view.ts';
+import { reasonWith } from '../timeline/reasons.ts';
+import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { trySchedule } from './trial.ts';
+
+/**
+ * Gives the new volumes that several services share one home, before the release writes its first
+ * spec. The scheduler sees one task at a time: it could put two volumes on two nodes although a
+ * later service mounts both, or choose a node on which that service does not fit.
+ */
+export function nextSharedHomes(
+  view: StoreView,
+  release: Release,
+  nowMs: number,
+): Draft | undefined {
+  const parts = partsOf(view, release).filter(isMember);
+  if (parts.some(({ step }) => step !== undefined)) return undefined;
+  const services = parts.flatMap(({ spec: { name, serviceId: id, service: spec, action } }) =>
+    spec ? { name, id, spec, isChanged: action !== PartAction.partUnchanged } : [],
+  );
+  const changed = parts.filter(({ before }) => before !== undefined);
+  const replacedIds = new Set(changed.flatMap((part) => serviceOfPart(view, part)?.id ?? []));
+  for (const { sharesNodeWith, volumes, home } of trySchedule(
+    view,
+    services,
+    replacedIds,
+  ).values()) {
+    if (home === undefined || sharesNodeWith.length === 0) continue;
+    const homeless = volumes.filter((name) => volumeRow(view, name) === undefined);
+    const kinds = homeless.map((name) => adoptionOf(view, name).kind);
+    // A volume that has data somewhere is left to adoption, and so is a group whose node a person must choose.
+    const fresh = homeless
+      .filter((_, index) => kinds[index] === 'new')
+      .slice(0, limits.deciderChunkOps);
+    if (fresh.length === 0 || kinds.includes('choose')) continue;
+    return {
+      reason: reasonWith('shared volumes placed', `${fresh.join(', ')} on ${nodeName(home)}`),
+      reads: fresh.flatMap((name) => readVolume(view, name)),
+      claims: [],
+      ops: fresh.map((name) => setHome(view, name, home, nowMs)),
+    };
+  }
+  return undefined;
+}
