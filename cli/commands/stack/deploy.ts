@@ -11,6 +11,7 @@ import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
+import { uploadTrees } from './upload-trees.ts';
 
 export interface DeployFlags extends ComposeOptions, ReleaseFlags {
   readonly prune?: boolean;
@@ -63,6 +64,12 @@ export async function runDeploy(
     signal,
   );
   if (Answers === undefined) return;
+  await uploadTrees(
+    context,
+    paths,
+    ({ path }) => context.err(`uploading ${printable(path)}\n`),
+    signal,
+  );
   const accepted = { name, body: { ...body, Answers, Basis: plan.Basis } };
   const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);

@@ -1,6 +1,6 @@
-import type { ProjectPath } from '../compose/paths/project-paths.ts';
-import type { CommandContext } from './context.ts';
-import { callRoute } from './shoal-api.ts';
+import type { ProjectPath } from '../../compose/paths/project-paths.ts';
+import type { CommandContext } from '../context.ts';
+import { callRoute } from '../shoal-api.ts';
 
 /**
  * Uploads the trees that the cluster lacks, and records the tree of each data path as the seed of
