@@ -10,7 +10,11 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 
 import { loadPostgresImage } from '../integration/lib/postgres-image.ts';
-import { loadGunicornImage, loadNginxImage, loadRedisImage } from '../integration/lib/server-images.ts';
+import {
+  loadGunicornImage,
+  loadNginxImage,
+  loadRedisImage,
+} from '../integration/lib/server-images.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
@@ -31,7 +35,12 @@ beforeAll(async () => {
   bed = started.use(await Testbed.start({ hosts: 3 }));
   swarm = await Swarm.form(shoalSwarm, bed.hosts);
   const [registry] = bed.image.split('/web:');
-  const loaders = { nginx: loadNginxImage, gunicorn: loadGunicornImage, postgres: loadPostgresImage, redis: loadRedisImage };
+  const loaders = {
+    nginx: loadNginxImage,
+    gunicorn: loadGunicornImage,
+    postgres: loadPostgresImage,
+    redis: loadRedisImage,
+  };
   for (const [name, load] of Object.entries(loaders)) {
     await load(bed.host(1).engine.socketPath, `${registry}/${name}:1`);
     outputOf(await bed.host(1).dockerOfEngine('push', `${registry}/${name}:1`));
@@ -55,9 +64,17 @@ afterEach(async () => {
 const get = (path: string) => bed.curl(bed.host(1), port, path);
 const engineOf = () => ({ DOCKER_HOST: `unix://${bed.host(1).engine.socketPath}` });
 const compose = async (...args: string[]) =>
-  outputOf(await runCommand(['docker-compose', '--project-directory', project, ...args], { ...engineOf(), DOCKER_BUILDKIT: '0' }));
+  outputOf(
+    await runCommand(['docker-compose', '--project-directory', project, ...args], {
+      ...engineOf(),
+      DOCKER_BUILDKIT: '0',
+    }),
+  );
 const deployCommand = () => [shoalProgram, 'deploy', '--project-directory', project];
-const clientOf = (host = bed.host(1)) => ({ ...engineOf(), SHOAL_HOST: `unix://${host.node.socketPath}` });
+const clientOf = (host = bed.host(1)) => ({
+  ...engineOf(),
+  SHOAL_HOST: `unix://${host.node.socketPath}`,
+});
 const deploy = (...flags: string[]) => runCommand([...deployCommand(), ...flags], clientOf());
 const shoal = async (line: string) => outputOf(await bed.host(1).shoal(...line.split(' ')));
 
@@ -76,7 +93,9 @@ async function underLoad<Result>(step: () => Promise<Result>) {
   const result = await step();
   const { failures, byReplica } = await traffic.stop();
   for (const id of Object.keys(byReplica)) orders.add(id);
-  const rolled = (await tasks()).filter((task) => !before.has(task)).map((task) => /shop_(\w+)/.exec(task)?.[1]);
+  const rolled = (await tasks())
+    .filter((task) => !before.has(task))
+    .map((task) => /shop_(\w+)/.exec(task)?.[1]);
   return { result, failures, rolled: [...new Set(rolled)] };
 }
 
@@ -88,10 +107,20 @@ test('the project runs under docker compose up', async () => {
 
 test('it deploys unchanged, with the data of that run', async () => {
   await compose('down');
-  expect(await deploy()).toMatchObject({ code: 1, stderr: expect.stringContaining('./data will be uploaded') });
+  expect(await deploy()).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('./data will be uploaded'),
+  });
   expect(outputOf(await deploy('--yes'))).toMatch(/release 1 of shop succeeded/);
-  expect(await Promise.all(['/conf', '/code', '/secret', '/cache'].map(get))).toEqual(['conf-1', 'code-1', 'hello', '+PONG']);
-  expect(await bed.host(2).mustDocker('stack', 'ls', '--format', '{{.Name}} {{.Services}}')).toBe('shop 5');
+  expect(await Promise.all(['/conf', '/code', '/secret', '/cache'].map(get))).toEqual([
+    'conf-1',
+    'code-1',
+    'hello',
+    '+PONG',
+  ]);
+  expect(await bed.host(2).mustDocker('stack', 'ls', '--format', '{{.Name}} {{.Services}}')).toBe(
+    'shop 5',
+  );
 });
 
 test("the database's port is open on every loopback address and nowhere else", async () => {
@@ -112,30 +141,54 @@ test.for([
   ['app/app.py', 'code-1', 'code-2', '/code', 'app'],
   ['nginx.conf', 'conf-1', 'conf-2', '/conf', 'web'],
   ['greeting.txt', 'hello', 'welcome', '/secret', 'app'],
-])('editing %s rolls only its service, and fails no request', async ([file, from, to, path, service]) => {
-  await edit(file, from, to);
-  const { result, failures, rolled } = await underLoad(() => deploy());
-  expect(outputOf(result) + result.stderr).not.toContain('welcome');
-  expect({ failures, rolled, answer: await get(path) }).toEqual({ failures: [], rolled: [service], answer: to });
-});
+])(
+  'editing %s rolls only its service, and fails no request',
+  async ([file, from, to, path, service]) => {
+    await edit(file, from, to);
+    const { result, failures, rolled } = await underLoad(() => deploy());
+    expect(outputOf(result) + result.stderr).not.toContain('welcome');
+    expect({ failures, rolled, answer: await get(path) }).toEqual({
+      failures: [],
+      rolled: [service],
+      answer: to,
+    });
+  },
+);
 
 test('a failing migration exits with 3 and its log, and the old release keeps serving', async () => {
   await edit('migrations/migrate.py', 'create table', 'create tabel');
   await edit('app/app.py', 'code-2', 'code-3');
   const { result, failures, rolled } = await underLoad(() => deploy());
-  expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining('syntax error at or near "tabel"') });
-  expect({ failures, rolled, code: await get('/code') }).toEqual({ failures: [], rolled: ['migrate'], code: 'code-2' });
+  expect(result).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('syntax error at or near "tabel"'),
+  });
+  expect({ failures, rolled, code: await get('/code') }).toEqual({
+    failures: [],
+    rolled: ['migrate'],
+    code: 'code-2',
+  });
   expect((await bed.host(1).shoal('status', '--check')).code).toBe(1);
 });
 
 test('a release completes when the client and the leader are killed', async () => {
-  await edit('migrations/migrate.py', 'query("create tabel', 'query("select pg_sleep(3); create table');
+  await edit(
+    'migrations/migrate.py',
+    'query("create tabel',
+    'query("select pg_sleep(3); create table',
+  );
   const leader = await swarm.agreedLeader();
   const other = bed.hosts.find((host) => host !== leader);
-  const history = async () => (await other?.shoal('stack', 'history', 'shop', '--format', '{{.State}}'))?.stdout.split('\n')[0];
+  const history = async () =>
+    (await other?.shoal('stack', 'history', 'shop', '--format', '{{.State}}'))?.stdout.split(
+      '\n',
+    )[0];
   await underLoad(async () => {
     const [program, ...args] = deployCommand();
-    const client = spawn(program, args, { env: { ...process.env, ...clientOf(leader) }, stdio: 'ignore' });
+    const client = spawn(program, args, {
+      env: { ...process.env, ...clientOf(leader) },
+      stdio: 'ignore',
+    });
     const ended = once(client, 'exit');
     await expect.poll(history, patience).toBe('running');
     client.kill('SIGKILL');
@@ -145,13 +198,19 @@ test('a release completes when the client and the leader are killed', async () =
     await expect.poll(history, patience).toBe('succeeded');
   });
   expect(await get('/code')).toBe('code-3');
-  await expect.poll(async () => await bed.host(1).shoal('status', '--check'), patience).toMatchObject({ code: 0 });
+  await expect
+    .poll(async () => await bed.host(1).shoal('status', '--check'), patience)
+    .toMatchObject({ code: 0 });
 });
 
 test('a rollback restores the image, the file and the secret, and runs no job', async () => {
   const { rolled } = await underLoad(() => shoal('stack rollback shop 1'));
   expect(rolled.sort()).toEqual(['app', 'web']);
-  expect(await Promise.all(['/conf', '/code', '/secret'].map(get))).toEqual(['conf-1', 'code-1', 'hello']);
+  expect(await Promise.all(['/conf', '/code', '/secret'].map(get))).toEqual([
+    'conf-1',
+    'code-1',
+    'hello',
+  ]);
 });
 
 test('a removed stack keeps its data, and the local copy is not uploaded again', async () => {
