@@ -1,4 +1,4 @@
-import { mapChildren, type Origin, type Problems, refuse, type Tree } from './tree.ts';
+import { mapChildren, type Origin, type Problems, refuse, type Tree, withValue } from './tree.ts';
 
 /** Looks a variable up. Undefined means that it is not set. */
 export type Variables = (name: string) => string | undefined;
@@ -18,7 +18,7 @@ interface Context {
 export function interpolateTree(tree: Tree, context: Context): Tree {
   if (typeof tree.value !== 'string')
     return mapChildren(tree, (child) => interpolateTree(child, context));
-  return { ...tree, value: interpolate(tree.value, tree.origin, context) };
+  return withValue(tree, interpolate(tree.value, tree.origin, context));
 }
 
 /** Substitutes `$NAME` and `${NAME}` with its operators. Undefined after an error. */

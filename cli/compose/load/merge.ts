@@ -1,5 +1,5 @@
 import { childShape, distinct, free, type Shape } from './shape.ts';
-import { isList, isMapping, mapChildren, type Tree } from './tree.ts';
+import { isList, isMapping, mapChildren, type Tree, withEntry } from './tree.ts';
 
 /** Merges the long form of a later file, or of a service that extends another, into an earlier one. */
 export function mergeTrees(earlier: Tree | undefined, later: Tree, shape: Shape): Tree {
@@ -36,10 +36,11 @@ export function laterWins(_: Tree, later: Tree): Tree {
 
 /** Removes the effect of `!reset` and `!override` on further merges, and the keys that were reset. */
 export function settled(tree: Tree): Tree {
-  const { value, origin } = mapChildren(tree, settled);
-  if (!isMapping(value) || !isMapping(tree.value)) return { value, origin };
-  const before = tree.value;
-  const isReset = (key: string): boolean =>
-    before.get(key)?.replaces === true && before.get(key)?.value === undefined;
-  return { value: new Map([...value].filter(([key]) => !isReset(key))), origin };
+  const resetKeys: string[] = [];
+  let result = mapChildren(tree, (child, key) => {
+    if (child.replaces === true && child.value === undefined) resetKeys.push(key);
+    return settled(child);
+  });
+  for (const key of resetKeys) result = withEntry(result, key, undefined);
+  return result.replaces === true ? { ...result, replaces: false } : result;
 }

@@ -12,6 +12,7 @@ import {
   refuse,
   type Scalar,
   type Tree,
+  withValue,
 } from './tree.ts';
 
 /** What reading a value needs to know about its file. */
@@ -74,10 +75,10 @@ export function readTree(tree: Tree, shape: Shape, reading: Reading): Tree {
     if (isScalar(tree.value) && isList(long.value) && shape.fields !== undefined)
       return long.value.map((item) => readTree(item, shape, reading));
     if (long.value === null) return null;
-    const read = { ...tree, value: readValue(long, shape, reading) };
+    const read = withValue(tree, readValue(long, shape, reading));
     return (shape.refine?.(read, reading) ?? read).value;
   });
-  return { ...tree, value };
+  return withValue(tree, value);
 }
 
 function readValue({ value }: Tree, shape: Shape, reading: Reading): Tree['value'] {

@@ -76,7 +76,8 @@ export function parseHost(text: string): [string, string[]] {
   return [text.slice(0, at), text.slice(at + 1).split(',')];
 }
 
-const commandToken = /([ \t\r\n]+)|'([^']*)'|"([^"\\]*(?:\\[^][^"\\]*)*)"|\\([^])|([^'"\\])/y;
+const commandToken =
+  /([ \t\r\n]+)|'([^']*)'|"([^"\\]*(?:\\[^][^"\\]*)*)"|\\([^])|([\w/.=-]+|[^'"\\])/y;
 
 /**
  * Splits a command into words. No shell runs it, so, as in Compose, it ends at the first unquoted

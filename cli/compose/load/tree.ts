@@ -5,9 +5,9 @@ import type { KeyPath } from '../model.ts';
 export interface Origin {
   /** An absolute path. */
   readonly file: string;
-  readonly line?: number;
+  readonly line?: number | undefined;
   /** The keys that lead to the value in its file, such as `services.web.ports[0]`. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** A scalar before interpolation. Messages quote only this, so they reveal no variable's value. */
   readonly written?: string;
 }
@@ -46,8 +46,10 @@ export function itemsOf(tree: Tree | undefined): readonly Tree[] {
   return isList(tree?.value) ? tree.value : [];
 }
 
+const noEntries: Mapping = new Map();
+
 export function entriesOf(tree: Tree | undefined): Mapping {
-  return isMapping(tree?.value) ? tree.value : new Map();
+  return isMapping(tree?.value) ? tree.value : noEntries;
 }
 
 export function treeAt(tree: Tree | undefined, ...path: KeyPath): Tree | undefined {
@@ -70,14 +72,26 @@ export function withEntry(tree: Tree, key: string, value: Tree | undefined): Tre
   return { ...tree, value: entries };
 }
 
-/** Returns a copy of a list or mapping with each child replaced. */
+/** Replaces each child of a list or mapping. Copies only what changes. */
 export function mapChildren(tree: Tree, change: (child: Tree, key: string) => Tree): Tree {
   const { value } = tree;
-  if (isList(value)) return { ...tree, value: value.map((item) => change(item, '')) };
-  if (!isMapping(value)) return tree;
-  const entries = new Map<string, Tree>();
-  for (const [key, child] of value) entries.set(key, change(child, key));
-  return { ...tree, value: entries };
+  if (typeof value !== 'object' || value === null) return tree;
+  if (isList(value)) {
+    const items = value.map((item) => change(item, ''));
+    return items.every((item, at) => item === value[at]) ? tree : withValue(tree, items);
+  }
+  let entries: Map<string, Tree> | undefined;
+  value.forEach((child, key) => {
+    const changed = change(child, key);
+    if (changed !== child) (entries ??= new Map(value)).set(key, changed);
+  });
+  return entries === undefined ? tree : withValue(tree, entries);
+}
+
+export function withValue(tree: Tree, value: Tree['value']): Tree {
+  return value === tree.value
+    ? tree
+    : { value, origin: tree.origin, replaces: tree.replaces === true };
 }
 
 /** Gives all of `plain` one origin. Undefined fields are left out. */

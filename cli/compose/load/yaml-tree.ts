@@ -84,10 +84,14 @@ class Expansion {
     const replaces = node.tag === '!override';
     if (isScalar(node)) {
       const written = node.source ?? '';
-      const isTyped = /:(?:int|float|bool|null)$/.test(node.tag ?? '');
+      const isTyped = node.tag !== undefined && /:(?:int|float|bool|null)$/.test(node.tag);
       const isPlain = node.type === 'PLAIN' && (node.tag === undefined || written === '');
       const value = isPlain || isTyped ? plainValue(written) : written;
-      return { value, origin: { ...origin, written }, replaces };
+      return {
+        value,
+        origin: { file: origin.file, line: origin.line, key: origin.key, written },
+        replaces,
+      };
     }
     if (this.#open.size >= depthMax) refuse(`it is nested more than ${depthMax} levels deep`);
     this.#open.add(node);
@@ -120,7 +124,7 @@ class Expansion {
     const inherited: Tree[] = [];
     for (const pair of map.items) {
       const keyNode = isAlias(pair.key) ? this.#targets.get(pair.key) : pair.key;
-      const place = { ...parent, line: this.#lineOf(pair.key) };
+      const place = { file: parent.file, line: this.#lineOf(pair.key), key: parent.key };
       if (!isScalar(keyNode)) {
         this.#problems.error(place, 'a key must be text; quote a value that starts with {');
         continue;
