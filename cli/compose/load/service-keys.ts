@@ -428,9 +428,12 @@ export const service: Shape = {
     env_file: oneOrMore({ item: envFile, identity: (file) => textAt(file, 'path') }),
     environment: variables,
     expose: setOf(anyText),
-    extends: withShortForm({ fields: { service: text, file: path } }, (name) => ({
-      service: name,
-    })),
+    extends: withShortForm(
+      { fields: { service: text, file: path }, required: ['service'] },
+      (name) => ({
+        service: name,
+      }),
+    ),
     external_links: names,
     extra_hosts: extraHosts,
     gpus: withShortForm(listOf(deviceRequest), (word) =>

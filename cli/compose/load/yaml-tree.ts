@@ -3,11 +3,12 @@ import {
   type Document,
   isAlias,
   isMap,
+  isNode,
+  isPair,
   isScalar,
   isSeq,
   type LineCounter,
   type Node,
-  visit,
   type YAMLMap,
 } from 'yaml';
 
@@ -16,9 +17,9 @@ import { isList, isMapping, type Origin, type Problems, refuse, type Tree } from
 import { plainValue } from './yaml-scalars.ts';
 import { lineOfError, parseLeniently } from './yaml-syntax.ts';
 
-/** Limits of one file after its aliases are expanded. */
+/** The limit of one file after its aliases are expanded. Long text counts as several values. */
 const valuesMax = 200_000;
-const charactersMax = 16 * 1024 * 1024;
+const charactersPerValue = 100;
 const depthMax = 100;
 
 /** Parses the documents of a YAML file and expands aliases and merge keys. Undefined after an error of syntax. */
@@ -46,12 +47,12 @@ class Expansion {
   readonly #file: string;
   readonly #lines: LineCounter;
   readonly #problems: Problems;
-  readonly #targets = new Map<Alias, Node | undefined>();
+  readonly #targets = new Map<Alias, Node>();
   readonly #anchors = new Map<string, Node>();
-  /** The collections that contain the value which is being converted. */
-  readonly #open = new Set<Node>();
+  /** The expanded size of each anchored node. */
+  readonly #sizes = new Map<Node, number>();
   #values = 0;
-  #characters = 0;
+  #depth = 0;
 
   constructor(file: string, lines: LineCounter, problems: Problems) {
     this.#file = file;
@@ -60,25 +61,47 @@ class Expansion {
   }
 
   expand(document: Document): Tree | undefined {
-    // `Alias.resolve` would search the document once for each alias.
-    visit(document, {
-      Node: (_, node) => {
-        if (isAlias(node)) this.#targets.set(node, this.#anchors.get(node.source));
-        else if (node.anchor !== undefined) this.#anchors.set(node.anchor, node);
-      },
-    });
     const origin = { file: this.#file, line: this.#lineOf(document.contents), key: '' };
-    return this.#problems.attempt({ file: this.#file }, () =>
-      this.#convert(document.contents, origin),
-    );
+    return this.#problems.attempt({ file: this.#file }, () => {
+      this.#values += this.#measure(document.contents);
+      if (this.#values > valuesMax)
+        refuse(`with its aliases expanded, it has more than ${valuesMax} values`);
+      return this.#convert(document.contents, origin);
+    });
+  }
+
+  /** Returns the expanded size of `node` without expanding it, and finds the target of each alias. */
+  #measure(node: unknown): number {
+    if (isPair(node)) return this.#measure(node.key) + this.#measure(node.value);
+    if (!isNode(node)) return 0;
+    if (isAlias(node)) {
+      const target = this.#anchors.get(node.source);
+      const size = target && this.#sizes.get(target);
+      if (target !== undefined && size !== undefined) this.#targets.set(node, target);
+      else {
+        const cause = target
+          ? 'is inside its own anchor'
+          : `has no anchor before it${suggestion(node.source, this.#anchors.keys())}`;
+        this.#problems.error(
+          { file: this.#file, line: this.#lineOf(node) },
+          `the alias *${node.source} ${cause}`,
+        );
+      }
+      return size ?? 0;
+    }
+    if (node.anchor !== undefined) this.#anchors.set(node.anchor, node);
+    let size = 1;
+    if (isScalar(node)) size += (node.source?.length ?? 0) / charactersPerValue;
+    else for (const item of node.items) size += this.#measure(item);
+    if (node.anchor !== undefined) this.#sizes.set(node, size);
+    return size;
   }
 
   #convert(node: unknown, origin: Origin): Tree {
-    this.#values += 1;
-    if (isScalar(node)) this.#characters += node.source?.length ?? 0;
-    if (this.#values > valuesMax || this.#characters > charactersMax)
-      refuse(`with its aliases expanded, it has more than ${valuesMax} values or 16 MiB of text`);
-    if (isAlias(node)) return this.#follow(node, origin);
+    if (isAlias(node)) {
+      const target = this.#targets.get(node);
+      return target === undefined ? { value: undefined, origin } : this.#convert(target, origin);
+    }
     if (!isScalar(node) && !isSeq(node) && !isMap(node)) return { value: null, origin };
     if (node.tag === '!reset') return { value: undefined, origin, replaces: true };
     const replaces = node.tag === '!override';
@@ -93,22 +116,11 @@ class Expansion {
         replaces,
       };
     }
-    if (this.#open.size >= depthMax) refuse(`it is nested more than ${depthMax} levels deep`);
-    this.#open.add(node);
+    if (this.#depth >= depthMax) refuse(`it is nested more than ${depthMax} levels deep`);
+    this.#depth += 1;
     const value = isMap(node) ? this.#entries(node, origin) : this.#items(node.items, origin);
-    this.#open.delete(node);
+    this.#depth -= 1;
     return { value, origin, replaces };
-  }
-
-  #follow(alias: Alias, origin: Origin): Tree {
-    const target = this.#targets.get(alias);
-    if (target !== undefined && !this.#open.has(target)) return this.#convert(target, origin);
-    const cause =
-      target === undefined
-        ? `has no anchor before it${suggestion(alias.source, this.#anchors.keys())}`
-        : 'is inside its own anchor';
-    this.#problems.error(origin, `the alias *${alias.source} ${cause}`);
-    return { value: undefined, origin };
   }
 
   #items(items: readonly unknown[], { file, key }: Origin): Tree[] {
@@ -130,7 +142,7 @@ class Expansion {
         continue;
       }
       const name = keyNode.source ?? '';
-      this.#characters += name.length;
+
       if (name === '<<' && keyNode.type === 'PLAIN') {
         const merged = this.#convert(pair.value, place);
         inherited.push(...(isList(merged.value) ? merged.value : [merged]));

@@ -1,0 +1,87 @@
+// Compares the loader's table of keys with the schema of the Compose specification, which is outside the repository.
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+
+import { expect, test } from 'vitest';
+
+import { project } from '../../cli/compose/load/project-keys.ts';
+import type { Shape } from '../../cli/compose/load/shape.ts';
+
+interface Schema {
+  readonly $ref?: string;
+  readonly $defs?: Record<string, Schema>;
+  readonly oneOf?: Schema[];
+  readonly type?: string | string[];
+  readonly enum?: string[];
+  readonly required?: string[];
+  readonly items?: Schema;
+  readonly properties?: Record<string, Schema>;
+  readonly patternProperties?: Record<string, Schema>;
+}
+
+const schemaPath = resolve(
+  import.meta.dirname,
+  '../../../shared/reference/compose/compose-spec.json',
+);
+
+/** Lists the keys, forms and words in which `shape` differs from `schema`. */
+function differences(root: Schema, schema: Schema, shape: Shape, path: string): string[] {
+  const formsOf = (one: Schema): Schema[] => {
+    const target = root.$defs?.[one.$ref?.split('/').at(-1) ?? ''];
+    return target ? formsOf(target) : (one.oneOf?.flatMap(formsOf) ?? [one]);
+  };
+  const below = (child: Schema | undefined, known: Shape | undefined, key: string): string[] =>
+    child && known ? differences(root, child, known, `${path}.${key}`) : [];
+  return formsOf(schema).flatMap((form) => {
+    const { properties = {}, patternProperties = {}, required = [] } = form;
+    const types = [form.type ?? []].flat();
+    const ours = form.properties ? Object.keys(shape.fields ?? {}) : [];
+    const keys = new Set(ours).symmetricDifference(new Set(Object.keys(properties)));
+    const named = Object.entries(patternProperties).find(([pattern]) => pattern !== '^x-')?.[1];
+    return [
+      ...[...keys].map((key) => `${path}.${key} is only on one side`),
+      ...types.filter((type) => !accepts(shape, type)).map((type) => `${path} refuses ${type}`),
+      ...(form.enum ?? [])
+        .filter((word) => !acceptsWord(shape, word))
+        .map((word) => `${path} refuses ${word}`),
+      ...required
+        .filter((key) => shape.required?.includes(key) !== true)
+        .map((key) => `${path}.${key} is optional`),
+      ...Object.entries(properties).flatMap(([key, child]) =>
+        below(child, shape.fields?.[key], key),
+      ),
+      ...below(named, shape.entry, '*'),
+      ...below(form.items, shape.item, '[]'),
+    ];
+  });
+}
+
+function accepts(
+  { scalar, item, fields, entry, expand, isNullable }: Shape,
+  type: string,
+): boolean {
+  if (type === 'object') return (fields ?? entry) !== undefined;
+  if (expand !== undefined) return true;
+  if (type === 'null') return isNullable === true;
+  return (type === 'array' ? item : scalar) !== undefined;
+}
+
+function acceptsWord({ scalar }: Shape, word: string): boolean {
+  try {
+    return scalar === undefined || scalar(word, undefined as never) === word;
+  } catch {
+    return false;
+  }
+}
+
+test.skipIf(!existsSync(schemaPath))(
+  'the table has the keys and forms of the specification',
+  { tags: ['shared'] },
+  () => {
+    const schema = JSON.parse(readFileSync(schemaPath, 'utf8')) as Schema;
+    expect(differences(schema, schema, project, '')).toEqual([
+      // The schema gives this key the type of labels, but a context without a location means nothing.
+      '.services.*.build.additional_contexts.* refuses null',
+    ]);
+  },
+);

@@ -1,0 +1,235 @@
+import { join } from 'node:path';
+
+import { describe, expect, test } from 'vitest';
+
+import type { ComposeProject } from '../../../../cli/compose/load/load.ts';
+import { printModel } from '../../../../cli/compose/print.ts';
+import {
+  loadSample,
+  readSample,
+  sampleNames,
+  type SampleProject,
+  samplesFolder,
+} from '../../../lib/cli/compose-projects.ts';
+
+function load(sample: SampleProject): ComposeProject {
+  const { project, errors } = loadSample(sample);
+  if (project === undefined) throw new Error(errors.join('\n'));
+  return project;
+}
+
+function errorsOf(text: string, others: SampleProject['files'] = {}): readonly string[] {
+  return loadSample({ files: { 'compose.yaml': text, ...others } }).errors;
+}
+
+const web = 'services:\n  web:\n    image: shop\n';
+
+// test/integration/cli/compose.long.test.ts compares the same samples with Docker Compose.
+describe.each(sampleNames())('the sample %s', (name) => {
+  const sample = readSample(name);
+
+  test('has its model', async () => {
+    const text = printModel(load(sample).model, 'yaml');
+    await expect(text).toMatchFileSnapshot(join(samplesFolder, `${name}.model`));
+  });
+
+  test.each<[string, (text: string) => Uint8Array]>([
+    ['a byte order mark and CRLF', (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`)],
+    ['UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+  ])('loads the same with %s', (_, encode) => {
+    const files = Object.entries(sample.files).map(([path, text]) => [path, encode(text)]);
+    expect(load({ ...sample, files: Object.fromEntries(files) }).model).toEqual(load(sample).model);
+  });
+});
+
+describe('a project', () => {
+  test('is found above the working directory, and named after its own', () => {
+    const { model, directory } = load({ files: { 'compose.yaml': web }, directory: '/shop/src' });
+    expect([model.name, directory]).toEqual(['shop', '/shop']);
+  });
+
+  test('loads the same from its printed model', () => {
+    const { model } = load(readSample('yaml'));
+    const text = 'a: $b # "c"\n\u0085';
+    const more = {
+      ...model,
+      'x-texts': [text, { [text.slice(0, 2)]: ['', '-', '--a', 'null', []] }],
+    };
+    expect(load({ files: { 'compose.yaml': printModel(more, 'yaml') } }).model).toEqual(more);
+  });
+
+  test('keeps x- keys, interpolated and merged', () => {
+    const files = {
+      'compose.yaml': `${web}    x-shoal: { route: $HOST, scale: { max: 3 } }`,
+      'compose.override.yaml': `${web}    x-shoal: { scale: { min: 1 } }`,
+    };
+    const { model } = load({ files, variables: { HOST: 'a.example' } });
+    expect(model.services['web']?.['x-shoal']).toEqual({
+      route: 'a.example',
+      scale: { max: 3, min: 1 },
+    });
+  });
+
+  test('locates a value in the file that gave it, or else its parent', () => {
+    const { locate } = load(readSample('merge'));
+    expect(locate(['services', 'merged', 'ports', 1, 'target'])).toBe('compose.yaml:7');
+    expect(locate(['services', 'merged', 'ports', 3])).toBe('compose.override.yaml:7');
+    expect(locate(['services', 'merged', 'build', 'absent'])).toBe('compose.override.yaml:3');
+  });
+
+  test('tells relative sources from absolute ones', () => {
+    const { isRelativeSource } = load(readSample('keys'));
+    expect(['/shop/x', '/home/user/y', '/z/'].map(isRelativeSource)).toEqual([true, false, false]);
+  });
+
+  test('gives the variable of an included secret', () => {
+    const files = {
+      'compose.yaml': 'include: [part/compose.yaml]',
+      'part/compose.yaml': `${web}    secrets: [key]\nsecrets: { key: { environment: KEY } }`,
+      'part/.env': 'KEY=value',
+    };
+    expect(load({ files }).variable('KEY')).toBe('value');
+  });
+
+  test('warns of an unset variable and of a command that is cut short', () => {
+    const files = { 'compose.yaml': `${web}    user: $WHO\n    command: a && b` };
+    expect(loadSample({ files }).warnings).toEqual([
+      'compose.yaml:4: services.web.user: the variable WHO is not set, so it is empty',
+      expect.stringContaining('compose.yaml:5: services.web.command: no shell runs it'),
+    ]);
+  });
+});
+
+describe('errors', () => {
+  test('of all kinds and files come in one run, with file, line and key', () => {
+    const text = `services:
+  web:
+    image: \${TAG:?choose a release}
+    enviroment: {}
+    ports: ["80:http"]
+    depends_on: [databse]
+    env_file: [web.env, missing.env]
+    volumes: [{ type: bnid, target: /a }, { type: tmpfs }]
+    user:
+  database:
+    restart: always
+    restart: "no"
+`;
+    const override = 'services:\n  web:\n    healthcheck: { interval: 5 }';
+    expect(
+      errorsOf(text, { 'compose.override.yaml': override, 'web.env': 'A=1\nB="2' }).toSorted(),
+    ).toEqual([
+      'compose.override.yaml:3: services.web.healthcheck.interval: it must be a duration with a unit, such as 30s or 1m30s',
+      'compose.yaml:10: services.database: the service needs an image or a build',
+      'compose.yaml:12: services.database.restart: the key is already set in line 11',
+      'compose.yaml:3: services.web.image: the variable TAG needs a value: choose a release',
+      'compose.yaml:4: services.web.enviroment: unknown key; did you mean "environment"?',
+      'compose.yaml:5: services.web.ports[0]: it must be [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]',
+      'compose.yaml:6: services.web.depends_on[0]: "databse" is not among the top-level services; did you mean "database"?',
+      'compose.yaml:7: services.web.env_file[1]: cannot read missing.env: no such file',
+      'compose.yaml:8: services.web.volumes[0].type: it must be one of bind, volume, tmpfs, cluster, npipe, image; did you mean "bind"?',
+      'compose.yaml:8: services.web.volumes[1]: it needs the key "target"',
+      'compose.yaml:9: services.web.user: it must be a single value, but it is empty',
+      'web.env:2: B: the value has no closing quote',
+    ]);
+  });
+
+  test.each([
+    ['user: "a\n    tty: true\n', ':4: invalid YAML: Missing closing "quote'],
+    ['user: *nobody', 'the alias *nobody has no anchor'],
+    ['user: 1000', 'it must be text; put it in quotes'],
+    ['user: ${A:1}', 'invalid ${…}'],
+    ['environment:\n      - A: b', 'remove the dash'],
+    ['environment: [A = b]', 'remove the space after the name'],
+    ['command: a "b', 'a quote or a backslash without its end'],
+    ['ports: ["1-3:1-2"]', 'the same length'],
+    ['volumes: ["data:/a"]', '"data" is not among the top-level volumes'],
+    ['tmpfs: /a\n    volumes: [/b:/a/]', 'services.web.tmpfs has the same target'],
+    ['network_mode: host\n    networks: [default]', 'either network_mode or networks'],
+    ['scale: 2\n    deploy: { replicas: 3 }', 'it differs from deploy.replicas'],
+    ['scale: 2\n    container_name: web', 'several replicas'],
+    ['healthcheck: { test: [curl] }', 'must start with CMD'],
+    ['depends_on: [db]\n  db: { image: db, profiles: [x] }', 'no active profile enables'],
+    ['depends_on: [db]\n  db: { image: db, links: [web] }', 'cycle: web -> db -> web'],
+    ['extends: base', 'there is no service "base"'],
+    ['secrets: [key]\nsecrets: { key: {} }', 'exactly one of file, environment'],
+  ])('%j is refused', (lines, message) => {
+    expect(errorsOf(`${web}    ${lines}`)).toEqual([expect.stringContaining(message)]);
+  });
+
+  test('name a missing or empty file, and an invalid project name', () => {
+    expect(loadSample({ files: {} }).errors).toEqual([
+      expect.stringContaining('no compose.yaml in /shop'),
+    ]);
+    expect(errorsOf('# nothing')).toEqual(['compose.yaml: the file is empty']);
+    const named = loadSample({ files: { 'compose.yaml': web }, options: { projectName: 'Shop' } });
+    expect(named.errors).toEqual([expect.stringContaining('only lowercase letters')]);
+  });
+
+  test('and warnings show no value of a variable', () => {
+    const single = 'tty scale mem_limit cgroup env_file pull_policy stop_grace_period gpus'.split(
+      ' ',
+    );
+    const listed = 'ports networks depends_on secrets links extra_hosts'.split(' ');
+    const lines = [
+      ...single.map((key) => `${key}: $S`),
+      ...listed.map((key) => `${key}: [$S]`),
+      'volumes: ["$S:/a"]',
+      'user: ${U:?$S}',
+    ];
+    const files = {
+      'compose.yaml': `${web}    ${lines.join('\n    ')}`,
+      '.env': 'S=hunter2\nA=a$hunter2\nhunter2 hunter2\nB="hunter2',
+    };
+    const { errors, warnings } = loadSample({ files });
+    expect([errors.length, warnings.length]).toEqual([lines.length + 2, 1]);
+    expect([...errors, ...warnings].join('\n')).not.toContain('hunter2');
+  });
+});
+
+describe('input without bounds is refused', () => {
+  const levels = Array.from({ length: 40 }, (_, level) => level);
+
+  test.each<[string, string, SampleProject['files'], string]>([
+    [
+      'an alias bomb',
+      `x-0: &a0 [a]\n${levels.map((n) => `x-${n + 1}: &a${n + 1} [*a${n}, *a${n}]`).join('\n')}`,
+      {},
+      'with its aliases expanded',
+    ],
+    ['an alias inside its anchor', `${web}x-a: &a [*a]`, {}, 'inside its own anchor'],
+    ['deep nesting', `x-a: ${'['.repeat(200)}${']'.repeat(200)}`, {}, 'nested more than 100'],
+    [
+      'an include cycle',
+      'include: [a.yaml]',
+      { 'a.yaml': 'include: [compose.yaml]' },
+      'a.yaml:1: include[0]: the files include each other',
+    ],
+    [
+      'includes that multiply',
+      'include: [0.yaml]',
+      Object.fromEntries(
+        levels.map((n) => [
+          `${n}.yaml`,
+          n === 39 ? web : `include: [${n + 1}.yaml, ${n + 1}.yaml]`,
+        ]),
+      ),
+      'more than 256 includes',
+    ],
+    [
+      'an extends cycle',
+      `${web}    extends: { file: a.yaml, service: a }`,
+      { 'a.yaml': 'services: { a: { extends: { file: compose.yaml, service: web } } }' },
+      'extend each other in a cycle',
+    ],
+    [
+      'variables that multiply',
+      web,
+      { '.env': `A=a\n${'A=$A$A\n'.repeat(40)}` },
+      'longer than 1 MiB',
+    ],
+    ['a large file', web + '#'.repeat(1024 * 1024), {}, 'larger than 1 MiB'],
+  ])('%s', (_, text, others, message) => {
+    expect(errorsOf(text, others)[0]).toContain(message);
+  });
+});
