@@ -11,6 +11,13 @@ test('compose config reads standard input and the environment, without a daemon'
   expect(JSON.parse(out)).toMatchObject({ name: 'shop', services: { web: { image: 'hello' } } });
 });
 
+test('the launcher neither adds nor changes variables that a file may use', async () => {
+  const file = 'services: { web: { image: "$arch-$root-${UV_THREADPOOL_SIZE:-4}" } }';
+  const args = ['compose', '-f', '-', '-p', 'shop', 'config'];
+  const { out } = await runShoal(noDaemon, args, file, { arch: 'a', root: 'b' });
+  expect(out).toContain('image: a-b-4\n');
+});
+
 test('compose config prints every error and no model', async () => {
   const args = [
     'compose',
