@@ -32,8 +32,26 @@ export function parseLeniently(text: string): ParsedYaml {
   return parsed;
 }
 
-/** The line to correct. For a quote without its end, that is where the quote starts. */
-export function lineOfError({ documents, lines }: ParsedYaml, { message, pos }: YAMLError): number {
+/** Says what to correct, and in which line. */
+export function describeError(
+  parsed: ParsedYaml,
+  error: YAMLError,
+  text: string,
+): { line: number; message: string } {
+  const line = lineOfError(parsed, error);
+  const written = text.split('\n', line).at(-1) ?? '';
+  // Some messages end with a quotation, which may be a secret.
+  let cause = error.message.replace(/: "[^]*/, '');
+  if (written.includes('\u00A0')) cause = 'the line has a no-break space; type a plain one';
+  else if (written.startsWith('```')) cause = 'remove the ``` lines of Markdown';
+  else if (/implicit (?:map )?keys|compact mappings/i.test(cause))
+    cause =
+      'expected KEY: VALUE; check the indentation here and in the next line, and the space after the colon';
+  return { line, message: `invalid YAML: ${cause}` };
+}
+
+/** For a quote without its end, the line where the quote starts. */
+function lineOfError({ documents, lines }: ParsedYaml, { message, pos }: YAMLError): number {
   let [at] = pos;
   const findStart = (_: unknown, { range }: Scalar): void => {
     if (range?.[1] === pos[0]) [at] = range;

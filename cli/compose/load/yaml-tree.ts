@@ -15,7 +15,7 @@ import {
 import { suggestion } from './suggestion.ts';
 import { isList, isMapping, type Origin, type Problems, refuse, type Tree } from './tree.ts';
 import { plainValue } from './yaml-scalars.ts';
-import { lineOfError, parseLeniently } from './yaml-syntax.ts';
+import { describeError, parseLeniently } from './yaml-syntax.ts';
 
 /** The limit of one file after its aliases are expanded. Long text counts as several values. */
 const valuesMax = 200_000;
@@ -32,9 +32,8 @@ export function parseYaml(text: string, file: string, problems: Problems): Tree[
     errors: [error],
   } = parsed;
   if (error !== undefined) {
-    const line = lineOfError(parsed, error);
-    // Some messages end with a quotation, which may be a secret.
-    problems.error({ file, line }, `invalid YAML: ${error.message.replace(/: "[^]*/, '')}`);
+    const { line, message } = describeError(parsed, error, text);
+    problems.error({ file, line }, message);
     return undefined;
   }
   const expansion = new Expansion(file, lines, problems);

@@ -136,6 +136,8 @@ describe('errors', () => {
 
   test.each([
     ['user: "a\n    tty: true\n', ':4: invalid YAML: Missing closing "quote'],
+    ['user:a\n    tty: true', ':4: invalid YAML: expected KEY: VALUE'],
+    ['user:\u00A0a\n    tty: true', 'no-break space'],
     ['user: *nobody', 'the alias *nobody has no anchor'],
     ['user: 1000', 'it must be text; put it in quotes'],
     ['user: ${A:1}', 'invalid ${…}'],
