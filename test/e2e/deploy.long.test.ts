@@ -205,7 +205,7 @@ test('a release completes when the client and the leader are killed', async () =
 
 test('a rollback restores the image, the file and the secret, and runs no job', async () => {
   const { rolled } = await underLoad(() => shoal('stack rollback shop 1'));
-  expect(rolled.sort()).toEqual(['app', 'web']);
+  expect(new Set(rolled)).toEqual(new Set(['app', 'web']));
   expect(await Promise.all(['/conf', '/code', '/secret'].map(get))).toEqual([
     'conf-1',
     'code-1',
