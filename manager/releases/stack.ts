@@ -109,6 +109,11 @@ export function putRelease(stack: StackRow, release: Release): Op {
   return putReleases(stack, { history });
 }
 
+/** Precondition: the part's step is as the decider saw it. The control loop thus waits for a step in flight. */
+export function readStep({ id, statusVersion }: PartRow): Read {
+  return readOf({ ...homeOf.releaseStep, key: id }, statusVersion);
+}
+
 export function putStep({ id }: PartRow, state: StepState, error = ''): Op {
   const value = newReleaseStep({ state, error });
   return putOp({ ...homeOf.releaseStep, key: id }, { kind: 'releaseStep', value });

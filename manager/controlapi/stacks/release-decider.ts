@@ -24,6 +24,7 @@ import {
   partsOf,
   putReleases,
   readReleases,
+  readStep,
   serviceOfPart,
   stackOf,
 } from '../../releases/stack.ts';
@@ -176,7 +177,7 @@ function succeed({ view, stack, release, nowMs }: Scope): Draft {
   const all = [verdict, ...pruned];
   return {
     reason: verdict.reason,
-    reads: all.flatMap(({ reads }) => reads),
+    reads: [...all.flatMap(({ reads }) => reads), ...partsOf(view, release).map(readStep)],
     claims: all.flatMap(({ claims }) => claims),
     ops: all.flatMap(({ ops }) => ops),
   };
@@ -210,7 +211,8 @@ function rollBack(scope: Scope): Next {
         rollbackFailure: faultOf(broken, timeoutMs),
       }
     : { ...release, state: ReleaseState.releaseRolledBack };
-  return verdictDraft(stack, { ...ended, endedAtMs: nowMs });
+  const verdict = verdictDraft(stack, { ...ended, endedAtMs: nowMs });
+  return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }
 
 /** Removes the next service that the release has added, dependents first. */

@@ -7,10 +7,10 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
-import { putStep, readReleases, serviceOfPart } from '../../releases/stack.ts';
+import { putStep, readReleases, readStep, serviceOfPart } from '../../releases/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { placeholderId, type Draft } from '../../store/decider.ts';
-import { createOp, homeOf, readOf } from '../../store/ops.ts';
+import { createOp } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -98,10 +98,9 @@ function admissionOf({ checks, release: { role } }: Scope): AdmissionParts {
 
 /** The step is stored with its change, so a new leader neither repeats nor skips it. */
 function stepOf({ stack }: Scope, part: PartRow, change: Draft, state: StepState): Draft {
-  const step = readOf({ ...homeOf.releaseStep, key: part.id }, part.statusVersion);
   return {
     reason: change.reason,
-    reads: [...change.reads, readReleases(stack), step],
+    reads: [...change.reads, readReleases(stack), readStep(part)],
     claims: change.claims,
     ops: [...change.ops, putStep(part, state)],
   };

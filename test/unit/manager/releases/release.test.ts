@@ -1,5 +1,8 @@
+import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { takeBackup } from '../../../../manager/backup/take.ts';
+import { ReleaseDecider } from '../../../../manager/controlapi/stacks/release-decider.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
+import { PendingView } from '../../../../manager/store/pending-view.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
@@ -271,6 +274,21 @@ describe('the verdict', () => {
     expect([State, rig.view.claimOwner('port/tcp', '8080')]).toEqual([
       'rolled-back',
       rig.named('b').id,
+    ]);
+  });
+
+  it('is not stored if a step that was still in flight is lost', async () => {
+    const rig = new ReleasesRig();
+    await rig.start({ web: { scale: 0 } });
+    const view = new PendingView(rig.fixture.store);
+    const decider = new ReleaseDecider({ calendar: systemCalendar });
+    const now = { nowMs: 0, clusterMs: view.clusterMs };
+    const next = () => decider.decide(view, 'stack/shop', now, { spend: () => true }).sets[0];
+    view.add({ ...next(), id: 'lost', minLevel: 0 });
+    const verdict = next();
+    expect([verdict.reason, rig.try(verdict)]).toEqual([
+      'release 1 of stack shop succeeded',
+      false,
     ]);
   });
 
